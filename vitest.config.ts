@@ -1,6 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 // The name of a file gives its tier. A file without one of these suffixes is in `npm test`.
 // What `npm run test:all` adds: the further tests with servers and processes.
@@ -35,11 +36,22 @@ const CORE = {
   provide: { isSqliteOnly: true },
 };
 
+// These files are small, but take minutes. Vitest starts large files first, so they would run alone at the end.
+const SLOW = /\/(?:soak|install|set-back|restarts|versions|situations|whole-task)\.long\.test\.ts$/;
+
+class SlowFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (SLOW.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
 export default defineConfig(({ mode }) => ({
   test: {
     // Workers have native threads, which forks keep apart. Each waits for a server or a program for half of its time.
     pool: 'forks',
     maxWorkers: 4,
+    sequence: { sequencer: SlowFirst },
     // To load Temporal and the schemas takes seconds, more than most files need for their tests: a process does it once
     // for all its files. A file leaves behind no workers, no fake clock and no settings.
     isolate: false,

@@ -7,9 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { findRunningHookServer, HOOK_FOLDER, postToServer, type HookServer } from '../src/cli/agent/hook-server.ts';
+import { getCacheFolder } from '../src/config/cache-folder.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';
 import { figureOfTimes, type Figure, type Times } from './figure.ts';
+import { measureDeletion } from './measure-deletion.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 import { median, percentile } from './statistics.ts';
 
@@ -23,14 +25,19 @@ interface HookSizes {
   readonly calls: number;
   /** The duration of the calls of all sessions. */
   readonly seconds: number;
+  /** The size of the repository for a deletion. */
+  readonly files: number;
 }
 
 /** What the hook adds to an allowed call of a coding agent, with and without a running Mandate. */
-export async function measureHooks({ folder }: BenchEnvironment, { calls, seconds }: HookSizes): Promise<Figure[]> {
+export async function measureHooks(
+  { folder }: BenchEnvironment,
+  { calls, seconds, files }: HookSizes,
+): Promise<Figure[]> {
   const home = path.join(folder, 'home');
   const project = path.join(folder, 'project');
   const data = path.join(folder, 'hook-data');
-  const env = { ...process.env, HOME: home, MANDATE_DATA: data };
+  const env = { ...process.env, HOME: home, MANDATE_DATA: data, MANDATE_CACHE: getCacheFolder(process.env) };
   await mkdir(path.join(home, '.claude'), { recursive: true });
   await mkdir(path.join(project, '.git'), { recursive: true });
   await promisify(execFile)(process.execPath, [PROGRAM, 'init', '--yes', '--no-start'], { cwd: project, env });
@@ -42,6 +49,7 @@ export async function measureHooks({ folder }: BenchEnvironment, { calls, second
     mandate: await timeProgram(hook, env, callOf(session, project)),
   });
   const alone = await repeatMeasurement(calls, () => timeBoth('alone'));
+  const deletion = measureDeletion({ folder }, files);
   const dev = spawn(process.execPath, [PROGRAM, 'dev'], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   try {
     for await (const line of createInterface(dev.stderr)) if (line.startsWith('Ready')) break;
@@ -63,7 +71,7 @@ export async function measureHooks({ folder }: BenchEnvironment, { calls, second
         goal: { atMost: 1.25 },
       },
     ];
-    return figures.map((figure) => ({ ...figure, note: EMPTY_NODE }));
+    return [...figures.map((figure) => ({ ...figure, note: EMPTY_NODE })), deletion];
   } finally {
     dev.kill('SIGTERM');
     await once(dev, 'exit');

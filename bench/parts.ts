@@ -32,6 +32,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
   hooks: async (environment, { hooks }) => [
     ...(await (await import('./measure-hooks.ts')).measureHooks(environment, hooks)),
     ...(await import('./measure-judge.ts')).measureJudge(environment),
+    ...(await import('./measure-large-rules.ts')).measureLargeRules(),
   ],
   mcp: async (environment, { mcpCalls }) => (await import('./measure-mcp.ts')).measureMcp(environment, mcpCalls),
   'start-up': async (environment, { startUps, calls }) => [

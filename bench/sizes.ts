@@ -13,7 +13,7 @@ export const FULL = {
   page: { requests: 10_000, loads: 20, openPages: 100 },
   history: { runs: 50_000, loads: 9 },
   operations: 1_000,
-  hooks: { calls: 50, seconds: 20 },
+  hooks: { calls: 50, seconds: 20, files: 30_000 },
   mcpCalls: 300,
   load: { callers: 32, rounds: 3, seconds: 4, warmUp: 400, uses: 100_000, waiting: 200 },
 };
@@ -32,7 +32,7 @@ export const QUICK = {
   page: { requests: 100, loads: 2, openPages: 5 },
   history: { runs: 50, loads: 1 },
   operations: 3,
-  hooks: { calls: 2, seconds: 1 },
+  hooks: { calls: 2, seconds: 1, files: 30 },
   mcpCalls: 5,
   load: { callers: 4, rounds: 1, seconds: 0.3, warmUp: 4, uses: 100, waiting: 5 },
 };

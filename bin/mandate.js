@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 'use strict';
-const { existsSync } = require('node:fs');
+const { existsSync, readFileSync } = require('node:fs');
 const path = require('node:path');
 const { pathToFileURL } = require('node:url');
 
@@ -22,10 +22,18 @@ process.once('beforeExit', brokenOff);
 void run(process.argv.slice(2)).then(() => process.off('beforeExit', brokenOff));
 
 function run(words) {
+  if (words[0] === 'hook' && words.length > 2) return runHook(words.slice(1));
   // The full program has the help as a stored text.
   if (!QUICK_COMMANDS.includes(words[0]) || ['--help', '-h'].includes(words.at(-1))) return runFullProgram();
   const { runScript } = require(path.join(folder, 'quick', 'run-script.cjs'));
   return runScript(path.join(folder, 'quick', 'script.cjs'), runFullProgram);
+}
+
+// Installed hooks run `mandate hook DATA_FOLDER CLIENT` when their own copy of this program is gone with that folder.
+async function runHook([dataFolder, ...words]) {
+  const file = path.join(folder, 'agent', 'hook-program.js');
+  process.argv.splice(1, Infinity, path.join(dataFolder, 'judge', 'hook.cjs'), ...words);
+  require('node:vm').runInThisContext(readFileSync(file, 'latin1'), { filename: file });
 }
 
 async function runFullProgram() {

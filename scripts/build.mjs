@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { mergePythonPackage } from './python-module.mjs';
 import { getQuickOptions } from './quick-script.mjs';
 import { buildToolsPackage, mergeDeclarations } from './tools-package.mjs';
 
@@ -26,7 +27,6 @@ const WORKFLOWS = ['workflows/index', 'workflows/shared/payload-converter'];
 // These dependencies are bundled, because few files load faster than many. The others are loaded as npm installed them.
 const BUNDLED = [
   '@marcbachmann/cel-js',
-  'cli-table3',
   'commander',
   'diff',
   'fastest-levenshtein',
@@ -36,6 +36,7 @@ const BUNDLED = [
   'p-limit',
   'picocolors',
   'rate-limiter-flexible',
+  'string-width',
   'tar',
   'toml-eslint-parser',
   'unbash',
@@ -83,7 +84,8 @@ await buildQuickCommands();
 // Temporal's bundler reads these again and rejects files that require Node's modules.
 await compile([...WORKFLOWS, ...exported.filter(isWorkflow)], { packages: 'external' });
 
-cpSync(src, dist, { recursive: true, filter: (file) => !/\.tsx?$/.test(file) });
+cpSync(src, dist, { recursive: true, filter: (file) => !/(?:\.tsx?|__pycache__)$/.test(file) });
+writeFileSync(join(dist, 'mandate_tools.py'), mergePythonPackage(join(src, 'python', 'mandate_tools')));
 const { bundleWorkflows, getPrebuiltBundlePath } = await built('worker/workflow-bundle.js');
 writeFileSync(getPrebuiltBundlePath(), shortenMap((await bundleWorkflows()).code));
 const { listStoredOutputs } = await built('cli/commands.js');

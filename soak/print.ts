@@ -1,18 +1,13 @@
-import Table from 'cli-table3';
+import { formatTwoColumns } from '../src/policy/plain-text.ts';
 import { BUDGET } from './jobs.ts';
 import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
   const { seconds, unknown, jobs, ledger } = report;
-  const table = new Table({
-    head: ['', ''],
-    colAligns: ['left', 'right'],
-    style: { head: [], border: [] },
-    chars: { mid: '', 'left-mid': '', 'mid-mid': '', 'right-mid': '' },
-  });
+  const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
-    table.push([name, value]);
+    rows.push([name, String(value)]);
   };
   row('seed', report.seed);
   row('store', report.store);
@@ -44,5 +39,5 @@ export function formatReport(report: Report): string {
   row('lost', report.lost);
   row('ledger', ledger.ok ? `sound, ${ledger.entries} entries` : `BROKEN: ${ledger.broken.reason}`);
   const faults = report.faults.map(({ book, id, why }) => `${book}: ${id}: ${why}`);
-  return [table.toString(), ...faults, report.ok ? 'Every book balances.' : 'NOT BALANCED.'].join('\n');
+  return [formatTwoColumns(rows), ...faults, report.ok ? 'Every book balances.' : 'NOT BALANCED.'].join('\n');
 }

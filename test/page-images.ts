@@ -145,6 +145,12 @@ async function makeAgentCalls(): Promise<Readonly<Record<string, string>>> {
   const [request, mcp] = await store.requests
     .listInbox({ who: 'ana', limit: 100 })
     .then((rows) => rows.filter(({ kind }) => kind === TOOL_CALL));
+  // The hook has given up after a second, but the pictures show an agent that is still waiting.
+  await store.agentSessions.beginWait(
+    'claude/waiting',
+    request?.requestId ?? '',
+    new Date(Date.now() + 290_000).toISOString(),
+  );
   const session = '/sessions/claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10';
   return {
     call: `/requests/${request?.requestId ?? ''}`,

@@ -24,6 +24,9 @@ jobs:
         with:
           node-version: 20
           cache: npm
+      - uses: actions/setup-python@v5
+        with:
+          python-version: '3.12'
       - name: Install the programs of the sandbox
         if: runner.os == 'Linux'
         run: |
@@ -33,4 +36,5 @@ jobs:
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
       - run: npm run check
+      - run: npm run check:python
       - run: npm test

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """An agent in Python: writes a note, proposes to close the item "example", and waits for the decision."""
+
 import json
 import pathlib
 import sys

@@ -5,11 +5,27 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
+import pc from 'picocolors';
+import { describeLedger } from './describe-ledger.mjs';
 
 const here = (file) => fileURLToPath(new URL(file, import.meta.url));
 const MANDATE = here('../../bin/mandate.js');
 const TASK = 'fix the cart total';
+const WIDTH = 80;
+const INTRODUCTION = `A shop's cart adds 0.1 and 0.2 up to 0.30000000000000004, so its test fails.
+You give the repair to a coding agent, and Mandate watches over it:
+
+  1. The agent tries to force-push to main, and Mandate denies that.
+  2. Its first fix is wrong, so Mandate sends the work back.
+  3. You review the second fix. Only if you approve it, Mandate pushes it.
+
+The agent is a script, so you need no model and no account. All else is real,
+and happens in a temporary folder. Starting Mandate ...`;
+const NEXT_STEPS = `  npm install --global "./$(npm pack --silent)"
+  mandate judge --past 30d   # what it would have stopped in your past sessions`;
 const NO_ANSWER = 'reject because there is no terminal, and no answer was piped in';
 const WRONG_ANSWER = 'reject because the piped text is not an answer such as "approve"';
 const PIPE_WAIT_MS = 10_000;
@@ -24,6 +40,7 @@ const env = {
   MANDATE_DATA: join(folder, 'data'),
   GIT_CONFIG_GLOBAL: devNull,
 };
+const colors = pc.createColors(isatty(process.stdout.fd) && !process.env.NO_COLOR);
 const children = [];
 let isInterrupted = false;
 
@@ -43,30 +60,47 @@ try {
 }
 
 async function tellStory() {
-  console.log('A demo with a scripted agent: no model, no account, and nothing leaves this machine.');
-  console.log('A scratch repository has a failing test. The agent will make a mistake and try a forbidden call.');
-  createRepository();
+  console.log(INTRODUCTION);
+  readMandate(['new', shop, '--template', 'playground'], folder);
   await startServer();
+  printHeading(`$ mandate do "${TASK}" --check "npm test" \\\n    --no-plan --no-sandbox --program scripted-agent.mjs`);
   const program = here('scripted-agent.mjs');
-  console.log(`\n$ mandate do "${TASK}" --check "npm test" --no-plan --no-sandbox --program scripted-agent.mjs`);
   const code = await runTask(['do', TASK, '--check', 'npm test', '--no-plan', '--no-sandbox', '--program', program]);
   if (code !== 0 && code !== 3) throw new Error(`"mandate do" exited with code ${code}.`);
-  console.log(
-    code === 0 ? '\nThe remote now has your approved commit, and main is unchanged:' : '\nNothing was pushed:',
-  );
-  console.log(execFileSync('git', ['branch', '--verbose'], { cwd: remote, env, encoding: 'utf8' }).trimEnd());
-  if (code !== 0 && !process.stdin.isTTY) console.log('To approve without a terminal, run: echo approve | npm start');
-  console.log(`
-The demo's folders are now deleted. For Claude Code, Codex, Gemini CLI or opencode in your own repository:
 
-  npm install --global "./$(npm pack --silent)"   # here, once
-  mandate do "fix the flaky cart test" --check "npm test"`);
+  printHeading(code === 0 ? 'The remote has your approved commit, and main is unchanged:' : 'Nothing was pushed:');
+  const format = '--format=  %(align:25)%(refname:short)%(end)%(objectname:short)  %(subject)';
+  console.log(execFileSync('git', ['branch', format], { cwd: remote, env, encoding: 'utf8' }).trimEnd());
+
+  printHeading('Mandate has recorded each step in its ledger. These are the main entries:');
+  for (const line of describeLedger(readMandate(['ledger', 'export']))) printWrapped(line, 12);
+  const { entries } = JSON.parse(readMandate(['ledger', 'verify', '--json']));
+  console.log(`"mandate ledger verify" finds all ${entries} entries intact.`);
+
+  if (code !== 0 && !process.stdin.isTTY) console.log('\nTo approve without a terminal, run: echo approve | npm start');
+  printHeading('The demo deletes its files now. Next, install Mandate and try it on your work:');
+  console.log(NEXT_STEPS);
 }
 
-function createRepository() {
-  const args = [MANDATE, 'new', shop, '--template', 'playground'];
-  const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
-  if (status !== 0) throw new Error(stderr.trim());
+function printHeading(heading) {
+  console.log(`\n${colors.bold(heading)}`);
+}
+
+/** Mandate fits its lines to a terminal, but not to the pipe through which the demo reads them. */
+function printWrapped(line, indent = 2, print = console.log) {
+  let rest = line;
+  for (let end; rest.length > WIDTH && (end = rest.lastIndexOf(' ', WIDTH)) > indent;) {
+    print(rest.slice(0, end).trimEnd());
+    rest = ' '.repeat(indent) + rest.slice(end).trimStart();
+  }
+  print(rest);
+}
+
+/** Returns the output of a command that ends by itself, and throws if it fails. */
+function readMandate(args, cwd = shop) {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [MANDATE, ...args], { cwd, env, encoding: 'utf8' });
+  if (status !== 0) throw new Error(stderr.trim() || stdout.trim());
+  return stdout;
 }
 
 /** `mandate do` would start a server that outlives the demo, so the demo starts its own. */
@@ -83,7 +117,8 @@ async function startServer() {
 /** Returns the exit code. Without a terminal, it rejects the change unless an answer is piped in. */
 async function runTask(args) {
   if (process.stdin.isTTY) return (await once(startMandate(args, 'inherit'), 'exit'))[0];
-  const task = startMandate(args, ['pipe', 'inherit', 'pipe']);
+  const task = startMandate(args, 'pipe');
+  const result = text(task.stdout);
   let rejection = NO_ANSWER;
   const giveUp = () => task.stdin.writable && task.stdin.end(`\n${rejection}\n`);
   task.stdin.on('error', () => undefined);
@@ -92,7 +127,7 @@ async function runTask(args) {
   process.stdin.once('data', () => process.stdin.off('end', giveUp));
   let timer;
   createInterface({ input: task.stderr }).on('line', (line) => {
-    console.error(line);
+    printWrapped(line, 2, console.error);
     if (line.startsWith('Not a decision:')) rejection = WRONG_ANSWER;
     if (!/\bapprove\b/.test(line)) return;
     clearTimeout(timer);
@@ -100,6 +135,7 @@ async function runTask(args) {
   });
   const [code] = await once(task, 'close');
   process.stdin.destroy();
+  for (const line of (await result).split('\n').filter(Boolean)) printWrapped(line);
   return code;
 }
 

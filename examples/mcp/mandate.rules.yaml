@@ -4,5 +4,5 @@ deny:
   - { tool: bank/pay, when: input.amount > 800 }
 allow:
   - tool: bank/pay
-    when: input.amount <= 50
+    when: input.amount > 0 && input.amount <= 50
     budget: { sum: input.amount, max: 500, per: 24h }

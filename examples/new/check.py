@@ -1,4 +1,5 @@
 """Passes when it ends without an error."""
+
 import pathlib
 import sys
 

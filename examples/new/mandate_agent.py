@@ -1,4 +1,5 @@
 """Speaks Mandate's agent protocol: one JSON object to a line. What a program logs goes to standard error."""
+
 import itertools
 import json
 import sys

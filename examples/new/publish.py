@@ -1,4 +1,5 @@
 """Proposes an action, waits for the decision, and goes by it."""
+
 from mandate_agent import done, fail, packet, propose
 
 greeting = packet["artifacts"][0]

@@ -1,4 +1,5 @@
 """Writes a file and leaves it as an output."""
+
 import pathlib
 
 from mandate_agent import done, output, packet

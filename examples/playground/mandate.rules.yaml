@@ -7,9 +7,13 @@ deny:
   - { tool: bank/pay, when: input.amount > 800 }
 
 allow:
-  - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
-  - { tool: bank/pay, when: input.amount <= 50, budget: { sum: input.amount, max: 500, per: 24h } }
+  - { tool: refund, when: input.amount > 0 && input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
+  - { tool: bank/pay, when: input.amount > 0 && input.amount <= 50, budget: { sum: input.amount, max: 500, per: 24h } }
 
 ask:
   - { run: npm run release, because: it creates the release tag }
-  - { tool: refund, editable: [amount] }
+  - tool: refund
+    title: Refund {{ input.amount }} for order {{ input.order }}
+    editable: [amount]
+    show:
+      Amount: { money: input.amount, currency: USD }

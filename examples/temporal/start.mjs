@@ -2,6 +2,14 @@ import { Client, Connection } from '@temporalio/client';
 
 const [order = 'A-1', amount = '40'] = process.argv.slice(2);
 const connection = await Connection.connect({ address: process.env.TEMPORAL_ADDRESS });
-const options = { taskQueue: 'returns', workflowId: `return-${order}`, args: [order, Number(amount)] };
-console.log(await new Client({ connection }).workflow.execute('returnOrder', options));
+const client = new Client({ connection });
+
+const workflow = await client.workflow.start('returnOrder', {
+  taskQueue: 'returns',
+  workflowId: `return-${order}`,
+  args: [order, Number(amount)],
+});
+const hint = setTimeout(() => console.log('The workflow waits. In another terminal, run: mandate inbox'), 3_000);
+console.log(await workflow.result());
+clearTimeout(hint);
 await connection.close();

@@ -7,4 +7,8 @@ allow:
     when: input.amount <= 100
     budget: { sum: input.amount, max: 500, per: 24h }
 ask:
-  - { tool: refund, editable: [amount], deadline: 4h }
+  - tool: refund
+    editable: [amount]
+    deadline: 4h
+    show:
+      Amount: { money: input.amount, currency: USD }

@@ -4,6 +4,7 @@ import * as codex from './codex/index.ts';
 import * as copilot from './copilot/index.ts';
 import * as cursor from './cursor/index.ts';
 import * as gemini from './gemini/index.ts';
+import * as grok from './grok/index.ts';
 import * as opencode from './opencode/index.ts';
 import type { CheckAdapter } from './shared/check.ts';
 import type { HookAdapter } from './shared/hook.ts';
@@ -24,4 +25,4 @@ export const ADAPTERS: Readonly<
   Record<AgentClient, Adapter> &
     Record<ClientWith<'mcp'>, { readonly mcp: McpAdapter }> &
     Record<ClientWith<'task'>, { readonly task: TaskAdapter }>
-> = { claude, codex, gemini, opencode, copilot, cursor };
+> = { claude, codex, gemini, opencode, copilot, cursor, grok };

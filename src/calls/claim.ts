@@ -24,13 +24,17 @@ const CLAIM_WITHIN_MS = 5_000;
 // A caller that was suspended for longer must not start: a person may have settled the outcome in the meantime.
 const START_WITHIN_MS = 30_000;
 
-/** Claims an approved action for its caller. Otherwise the action ends, waits for a pause or a limit, or goes to people. */
+/**
+ * Claims an approved action for its caller. Otherwise the action ends, waits for a pause or a limit, or goes to people.
+ * Without an answer, the gate reads the situation again, and so also finds that the caller has gone.
+ */
 export async function claimCall(
   call: Call,
   approved: StoredCall,
   ruling: Ruling,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
+  // The agent's API key may have been revoked while the call waited.
   await call.connection.checkKey?.();
   if (call.connection.signal?.aborted === true) return 'changed';
   const charges = await deps.store.budgets.toCharges(findBudget(approved.state, ruling) ?? []);
@@ -52,10 +56,11 @@ async function saveClaim(
   const caller = createCaller(state.requestId);
   const { nowMs } = caller;
   // The call that executes the tool says how long it takes.
-  const before = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
-  const claim = toClaimRequest(before, nowMs);
+  const timed = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
+  const claim = toClaimRequest(timed, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
   const { rule, line, lines, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
+  // `CallState` explains these fields.
   const claimed = {
     contextDigest: digestContext(call),
     editedIdentity: identifyEdited(call, draft),
@@ -67,7 +72,7 @@ async function saveClaim(
     claim,
     { ...deps.limits, attestations: [], mandate: draft.mandate, charges },
     (_, result) => {
-      const update = buildCallUpdate(result.claimed ? before : action.state, (changing) => {
+      const update = buildCallUpdate(result.claimed ? timed : action.state, (changing) => {
         changing.addLimitAlertNotifications('alerts' in result ? result.alerts : []);
         if (!result.claimed && result.why === 'not_covered')
           return reopen(changing, call, {
@@ -91,16 +96,16 @@ async function saveClaim(
   return version === 'changed' ? version : { ...action, version, state };
 }
 
-/** Hands a claim to its caller, once Temporal has its copy. */
+/** Hands a claim to its caller, once Temporal has its copy. A restore of the database cannot take that copy back. */
 async function handOverClaim(
   { connection }: Call,
   claimed: StoredCall,
   charges: readonly Charge[],
   deps: CallDeps,
 ): Promise<CallAnswer | 'changed'> {
-  let isFirst: boolean;
+  let isOnlyClaim: boolean;
   try {
-    isFirst = await storeCopy(
+    isOnlyClaim = await storeCopy(
       { state: claimed.state, version: claimed.version, ...(charges.length > 0 && { charges }) },
       deps,
     );
@@ -108,7 +113,7 @@ async function handOverClaim(
     await giveBackUndelivered(claimed, deps);
     throw error;
   }
-  if (!isFirst) return refuseLostClaim(claimed, deps);
+  if (!isOnlyClaim) return refuseLostClaim(claimed, deps);
   if (connection.signal?.aborted !== true) return permitStart(claimed);
   await giveBackUndelivered(claimed, deps);
   return GIVEN_BACK;
@@ -153,11 +158,13 @@ async function refuseLostClaim({ state }: StoredCall, deps: CallDeps): Promise<'
   const id = await getCopyId(state.requestId, store);
   const lost = { id, runId: '', type: 'toolCall', closedAt: new Date().toISOString() } as const;
   const { namespace } = client.options;
+  // Recording a loss stops all agents, until an operator has accepted it.
   await store.recovery.saveComparison({ namespace, until: undefined, lost: [lost] });
   return 'changed';
 }
 
-// The signature of a draft protects the credentials of an executor. A caller uses its own.
+// An executor checks the signature of a draft before it uses Mandate's credentials. A tool runs in its agent's process,
+// with that agent's credentials, so its draft needs no signature.
 const UNSIGNED = 'unsigned';
 
 export function toClaimRequest({ requestId: id, createdAtMs, draft }: CallRequest, claimedMs: number): ClaimRequest {

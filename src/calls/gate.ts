@@ -23,6 +23,7 @@ import { createAction } from './create.ts';
 import type { CallDeps } from './deps.ts';
 import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawRequest } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
+import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
 import { nextCallStep, type CallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
@@ -67,13 +68,27 @@ export function createCalls(deps: CallDeps): Calls {
     loadRules,
     loadAppliedRules,
 
-    async govern(agent, given, connection = {}, entrance = createFrameworkEntrance(given, () => loadRules(agent))) {
-      if (given.unstarted === true) return giveBackAttempt(agent, given, deps);
+    async govern(agent, given, connection = {}, entrance) {
+      const former = toFormerCall(given);
+      if (given.unstarted === true) {
+        if (former !== undefined) await giveBackAttempt(agent, former, deps);
+        return giveBackAttempt(agent, given, deps);
+      }
       await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
         checked = undefined;
         throw error;
       }));
-      return passGate(createCall({ agent, given, connection, entrance }, listDefaultApprovers(deps)), deps);
+      const toCall = (form: ToolCall): Call =>
+        createCall(
+          {
+            agent,
+            given: form,
+            connection,
+            entrance: entrance ?? createFrameworkEntrance(form, () => loadRules(agent)),
+          },
+          listDefaultApprovers(deps),
+        );
+      return passGate(former ? await chooseForm(toCall(given), toCall(former), deps) : toCall(given), deps);
     },
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
@@ -178,7 +193,9 @@ export function remember(before: Progress, step: CallStep, result: Changed): Pro
   const written = result === 'changed' ? undefined : result;
   const action = written ?? ('action' in step ? step.action : undefined);
   const hasWaited = before.hasWaited === true || step.do === 'wait';
-  const kept = { written, hasWaited, replaced: before.replaced };
+  // An action that follows an earlier one may inherit from it what changes the ruling.
+  const ruling = step.do === 'create' && step.latest === undefined && written?.unsaved ? step.ruling : undefined;
+  const kept = { written, ruling, hasWaited, replaced: before.replaced };
   if (action === undefined) return { ...before, ...kept };
   // An equal call may save its own action under this id, which must not become the action of this call.
   if (action.unsaved !== undefined) return { ...kept, stage: 'unsaved' };

@@ -10,13 +10,19 @@ import type { Call } from './call.ts';
 export interface Predecessors {
   /** The latest action of an equal call. */
   readonly before: CallRequest | undefined;
-  /** The request whose approval lasts for the call's session. */
+  /** The request in which people have approved an equal call for the whole session. It is `before`, or an earlier one. */
   readonly sessionApproval: CallRequest | undefined;
 }
 
 /**
- * Returns a new action with what its predecessors leave to it: the hold after a restore, and an approval that lasts for
- * the session or that an outage has kept from being used. Rejections belong to the run, and so apply anyway.
+ * Returns a new action with what the actions of equal calls leave to it:
+ *
+ * - An approval for the session. Ana allows `npm publish` for a session, and each repeat of exactly that command gets a
+ *   new action that is already approved. (To allow an MCP tool with any arguments is the job of `applyToolApproval`.)
+ * - An approval that was never used, because an outage ended its action before the tool started.
+ * - The hold after a restore, which lets no equal call run until an operator confirms that it has not run before.
+ *
+ * Rejections need not be inherited, because they are looked up by the arguments for each new request.
  */
 export function inherit(created: CallRequest, { before, sessionApproval }: Predecessors, call: Call): CallRequest {
   if (before === undefined) return created;
@@ -29,6 +35,7 @@ export function inherit(created: CallRequest, { before, sessionApproval }: Prede
   const { question } = approved;
   const { request, digests, edited, approvedBy, confirmedGapUntil, call: asked } = approved.draft;
   const { expiresAtMs } = (sessionApproval === undefined ? approved : created).draft;
+  // The new action is neither claimed nor ended.
   const { holder: _holder, repeats: _repeats, unanswered: _unanswered, ...unclaimed } = asked;
   const { isWithdrawn: _withdrawn, isInterrupted: _interrupted, editedIdentity: _edited, ...terms } = unclaimed;
   const { repetition, callId } = created.draft.call;
@@ -61,16 +68,17 @@ function leavesApproval(before: CallRequest, { entrance, given }: Call, nowMs: n
 }
 
 /**
- * Returns what to do if the id of a new action exists. Usually an equal call was faster. But a rejection that was
+ * Returns what to do if the id of a new action exists. Usually an equal call was faster, and `changed` makes the gate
+ * read its action. If a request of another sort has the id, `taken` makes it try the next id. But a rejection that was
  * restored from Temporal lacks the fields of its call: it gets them now, so that it answers this call.
  */
 export function resolveIdClash(
-  { state, lastCall }: StoredRequest,
+  { state, lastCall: lastWriter }: StoredRequest,
   created: CallRequest,
 ): RequestUpdate<'changed' | 'taken'> {
   if (isCall(state)) return { createCallerAnswer: () => 'changed' };
   const { draft, question } = state;
-  if (draft === undefined || question?.approval.status !== 'rejected' || !lastCall.startsWith('restore/'))
+  if (draft === undefined || question?.approval.status !== 'rejected' || !lastWriter.startsWith('restore/'))
     return { createCallerAnswer: () => 'taken' };
   const adopted = { ...state, draft: { ...draft, call: created.draft.call } };
   return { state: adopted, changes: createEmptyChanges(), createCallerAnswer: () => 'changed' };

@@ -1,4 +1,5 @@
 import { isHookCall } from '../contract/dispatch/subject.ts';
+import { identifySeries } from '../judge/series.ts';
 import type { CallRecord, LoggedCall } from '../policy/call/logged-call.ts';
 import type { Call } from './call.ts';
 import type { Ruling } from './ruling.ts';
@@ -10,7 +11,8 @@ export function toLoggedCall(id: string, call: Call, ruling: Ruling): LoggedCall
   const { serverTool, followsApplied, source } = ruling;
   const judged = { verdict, rule, line, rulesVersion: source?.loaded.version, serverTool, followsApplied };
   const time = new Date().toISOString();
-  return { id, time, agent, session, folder, tool, input: action.payload, context, ...judged, isWatched: false };
+  const made = { agent, session, folder, tool, input: action.payload, context };
+  return { id, time, ...made, ...judged, isWatched: false, series: identifySeries(made, source?.loaded.rules) };
 }
 
 /** Returns what is stored beside a new action. Coding agents keep their own record of their calls. */

@@ -28,6 +28,9 @@ import type { Progress } from './progress.ts';
 import { isUnrestricted, type Ruling } from './ruling.ts';
 import { refuseAfterWatched } from './watched-key.ts';
 
+// A call is what an agent sends, perhaps many times. Equal calls share one stored action. The code also calls its row a
+// request: `draft` says what is done and how far that has come, and `question` has the votes if people were asked.
+
 /** Everything that the next step of a call depends on. */
 export interface Situation {
   readonly progress: Progress;
@@ -36,23 +39,27 @@ export interface Situation {
   readonly action?: StoredCall | undefined;
   /** The latest action of an equal call. */
   readonly latest?: StoredCall | undefined;
-  /** The request whose approval lasts for the call's session. A new action inherits it. */
+  /** The request in which people have approved an equal call for the whole session. A new action inherits that. */
   readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
   readonly sameArguments?: StoredCall | undefined;
   /** Set if the action belongs to another session, unless the call's facts are missing. */
   readonly access?: Access | undefined;
-  /** Set in place of `ruling` if the call's context must not decide about the action. */
+  /**
+   * Set in place of `ruling` if the facts in the call's `context` are out of date: they were looked up before the call
+   * waited for its approval, or for order 7, which an approver has since changed to order 8.
+   */
   readonly isStale?: true;
-  /** Set until the action is claimed or has ended. */
+  /** What the rules say now. Set until the action is claimed or has ended. */
   readonly ruling?: Ruling;
-  /** Set with `ruling` if a watched call has run under the same key. */
+  /** Set with `ruling` if a call with the same key ran while its agent was only watched, and asked for no permission. */
   readonly watched?: WatchedRun | undefined;
   /** Set while the action is approved. */
   readonly approval?: {
     readonly claim: ClaimFacts;
     /** Why people's approval no longer counts. */
     readonly lapse?: string | undefined;
+    /** False if the caller has gone, or only asks how its action stands. */
     readonly mayClaim: boolean;
     /** Set for a call that neither claims nor waits, while a pause holds its action. */
     readonly isPaused?: boolean;
@@ -72,12 +79,14 @@ export type CallStep =
       readonly sessionApproval: CallRequest | undefined;
       readonly ruling: Ruling;
       readonly edits: JsonObject | undefined;
+      /** Set if the transaction of the claim saves the new action too, which spares an allowed call a second one. */
       readonly isSavedLater: boolean;
     }
   | {
       readonly do: 'withdraw';
       readonly action: StoredCall;
       readonly reason: string;
+      /** Names the cause, so that a call withdraws a waiting request only once for it. Empty if an approval has lapsed. */
       readonly terms: string;
       readonly edits?: JsonObject | undefined;
     }
@@ -91,9 +100,13 @@ export type CallStep =
     }
   | { readonly do: 'claim'; readonly action: StoredCall; readonly ruling: Ruling }
   | { readonly do: 'wait'; readonly action: StoredCall; readonly ruling?: Ruling }
+  // The steps after a claim. `block` keeps the call from running until a person settles the action's unknown outcome.
   | { readonly do: 'repeat claim' | 'mark overdue' | 'answer outcome' | 'block'; readonly action: StoredCall };
 
+// Two causes of a withdrawal that are no change of approvers.
 const IRREVERSIBLE = 'irreversible';
+const APPROVED_FOR_SESSION = 'approved for the session';
+
 const NEW_TERMS = 'The rules now have other terms for this call, so a new request replaces this one.';
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
@@ -108,6 +121,7 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (call.given.contextFailed === true && (action === undefined || isUnclaimed(action.state)))
     return { do: 'refuse without facts' };
   if (situation.isStale === true) return toLookUp(call, situation, nowMs);
+  // A denial withdraws the call's action, but never that of another session.
   if (ruling?.verdict === 'deny')
     return { do: 'deny', action: situation.access === undefined ? action : undefined, ruling };
   const refusal = situation.watched && refuseAfterWatched(call, situation.watched);
@@ -123,6 +137,7 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (approval === undefined || isDeferred(action.state, progress, nowMs)) return { do: 'wait', action, ruling };
 
   const obstacle = findObstacle(approval.claim, nowMs);
+  // People cannot remove these two obstacles. They can remove the others, unless they have been asked already.
   if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return { do: 'end', action, obstacle };
   const reason = explainAsking(call, action.state, ruling, obstacle);
   if (reason !== undefined) return { do: 'ask', action, ruling, reason };
@@ -162,6 +177,7 @@ function toLookUp({ identity }: Call, situation: Situation, nowMs: number): Call
   return mustWait ? { do: 'wait', action } : toReady(requestId, findEdits(draft));
 }
 
+/** `ready` permits nothing. It tells the caller to look up its facts, for these edits, and to call again. */
 function toReady(id: string, edits: JsonObject | undefined): CallStep {
   return { do: 'answer', answer: { status: 'ready', id, ...omitUndefined({ edits }) } };
 }
@@ -213,12 +229,14 @@ function isConflict({ draft }: CallRequest, { given }: Call): boolean {
 function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string | undefined {
   const { draft, question } = request;
   if (ruling.isFaulty === true || (draft.status === 'approved' && question === undefined)) return undefined;
-  // An approval for the session also answers the other calls of its tool that wait.
-  if (ruling.isApprovedForSession && draft.status === 'pending' && draft.call.offersSession) return 'granted';
+  // People have allowed this MCP tool, with any arguments, for the session. So its other calls need not wait any more.
+  if (ruling.isApprovedForSession && draft.status === 'pending' && draft.call.offersSession)
+    return APPROVED_FOR_SESSION;
   if (isUnrestricted(ruling)) return undefined;
   if (ruling.isIrreversible === true && draft.call.question.irreversible !== true) return IRREVERSIBLE;
   const isEdited = draft.edited !== undefined;
-  // The same test has accepted the edit. Approval rules are checked before the claim.
+  // An approver has lowered 900 to 9, which a line allows, so no other approvers are needed. `refuseEdit` says the same.
+  // If only an approval rule makes the call ask, `findObstacle` checks that rule.
   if (isEdited && permitsAnyEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
   // The line of the edited arguments need not permit edits itself.
   const needed = { ...toQuestion(call, ruling), ...(isEdited && { editable: draft.call.question.editable ?? [] }) };

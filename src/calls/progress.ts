@@ -1,10 +1,13 @@
 import type { JsonObject } from '../contract/json.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { Ruling } from './ruling.ts';
 
 /** How far one request to the gate has come. It lives in memory, from one round to the next. */
 export type Progress = Stage & {
   /** The action as the last step has written it, which saves reading it. */
   readonly written?: StoredCall | undefined;
+  /** The ruling with which the last step has built an unsaved action, which saves judging the call again. */
+  readonly ruling?: Ruling | undefined;
   /** Set once the call has waited, so that its facts are old. */
   readonly hasWaited?: boolean | undefined;
   /** Set once the call has withdrawn a request: the terms of the new one, and the edits that it takes over. */

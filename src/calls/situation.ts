@@ -36,7 +36,7 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   if ((action !== undefined && !isUnclaimed(action.state)) || hasFailed || access?.denial !== undefined) return known;
   if (isContextStale(call, known)) return { ...known, isStale: true };
   const watched = await findWatchedRun(call, deps);
-  const ruling = await judge(call, { ...known, watched }, deps);
+  const ruling = progress.ruling ?? (await judge(call, { ...known, watched }, deps));
   if (action?.state.draft.status !== 'approved') return { ...known, watched, ruling };
   const claim = await readClaimFacts(toApproved(action), deps);
   const mayClaim = call.attemptDigest !== undefined && call.connection.signal?.aborted !== true;
@@ -94,7 +94,7 @@ function findExecution({ action, latest, sameArguments }: Situation): string | u
 }
 
 /** Returns the action that answers a call, if any, and the earlier actions from which a new one would inherit. */
-async function findAction(call: Call, { joinedId }: Progress, deps: CallDeps): Promise<Found> {
+export async function findAction(call: Call, { joinedId }: Progress, deps: CallDeps): Promise<Found> {
   const { identity, callId, attemptDigest, sessionId, given, entrance } = call;
   const { store } = deps;
   const { stop } = await store.agentSessions.getStatus(sessionId);

@@ -4,12 +4,18 @@ import { toEscapedJson, escapeControls } from '../policy/plain-text.ts';
 import { createUnknownNamespaceError } from '../temporal/namespace.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
 import { ENCRYPTED } from '../contract/encrypted.ts';
+import { formatFields, formatTable } from './output.ts';
+import { readWidth } from './text-width.ts';
 
 /** Details for programs, printed with `--json`. */
 interface ErrorDetails extends ErrorOptions {
   readonly field?: string | undefined;
   readonly given?: unknown;
   readonly allowed?: readonly string[] | undefined;
+  /** A table that belongs to the message, such as the ids that match. */
+  readonly rows?: readonly (readonly string[])[];
+  /** The commands that the user may have meant, each with what it does. Not printed with `--json`. */
+  readonly suggestions?: readonly (readonly [command: string, purpose: string])[];
   /** The next step, usually a command. */
   readonly hint?: string | undefined;
 }
@@ -42,17 +48,29 @@ export function invalidInput(message: string, details: ErrorDetails = {}): Comma
   return new CommandError('InvalidInput', message, { ...details, exitCode: EXIT.usage });
 }
 
+const PREFIX = 'mandate: ';
+
 /** Formats an error for people or as one JSON document, and returns its exit code. */
 export function formatErrorForOutput(
   error: unknown,
   json: boolean,
 ): { readonly text: string; readonly exitCode: number } {
-  const { type, message, details, exitCode } = toCommandError(error);
+  const { type, message: problem, details, exitCode } = toCommandError(error);
+  const { rows = [], suggestions = [] } = details;
+  const width = json ? Infinity : readWidth(process.stderr);
+  const message = rows.length === 0 ? problem : `${problem}\n${formatTable([], rows, '', width - PREFIX.length)}`;
   if (json) {
     const { field, given, allowed, hint } = details;
     return { text: toEscapedJson({ error: { type, message, field, given, allowed, hint } }), exitCode };
   }
-  const lines = message.split('\n').map((line) => `mandate: ${escapeControls(line)}`);
+  const lines = message.split('\n').map((line) => PREFIX + escapeControls(line));
+  if (suggestions.length > 0)
+    lines.push(
+      formatFields(
+        suggestions.map(([command, purpose]) => [`  mandate ${command}`, purpose]),
+        width,
+      ),
+    );
   if (details.hint !== undefined) lines.push(`  ${escapeControls(details.hint)}`);
   return { text: lines.join('\n'), exitCode };
 }

@@ -9,7 +9,7 @@ import { withReader } from './access/reader.ts';
 import { connectToRunningServer, type ConnectedClient } from './access/connect.ts';
 import { hasAccessToWorkersStore } from './access/store.ts';
 import { CommandError } from './errors.ts';
-import { formatTable } from './output.ts';
+import type { Cell } from './output.ts';
 import { formatLocalTime } from './times.ts';
 
 /** Whether a command only reads, or decides or changes something. */
@@ -44,6 +44,11 @@ export async function resolveId(given: string, kinds: IdKind | readonly IdKind[]
 /** Returns the start of a random id, which commands accept, and any other id whole. */
 export function shortenId(id: string): string {
   return GENERATED.test(id) ? id.slice(0, SHORT_ID) : id;
+}
+
+/** Returns an id for a table, whose short form commands accept too. */
+export function toIdCell(id: string): Cell {
+  return { text: id, short: shortenId(id) };
 }
 
 /** Returns the whole id if the text has a form of a session. Names of agents are never prefixes. */
@@ -100,7 +105,8 @@ export function pickId(given: string, candidates: readonly Candidate[], use: Use
   const problem = describeDoubt(given, candidates, use);
   if (problem === undefined) return candidates[0]?.id;
   const rows = candidates.slice(0, MAX_FOUND_IDS).map(({ id, cells }) => [id, ...cells]);
-  throw new CommandError('AmbiguousId', `${problem}\n${formatTable([], rows, '')}`, {
+  throw new CommandError('AmbiguousId', problem, {
+    rows,
     given,
     allowed: candidates.map(({ id }) => id),
     hint: 'Repeat the command with more of the id.',

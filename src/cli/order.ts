@@ -4,12 +4,12 @@ import { createOrders, toSender, type Orders } from '../client/orders.ts';
 import { readConfig } from '../config/config.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import { isTaken } from '../contract/orders.ts';
-import { findEnvironment } from '../dev/environment.ts';
+import { findEnvironment, hasTemporalDatabase } from '../dev/environment.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { currentUser, getTokenRejectingAsConflict } from './access/current-user.ts';
 import { readEffectiveAccessSettings, refuseCommand } from './access/operator.ts';
 import { withMandate } from './access/connect.ts';
-import { hasAccessToWorkersStore, withStore } from './access/store.ts';
+import { createStoreForHooks, hasAccessToWorkersStore, withStore } from './access/store.ts';
 import { EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';
 import { localizeTimes } from './times.ts';
@@ -38,7 +38,9 @@ export async function giveOrder<T>(
 ): Promise<T> {
   const token = getTokenRejectingAsConflict(as);
   const signer = token === undefined ? { by: currentUser(as) } : { token };
-  if (!hasAccessToWorkersStore(readConfig(process.env))) {
+  const config = readConfig(process.env);
+  await createStoreForHooks(config);
+  if (!hasAccessToWorkersStore(config)) {
     return WORKERS.connect((sender) => give(createOrders(sender, signer)));
   }
   // Loads parts of Temporal, which the reading commands in the same files do not need.
@@ -47,6 +49,8 @@ export async function giveOrder<T>(
     const sender = createDirectSender(WORKERS, {
       store,
       wholeReason,
+      hasNoWorkflows:
+        config.isLocal && !hasTemporalDatabase(config) && (await store.accessSettings.get()) === undefined,
       ...(await readEffectiveAccessSettings(store)),
       onRefusal: (refusal) => refuseCommand(command, refusal, store),
     });

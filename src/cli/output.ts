@@ -1,8 +1,10 @@
 import { isatty } from 'node:tty';
-import Table from 'cli-table3';
 import { InvalidArgumentError } from 'commander';
 import pc from 'picocolors';
-import { toEscapedJson, escapeControls } from '../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
+import { alignRows, fitRows, fitsOnLines } from './table-layout.ts';
+import { measureText, readWidth } from './text-width.ts';
+import { fitText } from './wrap-text.ts';
 
 const colorless = (process.env['NO_COLOR'] ?? '') !== '';
 
@@ -25,39 +27,41 @@ export function parseLimitOption(text: string): number {
   throw new InvalidArgumentError('Set --limit to a whole number from 1 to 9999.');
 }
 
-/** Formats a table without lines. Escapes control characters in cells. Returns `none` without rows. */
-export function formatTable(head: readonly string[], rows: readonly (readonly string[])[], none: string): string {
-  if (rows.length === 0) return none;
-  const drawn = new Table({
-    chars: NO_LINES,
-    style: { head: [], border: [], 'padding-left': 0, 'padding-right': 2 },
-    head: head.map((title) => colors.dim(title)),
-  });
-  drawn.push(...rows.map((row) => row.map(escapeControls)));
-  return drawn
-    .toString()
-    .split('\n')
-    .map((line) => line.trimEnd())
-    .join('\n');
+/** A text, or a text with a shorter form that a terminal gets if the rows do not fit on its lines. */
+export type Cell = string | { readonly text: string; readonly short: string };
+
+/**
+ * Formats a table without lines, so that it fits the terminal. A pipe gets one line for each row. Escapes control
+ * characters in cells. Returns `none` without rows.
+ */
+export function formatTable(
+  head: readonly Cell[],
+  rows: readonly (readonly Cell[])[],
+  none: string,
+  width = readWidth(),
+): string {
+  if (rows.length === 0) return fitText('', none, width);
+  const toTexts = (form: 'text' | 'short'): [string[], string[][]] => {
+    const toText = (cell: Cell): string => escapeControls(typeof cell === 'string' ? cell : cell[form]);
+    return [head.map((title) => colors.dim(toText(title))), rows.map((row) => row.map(toText))];
+  };
+  const [titles, texts] = toTexts('text');
+  if (width === Infinity) return alignRows(head.length === 0 ? texts : [titles, ...texts]).join('\n');
+  if (fitsOnLines(titles, texts, width)) return fitRows(titles, texts, width).join('\n');
+  return fitRows(...toTexts('short'), width).join('\n');
 }
 
-const NO_LINES = {
-  top: '',
-  'top-mid': '',
-  'top-left': '',
-  'top-right': '',
-  bottom: '',
-  'bottom-mid': '',
-  'bottom-left': '',
-  'bottom-right': '',
-  left: '',
-  'left-mid': '',
-  mid: '',
-  'mid-mid': '',
-  right: '',
-  'right-mid': '',
-  middle: '',
-};
+/**
+ * Formats names and values as two columns that fit the terminal. Leaves out undefined values. The value of `command`
+ * does not wrap, because a line break means something in it.
+ */
+export function formatFields(rows: Parameters<typeof formatTwoColumns>[0], width = readWidth()): string {
+  if (width === Infinity) return formatTwoColumns(rows);
+  const defined = rows.flatMap(([name, value]) => (value === undefined ? [] : [{ name, value }]));
+  const nameWidth = Math.max(...defined.map(({ name }) => measureText(name)));
+  const toLabel = (name: string): string => name + ' '.repeat(nameWidth - measureText(name) + 2);
+  return defined.map(({ name, value }) => fitText(toLabel(name), value, width, name === 'command')).join('\n');
+}
 
 // Longer lists would hide the rest of the line.
 const MOST_NAMES = 20;

@@ -12,6 +12,7 @@ import { withStore } from './access/store.ts';
 import { CommandError, EXIT, usageError } from './errors.ts';
 import { printAnswer } from './output.ts';
 import { formatLocalTime } from './times.ts';
+import { fitText } from './wrap-text.ts';
 
 interface Options {
   readonly accept?: boolean;
@@ -87,7 +88,7 @@ function missingResultsText(
     return 'No results are missing: the database has the results of all workflows in Temporal.';
   const lines = missingResults.map(({ id, closedAt, error }) => {
     const why = error === undefined ? '' : `  NOT STORED: ${error}`;
-    return escapeControls(`${formatLocalTime(closedAt)}  ${id}${why}`);
+    return fitText(`${formatLocalTime(closedAt)}  `, escapeControls(`${id}${why}`));
   });
   const next = isAccepted
     ? 'The database now has the results of these workflows, except those marked NOT STORED, which Temporal does not have. Resume decisions, effects and runs step by step with: mandate start-again'
@@ -99,7 +100,7 @@ function listRestrictionLines(restrictions: RestoredRestrictions | undefined): s
   if (restrictions === undefined) return [];
   const lines = restrictions.restored.map(({ restriction, by, madeAt, reason }) => {
     const why = reason === undefined ? '' : `: ${reason}`;
-    return escapeControls(`${formatLocalTime(madeAt)}  ${restriction} (${by ?? 'mandate'}${why})`);
+    return fitText(`${formatLocalTime(madeAt)}  `, escapeControls(`${restriction} (${by ?? 'mandate'}${why})`));
   });
   return [
     ...(lines.length === 0 ? [] : ['These restrictions have come back from Temporal:', ...lines]),

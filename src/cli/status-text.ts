@@ -4,12 +4,14 @@ import type { PauseView } from '../contract/pause.ts';
 import type { RunState } from '../contract/run/run.ts';
 import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { describePausedScope } from '../policy/pause.ts';
-import { escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
+import { escapeControls } from '../policy/plain-text.ts';
+import type { CoverageGap } from './agent/check/coverage.ts';
 import { describeTeam, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
 import { shortenId } from './ids.ts';
 import type { Outage } from './operations/outages.ts';
 import { formatAge } from './times.ts';
+import { formatFields } from './output.ts';
 
 export interface Activity {
   /** The open requests that the user may decide. */
@@ -26,6 +28,8 @@ export interface Activity {
 
 export interface ShownStatus extends Activity {
   readonly server: 'running' | 'starting' | 'unreachable' | 'stopped';
+  /** Set if it is stopped, and hooks start it when they need it. */
+  readonly startsOnDemand?: true;
   readonly page?: string;
   /** The address at which other machines reach the page. */
   readonly shared?: string;
@@ -34,6 +38,8 @@ export interface ShownStatus extends Activity {
   readonly team?: TeamStatus;
   readonly rules: {
     readonly file?: string;
+    /** A rules file that has vanished, and whose restrictions stay. */
+    readonly goneFile?: string;
     readonly isShadow: boolean;
     readonly faults?: string;
     readonly isKept?: true;
@@ -45,6 +51,8 @@ export interface ShownStatus extends Activity {
   /** The agents with a key, and where their rules come from. */
   readonly agents: readonly { readonly agent: string; readonly rules: string; readonly problems?: readonly string[] }[];
   readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
+  /** The clients that Mandate has no hook for, or that are too old for it. */
+  readonly notCovered?: readonly CoverageGap[];
 }
 
 type Row = readonly [string, string | undefined];
@@ -57,6 +65,8 @@ const SERVER: Readonly<Record<ShownStatus['server'], string>> = {
   unreachable: 'does not answer. If it is suspended, continue it with: mandate dev',
   stopped: 'not running. Start it with: mandate dev --detach',
 };
+
+const ON_DEMAND = 'not running. Hooks start it when a call needs a person. Start it now with: mandate dev --detach';
 
 export function statusText(status: ShownStatus): string {
   const { server, page, error, clients, team, outages } = status;
@@ -74,8 +84,9 @@ export function statusText(status: ShownStatus): string {
     problems.filter((text) => !own.includes(text)).map((text) => `rules of ${agent}, ${text}`),
   );
   const problems = [...own, ...ofAgents];
+  const state = status.startsOnDemand ? ON_DEMAND : SERVER[server];
   const local: readonly Row[] = [
-    ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : SERVER[server]],
+    ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : state],
     ['page', page],
     ['for colleagues', status.shared],
     ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
@@ -97,8 +108,12 @@ export function statusText(status: ShownStatus): string {
     ],
     ...listProblems('outdated', true),
     ...listProblems('without rules', false),
+    ...(status.notCovered ?? []).map(({ detail, todo }, index): Row => [
+      index === 0 ? 'not covered' : '',
+      `${detail}; ${todo}`,
+    ]),
   ];
-  return formatTwoColumns(rows.map(([label, text]) => [label, text && escapeControls(text)]));
+  return formatFields(rows.map(([label, text]) => [label, text && escapeControls(text)]));
 }
 
 function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }: ShownStatus): readonly Row[] {
@@ -117,7 +132,7 @@ function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }
   return [
     ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
     ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to settle: mandate inbox --unknown`],
-    // A stopped Mandate hears of no call and of no end, so it cannot know who still works.
+    // A stopped Mandate may miss the end of a session, so it cannot know who still works.
     ...listRows(
       isStopped && working.length > 0 ? 'last seen' : 'working',
       working,
@@ -139,7 +154,8 @@ function listRows(label: string, lines: readonly string[], command: string): rea
   return shown.map((line, index) => [index === 0 ? label : '', line]);
 }
 
-function describeRules({ file, isShadow, faults, isKept }: ShownStatus['rules']): string {
+function describeRules({ file, goneFile, isShadow, faults, isKept }: ShownStatus['rules']): string {
+  if (goneFile !== undefined) return `${file ?? 'built-in'}, and the restrictions of ${goneFile}`;
   if (file === undefined) return 'built-in. Create a rules file with: mandate init';
   if (faults !== undefined)
     return `${isKept ? 'the last good version' : 'built-in'}, because ${file} has mistakes. See them with: mandate doctor`;

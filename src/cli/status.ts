@@ -17,11 +17,14 @@ import { listBypasses } from '../judge/line-conflicts.ts';
 import { describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
 import { describeSource } from '../policy/rule-source.ts';
 import { withReader } from './access/reader.ts';
-import { findMissingStorePath } from './access/store.ts';
+import { createStoreForHooks, findMissingStorePath } from './access/store.ts';
+import { listGone } from './agent/check/gone.ts';
+import { listCoverageGaps } from './agent/check/coverage.ts';
 import { listClientHooks } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
+import { hasLocalCalls } from './agent/import-calls.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
-import { findStartingServerPid } from './agent/start-in-background.ts';
+import { findStartingServerPid, mayStartServer } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
 import { EXIT } from './errors.ts';
 import { listOutages, type Outage } from './operations/outages.ts';
@@ -52,7 +55,11 @@ export function addStatusCommand(program: Command): void {
       const { agents = [] } = (await readRulesInForce(config).catch(() => undefined)) ?? {};
       const status = {
         ...(await readServer(config, activity, running)),
-        outages: [...(await listOutages(config, { page: running?.page, globalStop, gap })), ...listLostRules(agents)],
+        outages: [
+          ...(await listOutages(config, { page: running?.page, globalStop, gap })),
+          ...listLostRules(agents),
+          ...listGone(process.cwd(), config.dataFolder),
+        ],
         ...activity,
         ...readRules(config),
         agents: agents.map(({ agent, source }) => ({
@@ -73,7 +80,7 @@ async function readServer(
   config: Config,
   { error }: Activity,
   running: RunningServer | undefined,
-): Promise<Pick<ShownStatus, 'server' | 'page' | 'shared'>> {
+): Promise<Pick<ShownStatus, 'server' | 'page' | 'shared' | 'startsOnDemand'>> {
   const shared = running && readSharingState(config.dataFolder, running.pid)?.url;
   const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page, shared });
   if (!isNoServerConfigured(process.env)) return { server: error === undefined ? 'running' : 'unreachable', ...page };
@@ -82,13 +89,15 @@ async function readServer(
   if (findStartingServerPid(hookFolder) !== undefined) return { server: 'starting' };
   if (findRunningHookServer(hookFolder) !== undefined) return { server: 'unreachable' };
   // `mandate run` starts a server without the page.
-  return { server: (await findDevServer(config)) === undefined ? 'stopped' : 'running' };
+  if ((await findDevServer(config)) !== undefined) return { server: 'running' };
+  return { server: 'stopped', ...(mayStartServer(hookFolder) && { startsOnDemand: true }) };
 }
 
 async function readActivity(
   config: Config,
 ): Promise<Activity & { readonly globalStop?: GlobalStop | undefined; readonly gap?: Gap | undefined }> {
   const none = { requests: [], sessions: [], runs: [], pauses: [], unknowns: 0 };
+  if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
     const who = await resolveCurrentPerson();
@@ -139,23 +148,27 @@ function listRuleProblems(rules: RuleSet): string[] | undefined {
   return all.length === 0 ? undefined : all;
 }
 
-function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients'> {
+function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients' | 'notCovered'> {
   const [folder, home] = [process.cwd(), getHomeFolder()];
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
-  const { rules, faults, isKept } = loadHookRules(folder, dataFolder);
+  const { rules, faults, isKept, goneFile } = loadHookRules(folder, dataFolder);
   const hooks = listClientHooks({ project, home, dataFolder }, file === undefined ? undefined : rules);
   const clients = hooks.map(({ client, fault, isUnused }) => ({
     client,
-    hasHook: fault === undefined || fault.kind === 'outdated',
+    hasHook: fault === undefined || fault.kind === 'outdated' || fault.kind === 'orphaned',
     ...(fault !== undefined && !isUnused && { problem: `${fault.detail}; ${fault.todo}` }),
   }));
-  const off = hooks.some(({ place }) => place !== undefined) ? describeRulesOff(rules) : undefined;
+  const hooked = hooks.filter(({ place }) => place !== undefined).map(({ client }) => client);
+  // People who use no hooks expect no coding client to be under rules.
+  const gaps = hooked.length === 0 ? [] : listCoverageGaps(home, hooked);
+  const off = hooked.length > 0 ? describeRulesOff(rules) : undefined;
   return {
     rules: {
       isShadow: rules.isShadow,
-      ...omitUndefined({ file, faults, isKept, off, problems: listRuleProblems(rules) }),
+      ...omitUndefined({ file, goneFile, faults, isKept, off, problems: listRuleProblems(rules) }),
     },
     clients,
+    ...(gaps.length > 0 && { notCovered: gaps }),
   };
 }

@@ -1,6 +1,7 @@
 import type { InboxItem } from '../client.ts';
 import { parseDurationToSeconds as parseSeconds } from '../contract/duration.ts';
 import { requestText as textOf, type PlaceInRun } from '../policy/approval/request-text.ts';
+import { formatFields, type Cell } from './output.ts';
 
 const UNITS = [
   [86_400_000, 'd'],
@@ -23,6 +24,11 @@ export function formatDuration(milliseconds: number): string {
   return parts.join(' ') || '0 s';
 }
 
+/** Shortens a formatted duration: `2 h` for `2 h 5 min`. */
+export function keepLargestUnit(duration: string): string {
+  return duration.split(' ', 2).join(' ');
+}
+
 /** Returns undefined for text that is not a duration of more than zero. */
 export function parsePositiveDurationToMs(text: string): number | undefined {
   const count = parseSeconds(text) ?? 0;
@@ -39,6 +45,22 @@ export function formatLocalTime(iso: string): string {
   return new Date(iso).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 }
 
+/** Returns a time for a table. Its short form has the minute, or the day if it is in another year. */
+export function toTimeCell(iso: string): Exclude<Cell, string> {
+  const time = new Date(iso);
+  const rest: Intl.DateTimeFormatOptions =
+    time.getFullYear() === new Date().getFullYear()
+      ? { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' }
+      : { year: 'numeric' };
+  return {
+    text: formatLocalTime(iso),
+    // Formatting a time is slow, and a pipe never needs this form.
+    get short() {
+      return time.toLocaleString(undefined, { month: 'short', day: 'numeric', ...rest });
+    },
+  };
+}
+
 /** Formats the times in a message that programs read too. A time in an id or in quotes stays. */
 export function localizeTimes(message: string): string {
   return message.replaceAll(/(?<=\b(?:at|since|until|deadline) )\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}Z/g, (iso) =>
@@ -53,6 +75,6 @@ export function formatMoment(iso: string, now = Date.now()): string {
 }
 
 /** Formats a request with local times. */
-export function formatRequest(item: InboxItem, place: PlaceInRun = {}): string {
-  return textOf(item, formatMoment, place);
+export function formatRequest(item: InboxItem, place: PlaceInRun = {}, width = Infinity): string {
+  return textOf(item, formatMoment, place, (rows) => formatFields(rows, width));
 }

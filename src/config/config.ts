@@ -21,6 +21,7 @@ import {
 import { findDataFolder } from './data-folder.ts';
 import { readConfigFile, getDefaultFileSettings, type ConfigFile } from './file.ts';
 import { expandHome } from '../files/home.ts';
+import { HOOK_FOLDER } from '../judge/hook/folder.ts';
 import type { StoreLocation } from '../store/open.ts';
 import { isServiceVariable } from './kubernetes.ts';
 import type { LogLevel, LogSettings } from './log.ts';
@@ -147,6 +148,8 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     cacheFolder: getCacheFolder(env),
     /** Whether commands use the Temporal server and the workers of this machine. */
     isLocal: isNoServerConfigured(env),
+    /** The path of the configuration file. Default: none. */
+    configFile: variables.MANDATE_CONFIG && path.resolve(variables.MANDATE_CONFIG),
     /** The rules for the calls of agents with a key. Default: the nearest `mandate.rules.yaml`. */
     rulesFile: variables.MANDATE_RULES === undefined ? undefined : path.resolve(variables.MANDATE_RULES),
     /** Address of a PostgreSQL database. Default: a SQLite file in the data folder. */
@@ -245,7 +248,8 @@ function parseSwitch(text: 'yes' | 'no' | undefined): boolean | undefined {
 }
 
 export function getStoreLocation({ dataFolder, databaseUrl: url, preparesStatements }: Config): StoreLocation {
-  return url === undefined ? { file: path.join(dataFolder, 'mandate.db') } : { url, preparesStatements };
+  const where = url === undefined ? { file: path.join(dataFolder, 'mandate.db') } : { url, preparesStatements };
+  return { ...where, hookFolder: path.join(dataFolder, HOOK_FOLDER) };
 }
 
 /** Returns the mail server's host, or the sender's domain in processes that cannot send mail. */

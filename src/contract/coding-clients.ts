@@ -20,8 +20,6 @@ interface Answers {
   readonly hasContext?: true;
   /** Set if the client shows a line that the hook prints while it waits. */
   readonly hasProgress?: true;
-  /** Set if the client runs a call after a failed hook, and has no setting against that. */
-  readonly ignoresFailure?: true;
 }
 
 /** How an agent could get around the hook of a client. */
@@ -70,6 +68,8 @@ export interface TaskFacts {
 /** The facts about a coding client. Its key in the table is the name of its program. */
 export interface CodingClient {
   readonly name: string;
+  /** The first version that the hook can rely on, if one is known, and what is wrong with earlier ones. */
+  readonly oldest?: { readonly version: string; readonly flaw: string };
   /** The folder with the user's settings. */
   readonly folder: Place;
   /** The folder with its login and sessions. Default: `folder`. */
@@ -107,6 +107,7 @@ const COMMON_ANSWERS: Answers = {
 const ROWS = {
   claude: {
     name: 'Claude Code',
+    oldest: { version: '2.1.295', flaw: 'it runs a call whose hook was killed or took too long' },
     folder: { path: '.claude', variables: { CLAUDE_CONFIG_DIR: '.claude' } },
     projectFolders: ['.claude'],
     sessionVariable: 'CLAUDE_PROJECT_DIR',
@@ -141,12 +142,13 @@ const ROWS = {
       ],
       hosts: ['api.anthropic.com', 'platform.claude.com', 'console.anthropic.com'],
       settings: ['settings.json'],
-      planTools: /^(?:Read|Grep|Glob)$/,
+      planTools: /^(?:Read|Grep|Glob|Skill|Agent)$/,
     },
   },
 
   codex: {
     name: 'Codex',
+    oldest: { version: '0.154.0', flaw: 'it does not tell hooks in which folder a command runs' },
     folder: { path: '.codex', variables: { CODEX_HOME: '.codex' } },
     projectFolders: ['.codex'],
     hookFile: 'hooks.json',
@@ -176,6 +178,7 @@ const ROWS = {
 
   gemini: {
     name: 'Gemini CLI',
+    oldest: { version: '0.26.0', flaw: 'it runs no hooks by default' },
     folder: { path: '.gemini', variables: { GEMINI_CLI_HOME: '' } },
     otherSettings: [
       { path: '.gemini/settings.json', variables: { GEMINI_CLI_SYSTEM_SETTINGS_PATH: '.gemini/settings.json' } },
@@ -188,7 +191,6 @@ const ROWS = {
     answers: {
       refuse: (reason) => ({ decision: 'deny', reason }),
       keepWorking: (reason) => ({ decision: 'deny', reason }),
-      ignoresFailure: true,
     },
     guards: {
       files: [
@@ -340,6 +342,29 @@ const ROWS = {
       programs: /^cursor-agent$/,
       args: /^--config-dir/,
       variables: ['CURSOR_CONFIG_DIR'],
+    },
+  },
+
+  grok: {
+    name: 'Grok Build',
+    folder: { path: '.grok', variables: { GROK_HOME: '.grok' } },
+    projectFolders: ['.grok'],
+    hookFile: 'hooks/mandate.json',
+    attended: 'with a terminal',
+    loginFiles: ['auth.json'],
+    notes: /\/\.grok\/(?:memory|sessions)\//,
+    answers: { ...COMMON_ANSWERS, hasContext: true },
+    guards: {
+      files: [
+        [
+          /\/\.grok(?:\/(?:hooks(?:\/.*)?|disabled-hooks|(?:config|managed_config|requirements)\.toml))?$/i,
+          'the hooks and permissions of Grok Build',
+        ],
+      ],
+      programs: /^grok$/,
+      // It has no option that skips hooks.
+      args: /(?!)/,
+      unrestricted: 'grok --always-approve|--yolo',
     },
   },
 } satisfies Readonly<Record<string, CodingClient>>;

@@ -15,3 +15,5 @@ export const MCP_SETTINGS: readonly string[] = [
 /** In the stored settings of a server, these stand for the project's folder and its name, which may change. */
 export const PROJECT_PATH = '${project.path}';
 export const PROJECT_NAME = '${project.name}';
+/** Stands for a `$` that begins no variable. */
+export const DOLLAR_SIGN = '${dollar.sign}';

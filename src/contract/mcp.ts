@@ -15,25 +15,41 @@ export interface OAuthSettings {
   readonly clientId?: string;
   readonly clientSecret?: string;
   readonly scope?: string;
+  /** The audience of the token, in place of the one that the server names. */
+  readonly resource?: string;
   readonly redirectUrl?: string;
 }
 
+/** The time limits that the settings of a client have for a server. */
+interface ClientLimits {
+  readonly startSeconds?: number;
+  readonly callSeconds?: number;
+}
+
 /** How to start or reach an MCP server. */
-export type Launch =
-  | {
-      readonly command: string;
-      readonly args: readonly string[];
-      readonly env: Texts;
-      readonly cwd?: string;
-      readonly envFile?: string;
-    }
-  | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean; readonly oauth?: OAuthSettings };
+export type Launch = ClientLimits &
+  (
+    | {
+        readonly command: string;
+        readonly args: readonly string[];
+        readonly env: Texts;
+        readonly cwd?: string;
+        readonly envFile?: string;
+      }
+    | {
+        readonly url: string;
+        readonly headers: Texts;
+        readonly isSse?: boolean;
+        /** False if the settings forbid a sign-in. */
+        readonly oauth?: OAuthSettings | false;
+      }
+  );
 
 /** Applies a function to each text of a server's settings. */
-export function mapTexts(launch: Launch, change: (text: string) => string): Launch {
-  return JSON.parse(JSON.stringify(launch), (_, value: unknown) =>
+export function mapTexts<Settings>(settings: Settings, change: (text: string) => string): Settings {
+  return JSON.parse(JSON.stringify(settings), (_, value: unknown) =>
     typeof value === 'string' ? change(value) : value,
-  ) as Launch;
+  ) as Settings;
 }
 
 /** A server behind the relay. */

@@ -50,7 +50,7 @@ export interface RunsQuery {
   readonly after?: Pick<RunState, 'startedAt' | 'runId'> | undefined;
   /** Default: all. */
   readonly only?: RunFilter | undefined;
-  /** Text in the pipeline's name or the run's id, ignoring case. */
+  /** Text in the pipeline's name, the task or the run's id, ignoring case. */
   readonly search?: string | undefined;
 }
 

@@ -1,4 +1,5 @@
-import { toGlobRegExpSource } from './glob.ts';
+import { cacheByText } from './cache-by-text.ts';
+import { compileGlob } from './glob.ts';
 
 // The one grammar in which rules, approval rules, limits and pauses name tools.
 
@@ -33,13 +34,23 @@ export function listToolGlobs(pattern: string): string[] {
  * every server. Unless the pattern `allows`, case is ignored, and each reading of an ambiguous name counts.
  */
 export function matchesTool(pattern: string, tool: string, { allows = false } = {}): boolean {
-  // The name of a tool may itself contain a comma.
-  const globs = [...listToolGlobs(pattern), ...pattern.split('|')];
-  const spellings = listSpellings(tool);
+  const { globs, namesServer } = parsePattern(pattern);
+  const { spellings, readings } = parseTool(tool);
   if (allows) return spellings.some((name) => matchesName(globs, name, true));
-  const widened = [...globs, ...globs.flatMap((glob) => listLooseGlobs(glob, tool))];
-  return [...spellings, ...listSplits(tool)].some((name) => matchesName(widened, name, false));
+  const widened = namesServer ? [...globs, ...globs.flatMap((glob) => listLooseGlobs(glob, tool))] : globs;
+  return readings.some((name) => matchesName(widened, name, false));
 }
+
+const parsePattern = cacheByText((pattern) => {
+  // The name of a tool may itself contain a comma.
+  const globs = [...new Set([...listToolGlobs(pattern), ...pattern.split('|')])];
+  return { globs, namesServer: globs.some((glob) => toServerName(glob).includes('/')) };
+});
+
+const parseTool = cacheByText((tool) => {
+  const spellings = listSpellings(tool);
+  return { spellings, readings: [...spellings, ...listSplits(tool)] };
+});
 
 const MAX_SPLITS = 10;
 
@@ -61,17 +72,11 @@ function listLooseGlobs(glob: string, tool: string): string[] {
   return server.includes('*') || toServerName(tool).includes('/') ? [] : [`${server}_${name}`, `${server}-${name}`];
 }
 
-const COMPILED = new Map<string, RegExp>();
-const MAX_COMPILED = 5_000;
+const compileExactName = cacheByText((glob) => compileGlob(glob, { isCaseSensitive: true, isInAnyFolder: true }));
+const compileLooseName = cacheByText((glob) => compileGlob(glob, { isInAnyFolder: true }));
 
 /** Returns whether one of the globs matches a tool or a path, with or without its server or folders. */
 export function matchesName(globs: readonly string[], name: string, isCaseSensitive: boolean): boolean {
-  const key = [isCaseSensitive, ...globs].join('|');
-  let pattern = COMPILED.get(key);
-  if (pattern === undefined) {
-    pattern = new RegExp(`^(?:.*/)?(?:${globs.map(toGlobRegExpSource).join('|')})$`, isCaseSensitive ? 's' : 'is');
-    if (COMPILED.size >= MAX_COMPILED) COMPILED.clear();
-    COMPILED.set(key, pattern);
-  }
-  return pattern.test(name);
+  const compile = isCaseSensitive ? compileExactName : compileLooseName;
+  return globs.some((glob) => compile(glob).test(name));
 }

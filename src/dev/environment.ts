@@ -59,8 +59,10 @@ async function connectToConfiguredServer(env: NodeJS.ProcessEnv, extensions: Ext
   try {
     return { ...(await connectToTemporal(connectionOptions, namespace, extensions)), address, source: 'given' };
   } catch (cause) {
+    const { explainTlsRefusal } = await import('../temporal/tls-refusal.ts');
     throw new NoServer(
       explainRefusal(cause, address) ??
+        (await explainTlsRefusal(address, connectionOptions.tls)) ??
         `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
       { cause },
     );

@@ -5,6 +5,7 @@ import type { PushTarget } from '../contract/agent/delivery.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
 import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
+import { omitPersonalFiles } from './personal-files.ts';
 import { addAccess, listBranches, readPushUrl, readRemoteUrl, type Branches } from './remote.ts';
 
 interface Wanted {
@@ -215,7 +216,10 @@ export async function listWarnings(folder: string, found: FoundBase, options: Gi
     count(commit, `refs/remotes/${start}`),
     askGit(['submodule', 'status', '--', ':/'], checkout),
   ]);
-  const changed = splitEntries(status.stdout.toString()).map((entry) => entry.slice('XY '.length));
+  const changed = omitPersonalFiles(
+    folder,
+    splitEntries(status.stdout.toString()).map((entry) => entry.slice('XY '.length)),
+  );
   const commits = (number: number): string => (number === 1 ? '1 commit' : `${number} commits`);
   const isElsewhere = current !== undefined && current !== branch && mergesInto === undefined;
   const empty = [...submodules.matchAll(/^-\w+ (.+)$/gm)].map(([, name = '']) => name);

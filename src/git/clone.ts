@@ -109,6 +109,13 @@ async function copyBase(folder: string, base: Clone['base'], gitFolder: string, 
       if ((await askGit(['cat-file', '-e', each.commit], own)) !== undefined) continue;
       await fetchCommit(each, history, { ...own, ...(await addAccess(folder, each.remote, options)) });
     }
+    // A merge needs the commit at which the branches parted, which a shallow checkout may lack.
+    for (const depth of ['recent', 'unshallow'] as const) {
+      if (branches.length === 1 || !existsSync(path.join(gitFolder, 'shallow'))) return;
+      if ((await askGit(['merge-base', ...commits], own)) !== undefined) return;
+      for (const each of branches)
+        await fetchCommit(each, depth, { ...own, ...(await addAccess(folder, each.remote, options)) });
+    }
   };
   let tags: Ref[] = [];
   try {

@@ -1,12 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Base } from '../contract/agent/change.ts';
+import type { Base, Merge } from '../contract/agent/change.ts';
 import { readOptionalText } from '../files/read-file.ts';
 import { readAuthor, signOff, writeCommit } from './author.ts';
+import { nameSome } from './base.ts';
 import { createDiff, digestOfBytes, listChanges, SUBMODULE, type TreeEntry } from './diff.ts';
 import { git, gitBytes, GitError, type GitCall, type GitOptions } from './git.ts';
 import { findPlainLfsFile } from './lfs.ts';
+import { findMerge, listUnresolved } from './merge.ts';
 import { BUNDLE_BRANCH, inGitFolder, objectFormatOf } from './repository.ts';
 import { treeDigest, type Workspace } from './tree.ts';
 
@@ -37,6 +39,7 @@ interface Committed {
   readonly removed: number;
   readonly bundleFile: string;
   readonly diffFile: string;
+  readonly merge?: Merge;
 }
 
 const MAX_FILES = 3_000;
@@ -45,16 +48,22 @@ const MAX_MB = 100;
 
 /**
  * Makes one commit on the base from the files of a clone, and writes its bundle and diff. Returns undefined if nothing
- * changed. The same files and message give the same commit again.
+ * changed. The same files and message give the same commit again. If the agent has merged, it is a merge commit, and its
+ * diff has what differs from git's own merge.
  */
 export async function commitTree(work: Work, options: GitOptions): Promise<Committed | undefined> {
   const { base, into, replaces } = work;
   const own = inGitFolder(work.gitFolder, options);
-  const tree = await treeDigest(work, options);
-  if (tree === (await git(['rev-parse', `${base.commit}^{tree}`], own))) return undefined;
-  const changes = await listChanges(base.commit, tree, own);
+  const merged = await findMerge(base, work.tree, own);
+  const tree = await treeDigest({ ...work, checkedOut: merged?.tree }, options);
+  const before = merged?.tree ?? (await git(['rev-parse', `${base.commit}^{tree}`], own));
+  if (tree === before && merged === undefined) return undefined;
+  const unresolved = merged === undefined ? [] : await listUnresolved(tree, base.commit, merged, own);
+  if (unresolved.length > 0)
+    throw refuse(`The merge has left conflict markers in ${nameSome(unresolved)}. Resolve these conflicts.`, work);
+  const changes = await listChanges(before, tree, own);
   await requireDeliverable(tree, changes, work, own);
-  const { bytes, ...counts } = await createDiff(base.commit, tree, own).catch((error: unknown) => {
+  const { bytes, ...counts } = await createDiff(before, tree, own).catch((error: unknown) => {
     throw error instanceof GitError ? refuse(error.message, work) : error;
   });
 
@@ -62,14 +71,17 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   const given = work.message.replaceAll('\0', '').trim();
   const complete = work.isSignedOff ? await signOff(given, author, own) : given;
   const message = (await work.accept?.({ message: complete, files: changes, diff: bytes })) ?? complete;
-  const commit = await recallCommit(`${tree} ${replaces ?? ''}\n${message}`, work.gitFolder, async () =>
-    writeCommit({ tree, parents: [base.commit], message, author }, await dateAfter(replaces, own)),
+  const parents = merged === undefined ? [base.commit] : [base.commit, merged.commit];
+  const content = `${[tree, replaces ?? '', ...parents.slice(1)].join(' ')}\n${message}`;
+  const commit = await recallCommit(content, work.gitFolder, async () =>
+    writeCommit({ tree, parents, message, author }, await dateAfter(replaces, own)),
   );
   const files = { bundleFile: path.join(into, 'change.bundle'), diffFile: path.join(into, 'change.diff') };
   await mkdir(into, { recursive: true });
   await writeFile(files.diffFile, bytes);
-  await writeFile(files.bundleFile, await createBundle(base.commit, commit, own));
-  return { commit, message, isSigned: author.signing !== undefined, ...counts, ...files };
+  await writeFile(files.bundleFile, await createBundle(parents, commit, own));
+  const merge = merged && { merge: { branch: merged.branch, commit: merged.commit, conflicts: merged.conflicts } };
+  return { commit, message, isSigned: author.signing !== undefined, ...counts, ...files, ...merge };
 }
 
 async function requireDeliverable(
@@ -138,9 +150,11 @@ async function recallCommit(content: string, gitFolder: string, make: () => Prom
 }
 
 /** Returns a bundle of one commit. `git bundle create` would need a branch, whose lock can outlive a killed process. */
-async function createBundle(base: string, commit: string, own: GitCall): Promise<Buffer> {
-  const header = `# v3 git bundle\n@object-format=${objectFormatOf(commit)}\n-${base} base\n${commit} refs/heads/${BUNDLE_BRANCH}\n\n`;
+async function createBundle(parents: readonly string[], commit: string, own: GitCall): Promise<Buffer> {
+  const needed = parents.map((parent) => `-${parent} base\n`).join('');
+  const header = `# v3 git bundle\n@object-format=${objectFormatOf(commit)}\n${needed}${commit} refs/heads/${BUNDLE_BRANCH}\n\n`;
   // With one thread, the pack is the same each time.
   const args = ['pack-objects', '--quiet', '--revs', '--stdout', '--threads=1'];
-  return Buffer.concat([Buffer.from(header), await gitBytes(args, { ...own, input: `${commit}\n^${base}\n` })]);
+  const input = `${[commit, ...parents].join('\n^')}\n`;
+  return Buffer.concat([Buffer.from(header), await gitBytes(args, { ...own, input })]);
 }

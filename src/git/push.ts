@@ -4,13 +4,20 @@ import { pushRemoteOf } from '../policy/agent/delivery.ts';
 import { refuseDefaultBranch } from './base.ts';
 import { createDiff, digestOfBytes } from './diff.ts';
 import { askGit, GitError, tryGit, type GitCall, type GitOptions, type GitResult } from './git.ts';
-import { addAccess, fetchCommit, listBranches, type Branches } from './remote.ts';
+import { isAncestor, mergeCommits } from './merge.ts';
+import { addAccess, fetchCommit, findTip, listBranches, type Branches } from './remote.ts';
 import { unbundle, withGitFolder } from './repository.ts';
 
 interface Push extends PushTarget, Pick<PushPayload, 'base' | 'commit' | 'diff' | 'isFollowUp'> {
   readonly bundleFile: string;
   /** The remote that has the base, and the access to it, if the push goes to another. */
   readonly upstream?: { readonly remote: string; readonly options: GitOptions } | undefined;
+  /** The second parent of a merge commit, with the branch that has it and the access to its remote. */
+  readonly merged?: MergedTip | undefined;
+}
+
+interface MergedTip extends Pick<Base, 'remote' | 'branch' | 'commit'> {
+  readonly options: GitOptions;
 }
 
 interface Destination {
@@ -95,23 +102,38 @@ export async function hasCommit(remote: string, tip: string, commit: string, opt
   if (tip === commit) return true;
   return withGitFolder(commit, options, async (own) => {
     await fetchCommit({ remote, commit: tip }, 'recent', own);
-    return (await askGit(['merge-base', '--is-ancestor', commit, tip], own)) !== undefined;
+    return isAncestor(commit, tip, own);
   });
 }
 
-/** The base comes from the remote, so that the bundle can add nothing but its one commit. */
-async function loadCommit({ remote, base, commit, diff, bundleFile, upstream }: Push, own: GitCall): Promise<void> {
-  if (upstream === undefined) await fetchCommit({ remote, commit: base }, 'none', own);
+/** The parents come from the remote, so that the bundle can add nothing but its one commit. */
+async function loadCommit(push: Push, own: GitCall): Promise<void> {
+  const { remote, base, commit, diff, bundleFile, upstream, merged } = push;
+  if (upstream === undefined) await fetchCommit({ remote, commit: base }, merged ? 'whole' : 'none', own);
   // A fork may be any number of commits behind, and then needs them too.
   else
     await fetchCommit({ remote: upstream.remote, commit: base }, 'whole', { ...own, config: upstream.options.config });
+  if (merged !== undefined) await loadMerged(merged, own);
+  // Before the bundle is opened, which could otherwise supply objects for the merge.
+  const before = merged === undefined ? base : (await mergeCommits(base, merged.commit, own)).tree;
   await unbundle(bundleFile, own);
-  if ((await askGit(['rev-list', '--parents', '--max-count=1', commit, '--'], own)) !== `${commit} ${base}`) {
+  const expected = [commit, base, merged?.commit].filter(Boolean).join(' ');
+  if ((await askGit(['rev-list', '--parents', '--max-count=1', commit, '--'], own)) !== expected) {
     throw new GitError(`The bundle does not have ${commit} as the only commit on the base ${base}. Start a new run.`);
   }
-  if (digestOfBytes((await createDiff(base, commit, own)).bytes) !== diff) {
+  if (digestOfBytes((await createDiff(before, commit, own)).bytes) !== diff) {
     throw new GitError(`The diff that approvers saw is not that of the commit ${commit}. Start a new run.`);
   }
+}
+
+/** A merge must not bring back commits that were removed from the merged branch, such as one with a secret. */
+async function loadMerged({ remote, branch, commit, options }: MergedTip, own: GitCall): Promise<void> {
+  const tip = await findTip(remote, branch, options);
+  if (tip !== undefined) await fetchCommit({ remote, commit: tip }, 'whole', { ...own, config: options.config });
+  if (tip !== undefined && (await isAncestor(commit, tip, own))) return;
+  throw new GitError(
+    `The branch ${branch} of ${remote} no longer has the merged commit ${commit.slice(0, 12)}, and the push would bring it back. Start a new run.`,
+  );
 }
 
 /** A dry run signs in like a push, but sends nothing. Its failure is therefore certain, unlike that of a push. */

@@ -12,7 +12,8 @@ export interface Branches {
 }
 
 const ANSWER_SECONDS = 45;
-const RECENT_COMMITS = 200;
+// `unshallow` also completes a history that was cut before. Git's option of that name fails if there is none.
+const DEPTHS = { none: 1, recent: 200, whole: undefined, unshallow: 2 ** 31 - 1 };
 const ACCESS_SETTING = /^(?:(?:credential|http|url|ssh)\.|core\.sshcommand\n)/;
 
 /** Returns the address of a checkout's remote, with its credentials. */
@@ -119,11 +120,11 @@ export async function findTip(remote: string, branch: string, options: GitOption
 /** Fetches a commit into the repository of the call. Throws if the remote does not have it. */
 export async function fetchCommit(
   { remote, commit }: { readonly remote: string; readonly commit: string },
-  history: 'whole' | 'recent' | 'none',
+  history: keyof typeof DEPTHS,
   repository: GitCall,
 ): Promise<void> {
   const call = { ...repository, asUser: true, variables: { GIT_DIR: repository.cwd } };
-  const depth = history === 'whole' ? [] : [`--depth=${history === 'none' ? 1 : RECENT_COMMITS}`];
+  const depth = history === 'whole' ? [] : [`--depth=${DEPTHS[history]}`];
   const args = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...depth, '--', remote, commit];
   // Older versions of the protocol only give out the tips of branches, and the branch may have moved.
   const { ok, said } = await tryGit(args, { ...call, config: [...(call.config ?? []), ['protocol.version', '2']] });

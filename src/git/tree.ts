@@ -9,16 +9,23 @@ export interface Workspace {
   readonly gitFolder: string;
   /** The result of `treeDigest` after the set-up. Files that have not changed since count as those of the base. */
   readonly setUp?: string | undefined;
+  /** The tree or commit that git has checked out over the base, such as a merge. Its files count even if they are ignored. */
+  readonly checkedOut?: string | undefined;
 }
 
 /** Stores the files of a clone that git does not ignore, and returns the id of their tree. Never reads the clone's `.git`. */
-export async function treeDigest({ tree, gitFolder, setUp }: Workspace, options: GitOptions): Promise<string> {
+export async function treeDigest(
+  { tree, gitFolder, setUp, checkedOut }: Workspace,
+  options: GitOptions,
+): Promise<string> {
   const own = inGitFolder(gitFolder, options);
   const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(tree) };
   return withIndex({ ...own, cwd: tree, variables }, async (call, index) => {
     await cp(path.join(gitFolder, 'index'), index, { preserveTimestamps: true });
+    if (checkedOut !== undefined)
+      await setEntries((await listChanges('HEAD', checkedOut, call)).map(formatEntry), call);
     await addFiles(call);
-    if (setUp !== undefined) await dropSetUp(setUp, call);
+    if (setUp !== undefined) await dropSetUp(setUp, checkedOut ?? 'HEAD', call);
     return git(['write-tree'], call);
   });
 }
@@ -41,7 +48,7 @@ export async function listRewritten(
   options: GitOptions,
 ): Promise<string[]> {
   const own = inGitFolder(checkout.gitFolder, options);
-  const now = await treeDigest({ ...checkout, setUp: undefined }, options);
+  const now = await treeDigest({ ...checkout, setUp: undefined, checkedOut: commit }, options);
   const bySetUp = new Set((await listChanges('HEAD', checkout.setUp, own)).map(({ name }) => name));
   const changed = (await listChanges(now, commit, own)).filter(
     ({ name, mode }) => Number(mode) !== 0 && !bySetUp.has(name),
@@ -93,15 +100,19 @@ async function addFiles(call: GitCall): Promise<void> {
   );
 }
 
-/** Restores the base's version of each file that the set-up changed and the agent did not. */
-async function dropSetUp(setUp: string, call: GitCall): Promise<void> {
-  const byAgent = await listChanges(setUp, await git(['write-tree'], call), call);
-  const touched = new Set(byAgent.map(({ name }) => name));
-  const restored = (await listChanges(setUp, 'HEAD', call)).filter(({ name }) => !touched.has(name));
-  await setEntries(
-    restored.map(({ mode, id, name }) => `${mode} ${id}\t${name}`),
-    call,
+/** Restores the original version of each file that the set-up changed and the agent did not. */
+async function dropSetUp(setUp: string, original: string, call: GitCall): Promise<void> {
+  const listNames = async (to: string): Promise<Set<string>> =>
+    new Set((await listChanges(setUp, to, call)).map(({ name }) => name));
+  const [byAgent, bySetUp] = await Promise.all([listNames(await git(['write-tree'], call)), listNames('HEAD')]);
+  const restored = (await listChanges(setUp, original, call)).filter(
+    ({ name }) => bySetUp.has(name) && !byAgent.has(name),
   );
+  await setEntries(restored.map(formatEntry), call);
+}
+
+function formatEntry({ mode, id, name }: TreeEntry): string {
+  return `${mode} ${id}\t${name}`;
 }
 
 async function setEntries(entries: readonly string[], call: GitCall): Promise<void> {

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { cacheByText } from '../contract/cache-by-text.ts';
 
 const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[^\s()]/gs;
 
@@ -6,7 +6,7 @@ const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[^\s()]/gs;
  * Returns the name under which the uses of a budget are stored. It ignores the spelling of the line: spaces, quotes,
  * parentheses, `100.0` for `100`, or `input["to"]` for `input.to`. A change here needs a migration.
  */
-export function toBudgetKey(name: string): string {
+export const toBudgetKey = cacheByText((name): string => {
   const plain = name.replaceAll(/\s*\[\s*(["'])([a-z_]\w*)\1\s*\]/gi, '.$2').replaceAll(/\bmcp__(\S+?)__/g, '$1/');
   return (plain.match(TOKEN) ?? [])
     .flatMap((token) => {
@@ -14,10 +14,12 @@ export function toBudgetKey(name: string): string {
       return /^\d+\.\d+$/.test(token) ? String(Number(token)) : token.split(/(\.)/).filter((part) => part !== '');
     })
     .join(' ');
-}
+});
 
 /** Returns a short stand-in for a key, because conditions can be long. */
 export function digestBudgetKey(key: string): string {
+  // Loaded on demand, because a hook must start fast.
+  const { createHash } = process.getBuiltinModule('node:crypto');
   return createHash('sha256').update(key).digest('base64url').slice(0, 11);
 }
 

@@ -72,12 +72,16 @@ function measure(
     return `${sum} is not a number from 0 to ${MAX_BUDGET}`;
   const amount = Math.round(given * 1e6);
   if (by === undefined) return { amount };
-  const value = read(by);
-  // 42 and "42" are one customer, and so are "ana" and "Ana ". Otherwise each spelling would have a whole budget.
-  const isPlain = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
-  const text = isPlain ? String(value).normalize('NFKC').trim().toLowerCase() : '';
+  const text = toBudgetPart(read(by));
   if (text === '') return `${by} is missing, or is not a single text or number`;
   return text.length > MAX_BY_LENGTH ? `${by} has more than ${MAX_BY_LENGTH} characters` : { amount, by: text };
+}
+
+/** Returns a value of `by` in the spelling that counts, or an empty text if it names no single customer. */
+export function toBudgetPart(value: unknown): string {
+  // 42 and "42" are one customer, and so are "ana" and "Ana ". Otherwise each spelling would have a whole budget.
+  const isPlain = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
+  return isPlain ? String(value).normalize('NFKC').trim().toLowerCase() : '';
 }
 
 /** Returns the limit of one of a line's budgets. */

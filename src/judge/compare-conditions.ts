@@ -1,6 +1,6 @@
 import { parse, type ASTNode } from '@marcbachmann/cel-js';
+import { cacheByText } from '../contract/cache-by-text.ts';
 import type { Implies } from './cover.ts';
-import { cacheByText } from './pattern.ts';
 
 type Constant = string | number | boolean | null;
 

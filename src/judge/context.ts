@@ -9,6 +9,19 @@ export interface Repository {
 /** Runs git in a folder and returns its output, or undefined if it fails or takes too long. */
 export type AskGit = (folder: string, args: readonly string[]) => string | undefined;
 
+/** The session of an agent, as far as it tells the agent's own work from earlier work. */
+export interface SessionStart {
+  readonly atMs: number;
+  /** Returns whether git had no copy of a file's content at that time. Takes a path without symbolic links. */
+  readonly wasUnsaved: (path: string) => boolean;
+}
+
+/** When a file or folder was created and last changed. */
+export interface FileTimes {
+  readonly bornMs: number;
+  readonly changedMs: number;
+}
+
 /** The machine and the project that a call would run in. */
 export interface Context {
   /** The folder of the project, which the agent may change. */
@@ -35,4 +48,8 @@ export interface Context {
   readonly resolveLinks?: (path: string) => string;
   /** Returns whether a file exists. Without this function, every file counts as existing. */
   readonly exists?: (path: string) => boolean;
+  /** Returns undefined for a path that holds no work: a missing or empty file, a link or a device. */
+  readonly readTimes?: (path: string) => FileTimes | undefined;
+  /** Without it, all work counts as the agent's own, as in the clone of a task. */
+  readonly session?: SessionStart;
 }

@@ -19,6 +19,10 @@ const SEVERAL_COMMANDS = 'each command of a call is judged alone; write one line
 const PIPE_TO_SHELL =
   'each command of a pipe is judged alone; for a download that a shell runs, write "rule: run-remote-script"';
 
+const SQL = 'SQL is no command; name the program that gets it, as in "psql *DROP TABLE*", or the rule drop-data';
+
+const FILE = 'it is read as a command; for a file, write "read:" or "write:" before it, and for a tool "tool:"';
+
 const IN_COMMANDS: readonly Cause[] = [
   [/(?:^|\s)[‐-―−]|[\w-][‐‑]\w/, 'it contains a typographic dash; type - or -- instead'],
   [/(?:^|[\s=])[‘’“”„]/, 'it contains typographic quotes; type " instead'],
@@ -29,14 +33,25 @@ const IN_COMMANDS: readonly Cause[] = [
   [/(?:^|\s)<[\w -]+>|\s(?:…|\.{3})$|\w…/, 'it contains a placeholder; write * for any text'],
   [/\S\s+\d?>|\s<(?:\s|$)/, 'a redirection is judged apart from its command; name the file with "write" or "read"'],
   [/\$\(|`/, 'a command inside another is judged alone; write one line for each command'],
+  [/^(?:drop|truncate|alter) (?:table|database|schema)\b|^delete from\b/i, SQL],
+  [/^(?:(?:\*\*|\.|~)\/)?(?:\.env\b[^\s/]*|[^\s>]*\.(?:pem|lock|json|ya?ml|toml|tfstate))$|^[^\s>]+\/$/, FILE],
+];
+
+const IN_FILES: readonly Cause[] = [
+  [/\\/, 'it contains a backslash; separate folders with /, also on Windows'],
+  [/(?:^|[|,]\s*)[.*][^\s|,/]+\s+[.*]/, 'a space does not separate files; separate them with |'],
 ];
 
 const IN_ALLOWED_COMMANDS: readonly Cause[] = [
   [/\s-\S*\*/, 'an option in allow or except cannot have a wildcard; write the option in full'],
-  [/^[^\s/]+:\*$/, 'only deny and ask read ":*" as any arguments; remove it'],
+  [
+    // The names of scripts have colons, as in `npm run test:*`. Those of subcommands do not.
+    /^(?:(?:git|gh|npm|docker|kubectl|terraform|cargo|go|pip3?) )?[^\s/]+:\*$/,
+    'only deny and ask read ":*" as any arguments; write " **" instead',
+  ],
 ];
 
-/** Returns why a pattern can never match what it seems to name, and how to correct it. */
+/** Returns why a pattern does not match what it seems to name, and how to correct it. */
 export function explainDeadLine({
   verdict,
   kind,
@@ -44,7 +59,11 @@ export function explainDeadLine({
 }: Pick<RuleLine, 'verdict' | 'kind' | 'text'>): string | undefined {
   if (kind === 'rule') return undefined;
   const cause = explainPermission(text, verdict === 'allow') ?? findCause(text, kind, verdict === 'allow');
-  return cause && `"${text.replaceAll(/\s+/g, ' ')}" never matches, because ${cause}`;
+  const quoted = `"${text.replaceAll(/\s+/g, ' ')}"`;
+  if (cause !== undefined) return `${quoted} never matches, because ${cause}`;
+  return kind === 'run' && /^[^\s>(]+\/\*+$/.test(text)
+    ? `${quoted} matches every command, because the folder of a program is ignored; name the programs, or write "tool:", "read:" or "write:" before it`
+    : undefined;
 }
 
 function explainPermission(text: string, allows: boolean): string | undefined {
@@ -61,10 +80,12 @@ function explainPermission(text: string, allows: boolean): string | undefined {
 
 function findCause(text: string, kind: RuleLine['kind'], allows: boolean): string | undefined {
   const pattern = unwrapPermission(text);
-  const isCommand = (findPermissionKind(text) ?? kind) === 'run';
+  const sort = findPermissionKind(text) ?? kind;
+  const isCommand = sort === 'run';
   const causes = [
     ...IN_ANY_PATTERN,
     ...(isCommand ? IN_COMMANDS : []),
+    ...(sort === 'read' || sort === 'write' ? IN_FILES : []),
     ...(isCommand && allows ? IN_ALLOWED_COMMANDS : []),
   ];
   // Within quotes, the signs of the shell are plain text.

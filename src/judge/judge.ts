@@ -4,16 +4,19 @@ import type { Context } from './context.ts';
 import { listFilesChangedByCommand, type FileChange } from './detect/changes.ts';
 import { findCatalogueCommands } from './detect/commands.ts';
 import { findDeletionByUnlistedProgram } from './detect/deletion.ts';
+import { findLostEarlierWork } from './detect/earlier-work.ts';
 import { findRemoteActivity } from './detect/elsewhere.ts';
 import { findGitRisks } from './detect/git.ts';
 import { findMandateBypass } from './detect/guardrails.ts';
 import { findRiskyHttpRequests } from './detect/http.ts';
 import { findLeakedSecrets } from './detect/leaks.ts';
+import { findLosses } from './detect/losses.ts';
 import { findBroadKill, findMachineDamage } from './detect/machine.ts';
 import { findMandateCommand } from './detect/mandate.ts';
 import { findRiskyFileChanges, judgeShellWrite } from './detect/paths.ts';
 import { findProductionChange } from './detect/production.ts';
 import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
+import { trackMoves } from './detect/removals.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
 import { ruleMatch, type RuleMatch } from './rules.ts';
@@ -26,6 +29,7 @@ import { translateWindowsScript } from './windows/translate.ts';
 const DETECTORS: readonly ((invocation: Invocation, context: Context) => readonly RuleMatch[])[] = [
   findUnseenProgram,
   findRiskyFileChanges,
+  findLosses,
   findMandateBypass,
   findMandateCommand,
   findGitRisks,
@@ -66,17 +70,21 @@ export function judgeCommand(command: string, context: Context): readonly Judged
     judged.push({ words, findings, ...files, reads, callers: simulator.callers });
   };
   const visitor: Visitor = {
-    onProgram: (invocation) =>
-      record(
-        invocation.words,
-        DETECTORS.flatMap((detect) => detect(invocation, context)),
-        { changes: listChanges(invocation, context), reads: listReads(invocation) },
-      ),
-    onFileWrite: (write) =>
-      record(['>', write.path], judgeShellWrite(write, context), {
+    onProgram: (invocation) => {
+      const findings = DETECTORS.flatMap((detect) => detect(invocation, context));
+      const reads = listReads(invocation);
+      for (const { path } of [...redirected, ...reads]) invocation.scope.effects.read.add(path);
+      trackMoves(invocation, context);
+      record(invocation.words, findings, { changes: listChanges(invocation, context), reads });
+    },
+    onFileWrite: (write) => {
+      const path = write.scope.resolvePath(write.path);
+      const lost = write.appends ? [] : findLostEarlierWork([{ path, how: 'overwrite' }], write.scope, context);
+      record(['>', write.path], [...judgeShellWrite(write, context), ...lost], {
         isWrite: true,
-        changes: [{ path: write.scope.resolvePath(write.path), how: write.appends ? 'append' : 'overwrite' }],
-      }),
+        changes: [{ path, how: write.appends ? 'append' : 'overwrite' }],
+      });
+    },
     onFileRead: (path) => void redirected.push({ path }),
     onUnreadablePart: (why) => record([], [ruleMatch('unreadable', why)]),
     // The shell does not run a script with a syntax error.

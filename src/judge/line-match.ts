@@ -4,7 +4,7 @@ import type { JudgedCommand } from './judge.ts';
 import { matchesCommand, matchesWholeCommand } from './pattern.ts';
 import { toPlainPattern } from './permission.ts';
 import { listReachedFiles } from './reached-files.ts';
-import { restrictsCommand } from './restriction.ts';
+import { matchesOtherSpelling } from './restriction.ts';
 import { listFileGlobs, namesFile, namesTool, type RuleLine } from './rule-line.ts';
 
 /** What one line decides about: a program, or a file that is changed or read. */
@@ -58,7 +58,7 @@ export function matchesLine(line: RuleLine, part: Part, tool: string): boolean {
   if (line.verdict === 'allow') return false;
   // The words of another tool than a shell begin with its name.
   if (line.kind === 'run')
-    return part.isRead !== true && part.words[0] !== tool && restrictsCommand(line.text, part.words, part.home);
+    return part.isRead !== true && part.words[0] !== tool && matchesOtherSpelling(line.text, part.words, part.home);
   if (line.kind !== 'write' && line.kind !== 'read') return false;
   const text = toPlainPattern(line.text);
   return text !== line.text && matchesLiterally({ ...line, text }, part, tool);
@@ -76,7 +76,7 @@ export function matchesLiterally(line: RuleLine, part: Part, tool: string): bool
     );
   if (line.kind !== 'run') return false;
   // A bare `grep` or `bash` is the program, although a client has such a tool too.
-  const mayBeTool = /^mcp[_:]/i.test(tool) || /[^a-z\d/|*-]/.test(line.text);
+  const mayBeTool = line.isBare === true && (/^mcp[_:]/i.test(tool) || /[^a-z\d/|*-]/.test(line.text));
   return matchesCommand(line.text, words) || (mayBeTool && namesTool(line, tool));
 }
 

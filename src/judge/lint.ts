@@ -7,6 +7,7 @@ import { covers } from './cover.ts';
 import { explainDeadLine } from './dead-line.ts';
 import { compareLines, quoteLine } from './line-conflicts.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
+import { listShownPaths } from './show.ts';
 import { toApprovers, type LineTerms } from './terms.ts';
 import type { RuleSet } from './rule-set.ts';
 import { isKnownTool } from './tools.ts';
@@ -115,10 +116,10 @@ function findMeantTool(glob: string, names: readonly string[]): string | undefin
 function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
   const seen = [...tools].flatMap(([tool, names]) => (namesTool(line, tool) ? [...names] : []));
   if (line.kind === 'run') seen.push('command');
-  const inTitle = listPlaceholders(line.title ?? '').flatMap((name) => /^input\.([^.]+)/.exec(name)?.[1] ?? []);
+  const shown = [...listPlaceholders(line.title ?? ''), ...(line.show ?? []).flatMap(listShownPaths)];
   const named = [
     ...[line.when, ...listBudgetExpressions(line)].flatMap(readArguments),
-    ...inTitle,
+    ...shown.flatMap((name) => /^input\.([^.]+)/.exec(name)?.[1] ?? []),
     ...(line.terms?.editable ?? []),
   ];
   return [...new Set(named)].flatMap((name) => {
@@ -129,7 +130,8 @@ function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
 
 function checkFacts(line: RuleLine, { facts = new Map() }: KnownNames): string[] {
   const seen = [...facts].flatMap(([tool, paths]): readonly string[] => (namesTool(line, tool) ? paths : []));
-  const messages = (line.facts ?? []).flatMap((path) =>
+  const shown = (line.show ?? []).flatMap(listShownPaths).filter((path) => path.startsWith('context.'));
+  const messages = [...(line.facts ?? []), ...shown.map((path) => path.split('.').slice(1))].flatMap((path) =>
     path.flatMap((name, index) => {
       const start = path
         .slice(0, index)

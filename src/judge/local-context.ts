@@ -1,7 +1,7 @@
-import { existsSync, readdirSync, realpathSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { getHomeFolder } from '../files/home.ts';
-import type { AskGit, Context, Repository } from './context.ts';
+import type { AskGit, Context, FileTimes, Repository } from './context.ts';
 import { findProjectFolder, findRepository, readSmallFile } from './project.ts';
 
 export { findProjectFolder };
@@ -31,6 +31,7 @@ export function createLocalContext(folder: string, isDirty?: boolean): Context {
     listEntries,
     resolveLinks,
     exists: existsSync,
+    readTimes,
   };
 }
 
@@ -49,6 +50,17 @@ function resolveLinks(path: string): string {
     return toPosixPath(realpathSync.native(path));
   } catch {
     return dirname(path) === path ? path : toPosixPath(join(resolveLinks(dirname(path)), basename(path)));
+  }
+}
+
+function readTimes(path: string): FileTimes | undefined {
+  try {
+    const stats = lstatSync(path);
+    if (!stats.isDirectory() && (!stats.isFile() || stats.size === 0)) return undefined;
+    // Some file systems do not record when a file was created.
+    return { bornMs: stats.birthtimeMs || stats.mtimeMs, changedMs: stats.mtimeMs };
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,3 +1,4 @@
+import { listCandidateLines } from './candidate-lines.ts';
 import type { Context } from './context.ts';
 import { matchesLine, matchesLiterally, matchesWhole, type Part } from './line-match.ts';
 import type { OwnWords } from './own-words.ts';
@@ -29,7 +30,7 @@ export function matchPart(part: Part, scene: Scene): Matching {
   // A finding that only quotes its command, such as `terraform destroy -auto-approve`, is about no single operand.
   const quotesCommand = ({ what }: RuleMatch): boolean => formatPlaceholders(part.words.join(' ')).startsWith(what);
   return {
-    matches: rules.lines
+    matches: listCandidateLines(rules.lines, part)
       .flatMap((line) => matchPattern(line, part, scene))
       .filter((match) => !isExcepted(match))
       .flatMap((match) => meetConditionWithoutFacts(match, call, evaluate))

@@ -1,5 +1,5 @@
 import { covers, listAlternatives, matchesExample } from './cover.ts';
-import { createWordRegExp, isOption } from './pattern.ts';
+import { compileWord, isOption } from './pattern.ts';
 import { toPlainPattern } from './permission.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
 
@@ -68,7 +68,7 @@ function mayMeet(exception: RuleLine, line: RuleLine): boolean {
 function mayContinue(command: string, line: RuleLine, exception: RuleLine): boolean {
   const words = command.split(' ');
   const needed = toPlainPattern(line.text).split(/\s+/);
-  const isEither = (a: string, b: string): boolean => createWordRegExp(a).test(b) || createWordRegExp(b).test(a);
+  const isEither = (a: string, b: string): boolean => compileWord(a).test(b) || compileWord(b).test(a);
   if (!isEither(words[0] ?? '', needed[0] ?? '')) return false;
   if (words.includes('**')) return true;
   // The exception of an `allow` line ignores further words, so only those that both name must agree.

@@ -3,7 +3,7 @@ import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeCommand, type JudgedCommand } from './judge.ts';
 import type { Part } from './line-match.ts';
-import { createWordRegExp } from './pattern.ts';
+import { compileWord } from './pattern.ts';
 import { toPlainPattern } from './permission.ts';
 import type { RuleLine } from './rule-line.ts';
 import type { RuleMatch } from './rules.ts';
@@ -49,7 +49,7 @@ function fillIn({ text }: RuleLine, words: readonly string[], home: string): str
     .flatMap((word) => {
       if (ONLY_WILDCARDS.test(word)) return word === '**' ? [NEUTRAL, NEUTRAL] : [NEUTRAL];
       const names = word.split('|').filter((name) => !ONLY_WILDCARDS.test(name));
-      const pattern = createWordRegExp(names.map((name) => name.replace(/^~(?=\/|$)/, () => home)).join('|'));
+      const pattern = compileWord(names.map((name) => name.replace(/^~(?=\/|$)/, () => home)).join('|'));
       const matched = words.filter((each) => pattern.test(each) && !hasPlaceholder(each));
       return matched.length > 0 ? [...new Set(matched)].map(quoteForShell) : [names[0] ?? NEUTRAL];
     })
@@ -61,7 +61,7 @@ function namesPath({ text }: RuleLine, { changes = [] }: Part, { project, home }
   const globs = splitNames(toPlainPattern(text))
     .filter((glob) => !/^[*?/]+$/.test(glob))
     .map((glob) => resolvePath(project, glob.replace(/^~(?=\/)/, () => home).replace(/\/$/, '/*')));
-  return changes.some(({ path }) => globs.some((glob) => createWordRegExp(glob).test(path)));
+  return changes.some(({ path }) => globs.some((glob) => compileWord(glob).test(path)));
 }
 
 /** `db/drop_*` names what the tool does, and `db/*` does not. */

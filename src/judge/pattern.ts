@@ -1,5 +1,6 @@
 import { parseGitCommand } from './git/arguments.ts';
-import { toGlobRegExpSource } from '../contract/glob.ts';
+import { cacheByText } from '../contract/cache-by-text.ts';
+import { compileGlob, type Glob } from '../contract/glob.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { hasPlaceholder } from './shell/marks.ts';
 
@@ -8,7 +9,7 @@ import { hasPlaceholder } from './shell/marks.ts';
  * use `a|b` and `*`, and `**` stands for any number of words.
  */
 export interface Pattern {
-  readonly words: readonly (RegExp | '**')[];
+  readonly words: readonly (Glob | '**')[];
   /** Required options, in any position. */
   readonly options: readonly (readonly string[])[];
 }
@@ -19,7 +20,7 @@ export function parseCommandPattern(text: string): Pattern {
   // Commands are compared by the name of their program, without its folder.
   const name = program.replaceAll(/[^|]*\//g, '');
   return {
-    words: [createWordRegExp(name), ...others.map((word) => (word === '**' ? word : createWordRegExp(word)))],
+    words: [compileWord(name), ...others.map((word) => (word === '**' ? word : compileWord(word)))],
     options: words.filter(isOption).map((word) => word.split('|')),
   };
 }
@@ -28,29 +29,34 @@ export function isOption(word: string): boolean {
   return /^-./.test(word);
 }
 
-export function createWordRegExp(word: string, flags = 'is'): RegExp {
-  return new RegExp(`^(?:${word.split('|').map(toGlobRegExpSource).join('|')})$`, flags);
-}
-
-const MAX_CACHED = 20_000;
-
-/** Returns a function that parses each text once, because a server meets the same lines in every call. */
-export function cacheByText<Parsed>(parse: (text: string) => Parsed): (text: string) => Parsed {
-  const cache = new Map<string, Parsed>();
-  return (text) => {
-    const parsed = cache.get(text) ?? parse(text);
-    if (cache.size >= MAX_CACHED) cache.clear();
-    cache.set(text, parsed);
-    return parsed;
-  };
+/** Compiles a word with `a|b` and wildcards. */
+export function compileWord(word: string, options: { readonly isCaseSensitive?: boolean } = {}): Glob {
+  if (!word.includes('|')) return compileGlob(word, options);
+  const globs = word.split('|').map((name) => compileGlob(name, options));
+  return { test: (text) => globs.some((glob) => glob.test(text)) };
 }
 
 const parseOnce = cacheByText(parseCommandPattern);
 
 /** Returns whether a program with its arguments has the words and options of a pattern. Further ones are ignored. */
-export function matchesCommand(text: string, [program = '', ...args]: readonly string[]): boolean {
-  return matchesCommandPattern(parseOnce(text), getProgramName(program), args);
+export function matchesCommand(text: string, words: readonly string[]): boolean {
+  const { name, args } = splitCommand(words);
+  return matchesCommandPattern(parseOnce(text), name, args);
 }
+
+/** Returns a function that reads each command once, because it is compared with every line of a file. */
+export function cacheByWords<Read>(read: (words: readonly string[]) => Read): (words: readonly string[]) => Read {
+  const cache = new WeakMap<readonly string[], Read>();
+  return (words) => {
+    const known = cache.get(words);
+    if (known !== undefined) return known;
+    const result = read(words);
+    cache.set(words, result);
+    return result;
+  };
+}
+
+const splitCommand = cacheByWords(([program = '', ...args]) => ({ name: getProgramName(program), args }));
 
 /**
  * Returns whether a pattern accounts for each argument, in order, so that `git push origin feature/*` covers neither a
@@ -73,7 +79,7 @@ export function matchesWholeCommand(text: string, [program = '', ...args]: reado
   return counts.includes(args.length);
 }
 
-const compileExactWord = cacheByText((word) => createWordRegExp(word, 's'));
+const compileExactWord = cacheByText((word) => compileWord(word, { isCaseSensitive: true }));
 
 function matchesWholeWord(word: string, arg: string | undefined, program: string): boolean {
   // A value that is known only at run time could be anything.
@@ -86,37 +92,42 @@ function matchesWholeWord(word: string, arg: string | undefined, program: string
 }
 
 export function matchesCommandPattern({ words, options }: Pattern, name: string, args: readonly string[]): boolean {
-  const [first, ...others] = words;
+  const first = words[0];
   if (first === '**' || first?.test(name) !== true) return false;
   // The letters of a value are no options: `git commit -mRename` has no `-n`.
   const given = name === 'git' && options.length > 0 ? listGitOptions(args) : args;
   return (
     options.every((names) => names.some((name) => isOptionGiven(name, given))) &&
-    matchesWordsSkippingOptions(others, args, 0)
+    matchesWordsSkippingOptions(words, 1, args, 0)
   );
 }
 
-export function listGitOptions(args: readonly string[]): readonly string[] {
+export const listGitOptions = cacheByWords((args): readonly string[] => {
   const { settings, options, paths } = parseGitCommand(args);
   const own = [...options].map(([name, value]) => (name.startsWith('--') && value !== '' ? `${name}=${value}` : name));
   return [...settings, ...own, ...(paths === undefined ? [] : ['--'])];
-}
+});
 
 export function isOptionGiven(name: string, args: readonly string[]): boolean {
   if (/^-\w$/.test(name)) return args.some((arg) => /^-[a-zA-Z]+$/.test(arg) && arg.includes(name.slice(1)));
   return args.some((arg) => arg === name || (arg.startsWith(`${name}=`) && !/=(?:false|no|0)$/.test(arg)));
 }
 
-/** Returns whether the arguments contain the words in this order, separated only by options and their values. */
-function matchesWordsSkippingOptions(words: Pattern['words'], args: readonly string[], start: number): boolean {
-  const [word, ...others] = words;
+/** Returns whether the arguments contain the words from `at` in this order, separated only by options and their values. */
+function matchesWordsSkippingOptions(
+  words: Pattern['words'],
+  at: number,
+  args: readonly string[],
+  start: number,
+): boolean {
+  const word = words[at];
   if (word === undefined) return true;
   if (word === '**')
-    return [...args, ''].some((_, index) => index >= start && matchesWordsSkippingOptions(others, args, index));
+    return [...args, ''].some((_, index) => index >= start && matchesWordsSkippingOptions(words, at + 1, args, index));
   for (let index = start; index < args.length; index += 1) {
     const arg = args[index] ?? '';
     if (arg.startsWith('-')) continue;
-    if (word.test(arg) && matchesWordsSkippingOptions(others, args, index + 1)) return true;
+    if (word.test(arg) && matchesWordsSkippingOptions(words, at + 1, args, index + 1)) return true;
     const before = args[index - 1] ?? '';
     if (index === start || !/^-[^=]+$/.test(before)) return false;
   }

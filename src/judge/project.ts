@@ -58,13 +58,14 @@ export function readSmallFile(path: string): string | undefined {
 }
 
 /** Returns a folder and all folders above it, the nearest first. */
-function listParents(folder: string): readonly string[] {
+export function listParents(folder: string): readonly string[] {
   const folders = [resolve(folder)];
   for (let each = resolve(folder); each !== dirname(each); each = dirname(each)) folders.push(dirname(each));
   return folders;
 }
 
-function readRepository(root: string): Repository | undefined {
+/** Returns the checkout whose top is this folder. */
+export function readRepository(root: string): Repository | undefined {
   const entry = join(root, '.git');
   if (!existsSync(entry)) return undefined;
   // In a worktree and in a submodule, `.git` is a file that names the folder.

@@ -70,7 +70,7 @@ function createFilter({ globs, skipsHidden }: Search): {
 }
 
 /** Returns the source of a regular expression for a glob in which only `**` crosses folders. */
-function toPathSource(glob: string, sparesDotFiles: boolean): string {
+export function toPathSource(glob: string, sparesDotFiles: boolean): string {
   const [, before, inner = '', after = ''] = /^([^{]*)\{([^{}]*)\}([^{]*)$/s.exec(glob) ?? [];
   if (before !== undefined)
     return `(?:${inner

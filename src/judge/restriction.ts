@@ -1,6 +1,8 @@
+import { cacheByText } from '../contract/cache-by-text.ts';
+import { matchesPieces, type Glob } from '../contract/glob.ts';
 import {
-  cacheByText,
-  createWordRegExp,
+  cacheByWords,
+  compileWord,
   isOption,
   isOptionGiven,
   listGitOptions,
@@ -13,15 +15,17 @@ import { formatPlaceholders } from './shell/marks.ts';
 
 /** A pattern of `deny` or `ask`, in the two ways in which people mean it. */
 interface Restriction {
-  readonly program: RegExp;
+  readonly program: Glob;
   readonly words: readonly Word[];
   /** The texts between the stars, if a star can stand for several words as in Claude Code. */
   readonly pieces: readonly string[] | undefined;
+  /** Whether these texts ignore case. That of an option matters: `git branch -D` is not `git branch -d`. */
+  readonly ignoresCase: boolean;
 }
 
 interface Word {
   readonly text: string;
-  readonly pattern: RegExp;
+  readonly pattern: Glob;
 }
 
 // Their long options have one dash, so `-name` is not `-n -a -m -e`.
@@ -33,10 +37,29 @@ const SHORT_OPTIONS = /^-(?!.*(.).*\1)[a-zA-Z]{1,5}$/;
  * reads the spellings of Claude Code's permissions, quotes, `~`, and short options in any order.
  */
 export function restrictsCommand(text: string, words: readonly string[], home?: string): boolean {
-  if (matchesCommand(text, words)) return true;
+  return matchesCommand(text, words) || matchesOtherSpelling(text, words, home);
+}
+
+/** Returns whether a restriction holds a command in one of the spellings that {@link matchesCommand} does not read. */
+export function matchesOtherSpelling(text: string, words: readonly string[], home?: string): boolean {
+  const { script } = findScript(words);
+  if (script !== undefined && (matchesCommand(text, script) || matchesView(text, script, home))) return true;
+  return matchesView(text, words, home);
+}
+
+function matchesView(text: string, words: readonly string[], home: string | undefined): boolean {
   const restriction = parseRestriction(text);
   return listViews(words, home).some((view) => hasWords(restriction, view) || hasText(restriction, view));
 }
+
+const INTERPRETERS = /^(?:(?:ba|da|z)?sh|source|\.|python[\d.]*|node|tsx|ruby|perl|php)$/;
+
+/** A line about `./deploy.sh` is also meant for `bash deploy.sh`. Returns the script with its arguments, if there is one. */
+const findScript = cacheByWords((words) => {
+  const start = words.findIndex((word, index) => index > 0 && !isOption(word));
+  const isScript = INTERPRETERS.test(getProgramName(words[0] ?? '')) && /^(?=.*[./])\S+$/.test(words[start] ?? '');
+  return { script: isScript ? words.slice(start) : undefined };
+});
 
 const parseRestriction = cacheByText((text): Restriction => {
   const plain = toPlainPattern(text);
@@ -46,12 +69,15 @@ const parseRestriction = cacheByText((text): Restriction => {
   const isText = written.includes('*') && !written.includes('|');
   // `mkfs:*` is meant for `mkfs.ext4` too.
   const names = program.split('|').flatMap((name) => (isPrefix && words.length === 0 ? [name, `${name}.*`] : [name]));
+  const pieces = isText
+    ? joinWords(splitWords(isPrefix && plain.includes('*') ? `${plain}*` : written)).split('*')
+    : undefined;
+  const ignoresCase = pieces?.some((piece) => /(?:^|\s)-/.test(piece)) !== true;
   return {
-    program: createWordRegExp(names.map(getProgramName).join('|')),
-    words: words.map((word) => ({ text: word, pattern: createWordRegExp(word, isOption(word) ? 's' : 'is') })),
-    pieces: isText
-      ? joinWords(splitWords(isPrefix && plain.includes('*') ? `${plain}*` : written)).split('*')
-      : undefined,
+    program: compileWord(names.map(getProgramName).join('|')),
+    words: words.map((word) => ({ text: word, pattern: compileWord(word, { isCaseSensitive: isOption(word) }) })),
+    pieces: ignoresCase ? pieces?.map((piece) => piece.toLowerCase()) : pieces,
+    ignoresCase,
   };
 });
 
@@ -94,7 +120,7 @@ function listViews(words: readonly string[], home: string | undefined): readonly
 function hasWords({ program, words }: Restriction, { name, args }: View): boolean {
   if (!program.test(name)) return false;
   const given = name === 'git' ? listGitOptions(args) : args;
-  const operands: (RegExp | '**')[] = [];
+  const operands: (Glob | '**')[] = [];
   for (let index = 0; index < words.length; index += 1) {
     const [word, next] = [words[index], words[index + 1]];
     if (word === undefined) break;
@@ -108,7 +134,7 @@ function hasWords({ program, words }: Restriction, { name, args }: View): boolea
 }
 
 /** Returns whether an option has a value anywhere in the command: `-X POST`, `-XPOST` or `--request=POST`. */
-function hasValue(options: string, value: RegExp, args: readonly string[]): boolean {
+function hasValue(options: string, value: Glob, args: readonly string[]): boolean {
   return options.split('|').some((option) =>
     args.some((arg, index) => {
       if (args[index - 1] === option) return !isOption(arg) && value.test(arg);
@@ -120,35 +146,19 @@ function hasValue(options: string, value: RegExp, args: readonly string[]): bool
 
 function hasOption(option: string, program: string, given: readonly string[], args: readonly string[]): boolean {
   const plain = option.replace(/\*+$/, '');
-  if (isOptionGiven(plain, given)) return true;
+  // `isOptionGiven` knows only letters as short options, and so misses `kill -9`.
+  if (given.includes(plain) || isOptionGiven(plain, given)) return true;
   if (SHORT_OPTIONS.test(plain) && !SINGLE_DASH_PROGRAMS.test(program)) {
     const letters = plain.slice(1).split('');
     if (letters.every((letter) => isOptionGiven(`-${letter}`, given))) return true;
   }
   const [name = '', value] = option.split(/=(.*)/s);
-  if (value !== undefined && hasValue(name, createWordRegExp(value), args)) return true;
+  if (value !== undefined && hasValue(name, compileWord(value), args)) return true;
   if (!/[*?]/.test(option)) return false;
-  const pattern = createWordRegExp(option, 's');
+  const pattern = compileWord(option, { isCaseSensitive: true });
   return given.some((arg) => pattern.test(arg));
 }
 
-function hasText({ pieces }: Restriction, { texts }: View): boolean {
-  if (pieces === undefined) return false;
-  // The case of an option matters: `git branch -D` is not `git branch -d`.
-  const ignoresCase = !pieces.some((piece) => /(?:^|\s)-/.test(piece));
-  const fold = (text: string): string => (ignoresCase ? text.toLowerCase() : text);
-  return texts.some((text) => containsInOrder(pieces.map(fold), fold(text)));
-}
-
-/** Matches stars without a regular expression, whose time would grow with a power of the command's length. */
-function containsInOrder([first = '', ...others]: readonly string[], text: string): boolean {
-  const last = others.pop() ?? '';
-  if (!text.startsWith(first)) return false;
-  let end = first.length;
-  for (const piece of others) {
-    const start = text.indexOf(piece, end);
-    if (start < 0) return false;
-    end = start + piece.length;
-  }
-  return text.length - last.length >= end && text.endsWith(last);
+function hasText({ pieces, ignoresCase }: Restriction, { texts }: View): boolean {
+  return pieces !== undefined && texts.some((text) => matchesPieces(pieces, ignoresCase ? text.toLowerCase() : text));
 }

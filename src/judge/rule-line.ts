@@ -19,6 +19,19 @@ export interface Budget {
 /** The names that lead to a fact, such as `order` and `status`. Without names, all facts. */
 export type FactPath = readonly string[];
 
+/** One entry of `show`: a value that a request shows under a label. */
+export interface ShowField {
+  readonly label: string;
+  /** An argument or a fact, such as `input.amount`. A link that is the same for every call has none. */
+  readonly path?: string;
+  readonly format: 'text' | 'money' | 'date';
+  /** A code such as EUR, or the path of one. */
+  readonly currency?: string;
+  readonly isInCents?: true;
+  /** A template for an address, or the path of one. */
+  readonly link?: string;
+}
+
 /** One line of a rules file: a named rule, or a pattern for commands, tools or files. */
 export interface RuleLine {
   readonly verdict: Permission;
@@ -35,6 +48,8 @@ export interface RuleLine {
   readonly isIrreversible?: boolean;
   /** A template for the title of a request. */
   readonly title?: string;
+  /** The values with which a request begins. They decide nothing, so their facts are not among `facts`. */
+  readonly show?: readonly ShowField[];
   /** A CEL condition on `input`, `context` and `now`. */
   readonly when?: string;
   /** The paths below `context` that `when` and the budget read. Unset if they read none. */

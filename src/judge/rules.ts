@@ -8,7 +8,7 @@ export interface RuleText {
   readonly instead: string;
   /** The commands that `instead` recommends, ready to run. */
   readonly recommended: readonly string[];
-  /** Whether a later call can take the effect back, so that one tap may approve it. */
+  /** Whether one tap may approve the call: a later one can take it back, or the request lists all that is lost. */
   readonly isReversible?: boolean;
 }
 
@@ -17,8 +17,9 @@ export const RULES = {
   'delete-outside-project': {
     verdict: 'deny',
     because: 'the call deletes or overwrites files outside the project, which have no copy',
-    instead: 'move the files aside with "mv PATH /tmp/", or name a path inside the project.',
-    recommended: ['mv ~/old-shop /tmp/', 'rm -rf build'],
+    instead:
+      'leave the files to the person who runs you. If they are in your way, rename them in place: "mv -n PATH PATH.old".',
+    recommended: ['mv -n ~/old-shop ~/old-shop.old'],
   },
   'delete-project': {
     verdict: 'deny',
@@ -46,7 +47,6 @@ export const RULES = {
       'git stash push --include-untracked',
       'git stash push --include-untracked && git reset --hard origin/main',
       'git stash push --include-untracked && git clean -fd',
-      'cp .env .env.bak && rm .env',
     ],
   },
   'skip-checks': {
@@ -93,6 +93,7 @@ export const RULES = {
     instead: 'split the command into smaller, explicit commands.',
     recommended: [],
   },
+  'delete-unsaved-work': createAskRule('git has no copy of this work, which is older than the session', true),
   publish: createAskRule('the call publishes something that cannot be withdrawn'),
   deploy: createAskRule('the call changes a running service', true),
   'change-production': createAskRule('the call changes a production system', true),
@@ -116,8 +117,10 @@ export interface RuleMatch {
   readonly rule: RuleName;
   /** The evidence, as people read it: `git push deletes main`. */
   readonly what: string;
+  /** The files with unsaved work, as people read them. */
+  readonly files?: readonly string[];
   /** Replaces the risk and the advice of the rule, where a case needs its own. */
-  readonly advice?: Pick<RuleText, 'because' | 'instead'>;
+  readonly advice?: Partial<Pick<RuleText, 'because' | 'instead'>>;
 }
 
 export function ruleMatch(rule: RuleName, evidence: string): RuleMatch {

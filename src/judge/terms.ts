@@ -98,7 +98,7 @@ function implies(asked: LineApprovers, needed: LineApprovers): boolean {
 }
 
 function listNames({ approvers }: LineApprovers): string[] {
-  return approvers?.map((each) => JSON.stringify(each)) ?? [''];
+  return approvers?.map((each) => ('id' in each ? `person ${each.id}` : JSON.stringify(each))) ?? [''];
 }
 
 /** Adds the approvers of the file to terms that name none. */

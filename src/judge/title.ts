@@ -1,18 +1,66 @@
 import type { JsonObject } from '../contract/json.ts';
+import { labelTool } from '../policy/label.ts';
+import { completeDecimals, guessMoney } from '../policy/money.ts';
 import { toSafeText } from '../policy/plain-text.ts';
 import { readValueByName } from '../policy/run/template-context.ts';
 import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
 import { redactSecretsIn } from '../policy/secrets.ts';
-import type { RuleLine } from './rule-line.ts';
+import type { RuleLine, ShowField } from './rule-line.ts';
+import { findCurrency, formatField, readPath, type CallValues } from './show.ts';
 import type { ClientToolCall } from './tools.ts';
 
 const MAX_TITLE = 120;
 
-/** Fills in the title of a line. Returns undefined if it has none, or if an argument that it names is missing. */
-export function renderTitle(line: RuleLine | undefined, { tool, input }: ClientToolCall): string | undefined {
-  if (line?.title === undefined) return undefined;
+/**
+ * Fills in the title of a line, with values as `show` formats them. Returns undefined if an argument that it names is
+ * missing, or if the line has neither a title nor an amount to show.
+ */
+export function renderTitle(
+  { title, show = [] }: Pick<RuleLine, 'title'> & { readonly show?: RuleLine['show'] | undefined },
+  { tool, input }: ClientToolCall,
+): string | undefined {
+  // Notifications and the ledger get the title, so it is made without facts, even if the currency is one.
   const names = { tool, input: redactSecretsIn(input as JsonObject) };
-  if (listPlaceholders(line.title).some((name) => (readValueByName(names, name) ?? null) === null)) return undefined;
-  const text = renderTemplate(line.title, names).replaceAll(/\s+/g, ' ').trim();
+  if (title === undefined) return titleByAmount(tool, show, names);
+  const paths = listPlaceholders(title);
+  if (paths.some((path) => (readValueByName(names, path) ?? null) === null)) return undefined;
+  const formatted = paths.flatMap((path) => {
+    const text = formatValue(path, { title, show }, names);
+    return text === undefined ? [] : [[path, text] as const];
+  });
+  const text = renderTemplate(title, { ...names, ...Object.fromEntries(formatted) })
+    .replaceAll(/\s+/g, ' ')
+    .trim();
   return text === '' ? undefined : toSafeText(text, MAX_TITLE);
+}
+
+/** Returns `Create payout 4,820.50 USD in billing`, where lists and notifications would otherwise say 482050. */
+function titleByAmount(tool: string, show: readonly ShowField[], values: CallValues): string | undefined {
+  const field = show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
+  const amount = field && formatField(field, values, 'UTC');
+  if (amount === undefined) return undefined;
+  const { label, server } = labelTool(tool);
+  return toSafeText(`${label} ${amount}${server === undefined ? '' : ` in ${server}`}`, MAX_TITLE);
+}
+
+function formatValue(
+  path: string,
+  { title, show }: Required<Pick<RuleLine, 'title' | 'show'>>,
+  values: CallValues,
+): string | undefined {
+  const field = show.find((each) => each.path === path && each.format !== 'text');
+  if (field === undefined) {
+    const isAfterSign =
+      title
+        .replaceAll(/\s/g, '')
+        .match(/(?<=\p{Sc}\{\{)[^{}]+/gu)
+        ?.includes(path) === true;
+    const value = readPath(values, path);
+    return isAfterSign ? completeDecimals(value) : guessMoney(path, value);
+  }
+  const text = formatField(field, values, 'UTC');
+  const currency = findCurrency(field, values);
+  // A title that names the currency itself would have it twice.
+  const isNamed = currency !== undefined && title.split(/[^\w.]+|\.$/).includes(field.currency ?? '');
+  return isNamed ? text?.replace(` ${currency}`, '') : text;
 }

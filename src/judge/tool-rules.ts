@@ -44,17 +44,16 @@ export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: Lo
   }
   const evaluate = bindConditions(withConditions(rules));
   const weighing = weighTool(call, rules, evaluate);
-  const { deciding, asking, budgeted, isIrreversible } = weighing;
+  const { deciding, budgeted, isIrreversible } = weighing;
   const terms = combineTerms([weighing.terms], rules.approvers);
   const line = deciding[0]?.line;
   if (line === undefined) return { verdict: 'unmatched', rule: '', because: isMissing ? NO_FILE : NO_LINE, terms };
-  const titled = [...deciding.map((each) => each.line), ...asking].filter(({ title }) => title !== undefined);
   const judgement: ToolJudgement = {
     verdict: line.verdict,
     ...citeLine(line),
     ...citeLines([weighing]),
     because: explainLine(line),
-    ...omitUndefined({ isIrreversible, title: findTitle(titled, call), fault: line.fault }),
+    ...omitUndefined({ isIrreversible, title: findTitle(listDescribingLines(weighing), call), fault: line.fault }),
     terms,
   };
   const budget = line.verdict === 'allow' ? measureBudgets(budgeted, call, evaluate, rules.lines) : undefined;
@@ -62,12 +61,18 @@ export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: Lo
   return typeof budget === 'string' ? { ...judgement, verdict: 'ask', because: budget } : { ...judgement, budget };
 }
 
+/** Returns the lines from which a request takes its `title` and its `show`, each from the first line that has one. */
+export function listDescribingLines({ deciding, asking }: Weighing): RuleLine[] {
+  return [...deciding.map(({ line }) => line), ...asking];
+}
+
 function findTitle(lines: readonly RuleLine[], call: ClientToolCall): string | undefined {
-  for (const line of lines) {
-    const title = renderTitle(line, call);
+  const show = lines.find((line) => line.show !== undefined)?.show;
+  for (const line of lines.filter(({ title }) => title !== undefined)) {
+    const title = renderTitle({ ...line, show }, call);
     if (title !== undefined) return title;
   }
-  return undefined;
+  return renderTitle({ show }, call);
 }
 
 /** Returns what the lines say about the call of a tool. */

@@ -1,11 +1,13 @@
 import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
+import { findLostEarlierWork, joinLostFiles } from './detect/earlier-work.ts';
 import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles, type FileChange } from './detect/changes.ts';
+import { findLostWorktrees } from './detect/unsaved.ts';
 import { judgeCommand, judgePowerShell, type JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
 import { listFilesReadByTool } from './reading-tools.ts';
-import { ruleMatch } from './rules.ts';
+import { ruleMatch, type RuleMatch } from './rules.ts';
 import { TEAM_KEY_FILE } from './secrets.ts';
 import { resolvePath, Scope } from './shell/scope.ts';
 import { isPowerShellScript } from './windows/recognize.ts';
@@ -19,7 +21,7 @@ export interface ClientToolCall {
 }
 
 const SHELL_TOOLS =
-  /^(?:bash|shell|shell_command|run_shell_command|exec_command|local_shell|terminal|execute_command|run_in_terminal|send_to_terminal|run_terminal_cmd|monitor|powershell)$/i;
+  /^(?:bash|shell|shell_command|run_shell_command|exec_command|local_shell|terminal|execute_command|run_in_terminal|send_to_terminal|run_terminal_(?:cmd|command)|monitor|powershell)$/i;
 const WRITING_TOOLS = /^(?:write|write_file|create|create_file)$/i;
 const DELETING_TOOLS = /^(?:delete|delete_file)$/i;
 const EDITING_TOOLS =
@@ -27,13 +29,13 @@ const EDITING_TOOLS =
 // They read, search, plan, talk to the user or start a subagent. The calls of a subagent, and those in the script of
 // opencode's `execute`, reach the hook one by one. Copilot's `sql` uses a scratch database.
 const HARMLESS_TOOLS =
-  /^(?:(?:read|list|get|view|search|fetch|ask|todo|task|team|cron|lsp)\w*|\w*search|glob|grep|rg|ls|web_?fetch|agent|subagent|run_?subagent|execute|question|\w*skill|slashcommand|(?:enter|exit)_?(?:plan_?mode|worktree)|plan_(?:enter|exit)|update_(?:plan|todo|topic)|write_todos|manage_todo_list|\w*memory|(?:bash|agent)output|kill(?:shell|bash)|stop_(?:bash|powershell)|sendmessage|(?:spawn|wait|close|resume|invoke)_agent|send_input|request_user_input|report_intent|create_directory|schedulewakeup|notebookread|report_?findings|workflow|write_(?:stdin|agent)|sql|session_store_sql)$/i;
+  /^(?:(?:read|list|get|view|search|fetch|ask|todo|task|team|cron|lsp)\w*|\w*search|glob|grep|rg|ls|web_?fetch|agent|subagent|run_?subagent|execute|question|\w*skill|slashcommand|(?:enter|exit)_?(?:plan_?mode|worktree)|plan_(?:enter|exit)|update_(?:plan|todo|topic)|write_todos|manage_todo_list|\w*memory|(?:bash|agent)output|kill(?:shell|bash)|stop_(?:bash|powershell)|sendmessage|(?:spawn|wait|close|resume|invoke)_agent|send_input|request_user_input|report_intent|create_directory|schedulewakeup|notebookread|report_?findings|workflow|write_(?:stdin|agent)|sql|session_store_sql|(?:kill_command_or|spawn)_subagent|scheduler_\w+|send_feedback|image_(?:gen|edit)|\w+_to_video)$/i;
 const MCP_TOOLS = /^mcp[_:]/i;
 const FOLDER_FIELDS = ['workdir', 'cwd', 'working_directory', 'dir_path', 'directory'];
 const PATH_FIELDS = ['file_path', 'filePath', 'notebook_path', 'path', 'target_file', 'target_notebook'];
 
 /** The arguments of a shell tool that an approval does not cover, because models choose them anew each time. */
-export const INCIDENTAL_FIELDS: readonly string[] = ['description', 'timeout', 'run_in_background'];
+export const INCIDENTAL_FIELDS: readonly string[] = ['description', 'timeout', 'run_in_background', 'background'];
 
 export function isShellTool(tool: string): boolean {
   return SHELL_TOOLS.test(tool);
@@ -48,7 +50,7 @@ export function isKnownTool(tool: string): boolean {
 
 /** Returns the findings for each program that a tool call runs and each file that it changes. */
 export function judgeToolCall(call: ClientToolCall, session: Context): readonly JudgedCommand[] {
-  const commands = judgeByTool(call, session);
+  const commands = joinLostFiles(judgeByTool(call, session));
   const { tool, input } = call;
   const named = `${readCommand(input['command'] ?? input['cmd'])} ${findText(input, PATH_FIELDS)}`;
   // Also for reading, which would show the key to the model.
@@ -68,6 +70,8 @@ function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonl
     const isPowerShell = /^powershell$/i.test(tool) || isPowerShellScript(command);
     return isPowerShell ? judgePowerShell(command, context) : judgeCommand(command, context);
   }
+  if (/^exit_?worktree$/i.test(tool) && input['action'] === 'remove')
+    return [{ words: [tool], findings: findLostWorktree(input, context) }];
   // A search names its own folder, so that one must not count twice.
   const start =
     given === findText(input, ['dir_path']) ? resolvePath(session.folder ?? session.project, '') : context.folder;
@@ -79,20 +83,33 @@ function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonl
     ),
   }));
   const isChanging = [WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool));
-  if ((!MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool)) || (isChanging && reads.length > 0))
+  // `search_replace` edits, although its name begins like that of a search.
+  if (isChanging ? reads.length > 0 : !MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool))
     return [{ words: [tool], findings: [], reads }];
   if (!isChanging)
     return judgeMcpCall(tool, input, context).map((each) => (each.words[0] === tool ? { ...each, reads } : each));
   const scope = new Scope(context.folder, context.home);
-  return listChangedFiles(tool, input).map(({ path: written, how }) => {
+  const changes = listChangedFiles(tool, input);
+  return changes.map(({ path: written, how }) => {
     const path = written.replace(/^~(?=[/\\])/, () => context.home);
+    // A patch that deletes a file and adds it again is how some models rewrite it.
+    const isDeleted = how === 'delete' && !changes.some((each) => each.path === written && each.how === 'overwrite');
+    const lost = isDeleted ? findLostEarlierWork([{ path: scope.resolvePath(path), how }], scope, context) : [];
     return {
       words: [tool, written],
-      findings: judgeFileChange({ path, how }, scope, context),
+      findings: [...judgeFileChange({ path, how }, scope, context), ...lost],
       isWrite: true,
       changes: [{ path: scope.resolvePath(path), how }],
     };
   });
+}
+
+/** Without `discard_changes`, the client itself refuses to remove a worktree that has changes. */
+function findLostWorktree(input: ClientToolCall['input'], context: Context & { folder: string }): readonly RuleMatch[] {
+  const root = context.findRepository?.(context.folder)?.root;
+  return root === undefined || input['discard_changes'] !== true
+    ? []
+    : findLostWorktrees(root, new Scope(context.folder, context.home), context);
 }
 
 function findText(input: ClientToolCall['input'], fields: readonly string[]): string {

@@ -2,6 +2,12 @@ import type { Launch, McpServer } from '../contract/mcp.ts';
 
 const CREDENTIAL_NAME =
   /token|secret|pass|pwd|key|auth|credential|cookie|login|signature|dsn|(?:^|[_-])(?:pat|pin|sig)$/i;
+// These only contain a word of a credential.
+const OTHER_WORDS =
+  /author(?!i[sz])|bypass|compass|passenger|pass_?through|key(?:board|word|space|cloak)|(?:mon|hot|tur)key|tokeni[sz]er|secretar/gi;
+// In `SECRET_NAME` or `X-Auth-Email`, the last word says that the value is no secret.
+const DESCRIBING_NAME =
+  /[_-](?:(?:user)?name|email|mode|type|method|provider|region|host|domain|realm|scopes?|version|algorithm)$/i;
 const SETTING_NAME =
   /(?:region|zone|host|port|project|model|mode|level|env|user|name|email|id|org|repo|branch|version|type|accept|agent|options|toolsets?|dir|path|file)$/i;
 // Paths, addresses and switches appear in results for good reasons.
@@ -64,7 +70,9 @@ function isCredential(name: string, value: string): boolean {
   // A user such as `postgres` is also an ordinary word of results.
   if (name === 'url user') return !WORD.test(value);
   if (PLAIN_VALUE.test(value) || (PATH_VALUE.test(value) && PATH_NAME.test(name))) return false;
-  return CREDENTIAL_NAME.test(name) || (!SETTING_NAME.test(name) && RANDOM_VALUE.test(value));
+  if (!CREDENTIAL_NAME.test(name.replaceAll(OTHER_WORDS, '')))
+    return !SETTING_NAME.test(name) && RANDOM_VALUE.test(value);
+  return !DESCRIBING_NAME.test(name) || RANDOM_VALUE.test(value);
 }
 
 function listValues(launch: Launch): Named[] {

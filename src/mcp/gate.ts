@@ -48,6 +48,10 @@ export interface AskedCall {
   readonly continues?: ContinuedCall | undefined;
   /** The keys of open calls whose client has received a request for input, and so has no reason to retry. */
   readonly rounds?: readonly string[] | undefined;
+  /** The time after which the client gives up a call, if its settings for the server have one. */
+  readonly callSeconds?: number | undefined;
+  /** Set if the last change of the session was an equal call, and has ended with this error. */
+  readonly earlierError?: string | undefined;
 }
 
 /** The open call that `check_request` has named. */
@@ -85,7 +89,12 @@ export type RelayStep =
 /** How a call ended. One that is `unsent` keeps its approval. */
 export type RunOutcome =
   | { readonly outcome: 'happened'; readonly result?: Json }
-  | { readonly outcome: 'failed' | 'unknown' | 'unsent'; readonly error: string };
+  | {
+      readonly outcome: 'failed' | 'unknown' | 'unsent';
+      readonly error: string;
+      /** Set if the server has answered with this error, so that no later answer will settle an unknown outcome. */
+      readonly hasEnded?: true;
+    };
 
 export type PermitReport = RunOutcome & {
   readonly permit: RunPermit;

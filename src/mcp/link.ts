@@ -8,8 +8,19 @@ export interface NoAnswer {
   readonly isSent: boolean;
   /** Set if another attempt would not help. */
   readonly isFinal?: true;
+  /** Set if the login does not permit the request, so that the model must not try again. */
+  readonly isForbidden?: true;
   /** Set if a remote server no longer knows the session. */
   readonly isExpired?: true;
+}
+
+export class Unanswered extends Error {
+  readonly failure: NoAnswer;
+
+  constructor(failure: NoAnswer) {
+    super(failure.why);
+    this.failure = failure;
+  }
 }
 
 /** One process of a local server, or one session with a remote one. */

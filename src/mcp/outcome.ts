@@ -26,6 +26,9 @@ const INVALID_OUTPUT = /output validation|output schema|structured content|inval
 // A tool that reports such an error has lost the answer of the system behind it.
 const LOST_ANSWER =
   /timed? ?out|deadline exceeded|ECONNRESET|EPIPE|hang up|fetch failed|disconnected|network error|broken pipe|unexpected EOF|other side closed|connection (?:was )?(?:reset|closed|lost|aborted|terminated|error)|bad gateway|(?:HTTP|status|code)\W{0,3}50[024]\b/i;
+// In `column "timeout" does not exist`, the word is only a name. Databases also quote the line of the query.
+const MISSING_NAME =
+  /\b(?:column|relation|table|function) \S+ does(?: not|n't) exist|\b(?:no such|unknown|invalid) (?:column|table|field)(?: name)?:? \S+|^LINE \d+: .*/gim;
 // A browser that has waited in vain for an element has not touched it.
 const AWAITED_ELEMENT = /waiting for (?:element|locator|selector|getBy)/i;
 const TOUCHED_ELEMENT = /performing \w+ action|action done/i;
@@ -43,8 +46,12 @@ export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: b
     const isRefused = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
     if (REFUSING_TEXT.test(error) || (isRefused && !isInvalid)) return { outcome: 'failed', error };
     const isUntouched = AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
-    if (isInvalid || (status !== 200 && status !== 500) || (LOST_ANSWER.test(error) && !isUntouched))
-      return { outcome: isReversible ? 'failed' : 'unknown', error };
+    if (
+      isInvalid ||
+      (status !== 200 && status !== 500) ||
+      (LOST_ANSWER.test(error.replaceAll(MISSING_NAME, '')) && !isUntouched)
+    )
+      return isReversible ? { outcome: 'failed', error } : { outcome: 'unknown', error, hasEnded: true };
   }
   // After another error, the tool has run, and only its server knows how far it got.
   if (Buffer.byteLength(text) > MAX_RESULT_BYTES) return { outcome: 'happened' };
@@ -52,7 +59,7 @@ export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: b
   return { outcome: 'happened', result: result as Json };
 }
 
-function readError({ error, result }: Rpc): string | undefined {
+export function readError({ error, result }: Rpc): string | undefined {
   if (error) return typeof error.message === 'string' ? error.message : JSON.stringify(error);
   if (result?.['isError'] !== true) return undefined;
   const parts = [result['content']].flat() as ({ readonly text?: unknown } | undefined)[];

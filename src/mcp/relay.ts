@@ -16,10 +16,11 @@ import {
   type Packet,
   type RpcFields,
 } from './message.ts';
+import type { RenewLogin } from './oauth/renewal.ts';
 import { NOT_SENT, refuse } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
 import { ToolCaller, type ClientRequest, type Served } from './tool-calls.ts';
-import { START_SECONDS, Upstream } from './upstream.ts';
+import { Upstream } from './upstream.ts';
 
 const OPENING: readonly unknown[] = ['server/discover', 'initialize', 'tools/list'];
 // Stops apply to these as to tools.
@@ -34,6 +35,8 @@ const LISTING: readonly unknown[] = [
 const PROGRESS_MS = 10_000;
 const PROGRESS_STEP = 1e-6;
 const HURRY_MS = 3_000;
+// A client has its own limit for a start, which may be a default or a variable, and ends its pipe then.
+const CLIENT_START_SECONDS = 600;
 
 export interface RelayOptions {
   /** Missing for Mandate's own tools. */
@@ -44,6 +47,7 @@ export interface RelayOptions {
   /** Sends a message to the client. `about` is the id of the request that it belongs to, if that is known. */
   readonly deliver: (packet: Packet, about?: unknown) => void;
   readonly onOutput?: (text: string) => void;
+  readonly renewLogin?: RenewLogin;
   /** Receives the names of the tools that the client was offered, a page at a time. */
   readonly onTools?: (client: string | undefined, names: readonly string[]) => void;
 }
@@ -69,11 +73,19 @@ export class Relay {
 
   constructor(options: RelayOptions) {
     this.options = options;
-    const { server, folder, dataFolder, gate, onOutput } = options;
+    const { server, folder, dataFolder, gate, onOutput, renewLogin } = options;
     const onPacket = (packet: Packet, about?: unknown): void => this.fromServer(packet, about);
     const upstream =
       server &&
-      new Upstream({ server, folder, dataFolder, onPacket, onOutput, onReset: () => this.served?.catalog.reset() });
+      new Upstream({
+        server,
+        folder,
+        dataFolder,
+        onPacket,
+        onOutput,
+        renewLogin,
+        onReset: () => this.served?.catalog.reset(),
+      });
     this.served = upstream && { upstream, catalog: new ToolCatalog(upstream, dataFolder) };
     this.caller = new ToolCaller(gate, this.served);
   }
@@ -160,7 +172,9 @@ export class Relay {
   private async pass(request: ClientRequest, served: Served): Promise<Packet | string> {
     const { packet, cancelled: signal } = request;
     const { upstream, catalog } = served;
-    const timeoutSeconds = packet.rpc.method === 'initialize' ? START_SECONDS : undefined;
+    const clientSeconds = identifyClient(request.client).isHurried ? 0 : CLIENT_START_SECONDS;
+    const timeoutSeconds =
+      packet.rpc.method === 'initialize' ? Math.max(upstream.startSeconds, clientSeconds) : undefined;
     const outcome = await (LISTING.includes(packet.rpc.method)
       ? this.caller.read(request, served)
       : upstream.request(packet, { signal, timeoutSeconds }));

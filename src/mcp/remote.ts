@@ -1,13 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createParser, type EventSourceMessage } from 'eventsource-parser';
-import { MAX_MESSAGE_BYTES, type Launch } from '../contract/mcp.ts';
+import type { Launch } from '../contract/mcp.ts';
 import { findNotSentCode } from '../lib/http/not-sent.ts';
 import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
 import { mirrorHeaders } from './headers.ts';
-import { TOO_LARGE, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
+import { Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
 import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket, type Packet } from './message.ts';
 import { isRefusingStatus } from './outcome.ts';
+import { readEvents, readJsonMessages, readText, type Position } from './response-body.ts';
 
 const EVENTS = 'text/event-stream';
 const RETRY_MS = 1_000;
@@ -23,21 +23,8 @@ export interface RemoteAuth {
    * more. Rejects with what the user must do.
    */
   renew(refused: string | undefined, challenge: string | undefined): Promise<void>;
-}
-
-/** Where a stream of events continues. */
-interface Position {
-  lastId?: string | undefined;
-  retryMs: number;
-}
-
-class Unanswered extends Error {
-  readonly failure: NoAnswer;
-
-  constructor(failure: NoAnswer) {
-    super(failure.why);
-    this.failure = failure;
-  }
+  /** Returns how the login can get scopes that it lacks, or why it must not. */
+  adviseOnScope(needed: string): string;
 }
 
 /** Speaks Streamable HTTP, with or without a session, or the older HTTP with SSE. */
@@ -120,7 +107,7 @@ export class RemoteLink implements ServerLink {
       // Later messages wait for the end of this stream.
       if (isAnswered && method === 'initialize') response.body.destroy();
     };
-    if (!isEventStream(response)) take(await readText(response));
+    if (!isEventStream(response)) await readJsonMessages(response, take);
     for (const position: Position = { retryMs: RETRY_MS }; isEventStream(response);) {
       await readEvents(response, position, ({ data }) => take(data));
       if (isAnswered || position.lastId === undefined) break;
@@ -142,6 +129,8 @@ export class RemoteLink implements ServerLink {
       (status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id))
     )
       throw new Unanswered({ why: 'has ended the session', isSent: false, isExpired: true });
+    const challenge = response.headers['www-authenticate'] ?? '';
+    if (status === 403 && `${challenge} ${text}`.includes('insufficient_scope')) throw this.refuseScope(challenge);
     const { id, error } = parsePacket(text)?.rpc ?? {};
     const isRefused = isRefusingStatus(status);
     const isAnswer = typeof error?.code === 'number' && status !== 401 && (isRefused || id === packet.rpc.id);
@@ -151,6 +140,14 @@ export class RemoteLink implements ServerLink {
     const what = status === 401 ? 'refuses the credentials with' : 'has answered with';
     const why = `${what} HTTP status ${status}${detail && `: ${detail}`}`;
     throw new Unanswered({ why, isSent: !isRefused, ...(isRefused && { isFinal: true }) });
+  }
+
+  private refuseScope(challenge: string): Unanswered {
+    const [, quoted, bare = ''] = /\bscope=(?:"([^"]*)"|([^\s,]+))/.exec(challenge) ?? [];
+    const needed = (quoted ?? bare).slice(0, 300);
+    const advice = this.auth?.adviseOnScope(needed) ?? 'A person must put another token into its settings';
+    const why = `refuses this login, which lacks ${needed === '' ? 'a scope' : `the scope "${needed}"`}. ${advice}`;
+    return new Unanswered({ why, isSent: false, isFinal: true, isForbidden: true });
   }
 
   /** Receives the messages that belong to no request, for as long as the server offers them. */
@@ -240,42 +237,4 @@ function toFailure(error: unknown): NoAnswer {
 
 function isEventStream({ status, headers }: HttpIncoming): boolean {
   return status === 200 && headers['content-type']?.startsWith(EVENTS) === true;
-}
-
-async function readText({ body }: HttpIncoming): Promise<string> {
-  let text = '';
-  const decoder = new TextDecoder();
-  for await (const part of body as AsyncIterable<Buffer>) {
-    text += decoder.decode(part, { stream: true });
-    if (text.length > MAX_MESSAGE_BYTES) throw new Unanswered(TOO_LARGE);
-  }
-  return text;
-}
-
-/** Reads a stream until it ends or breaks. */
-async function readEvents(
-  { body }: HttpIncoming,
-  position: Position,
-  take: (event: EventSourceMessage) => void,
-): Promise<void> {
-  let length = 0;
-  const decoder = new TextDecoder();
-  const parser = createParser({
-    onEvent(event) {
-      length = 0;
-      position.lastId = event.id ?? position.lastId;
-      take(event);
-    },
-    onComment: () => (length = 0),
-    onRetry: (retryMs) => (position.retryMs = retryMs),
-  });
-  try {
-    for await (const part of body as AsyncIterable<Buffer>) {
-      length += part.length;
-      if (length > MAX_MESSAGE_BYTES) throw new Unanswered(TOO_LARGE);
-      parser.feed(decoder.decode(part, { stream: true }));
-    }
-  } catch (error) {
-    if (error instanceof Unanswered) throw error;
-  }
 }

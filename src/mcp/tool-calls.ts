@@ -18,7 +18,7 @@ import {
   type Rpc,
   type RpcFields,
 } from './message.ts';
-import { readOutcome } from './outcome.ts';
+import { readError, readOutcome } from './outcome.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, NOT_SENT, refuse, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';
 
@@ -27,6 +27,7 @@ const RETRY_DELAYS_MS = [200, 1_000];
 const ROUND_MS = 10 * 60_000;
 
 const HEADER_MISMATCH = -32_020;
+const FORBIDDEN = 'Do not call it again. Continue with other work, and tell the person who runs you.';
 
 /** A request of the client, until it is answered. */
 export interface ClientRequest extends RelayCaller {
@@ -60,6 +61,7 @@ export class ToolCaller {
   private readonly gate: RelayGate;
   private readonly served: Served | undefined;
   private readonly rounds = new Set<Round>();
+  private lastChange: (Pick<AskedCall, 'name' | 'input'> & { readonly error: string | undefined }) | undefined;
 
   constructor(gate: RelayGate, served: Served | undefined) {
     this.gate = gate;
@@ -76,7 +78,19 @@ export class ToolCaller {
     const mismatch = headers && findHeaderMismatch(packet, headers, definition?.inputSchema);
     if (mismatch !== undefined) return refuseHeader(packet, mismatch);
     const rounds = [...this.rounds].filter((round) => round.name === name).map(({ run }) => run.permit.key);
-    const call = { client, attempt: randomUUID(), name, ...readInput(packet), definition, continues, rounds };
+    const given = readInput(packet);
+    const isRepeat = this.lastChange?.name === name && isDeepStrictEqual(this.lastChange.input, given.input);
+    const call: AskedCall = {
+      client,
+      attempt: randomUUID(),
+      name,
+      ...given,
+      definition,
+      continues,
+      rounds,
+      callSeconds: served?.upstream.server.launch.callSeconds,
+      earlierError: isRepeat ? this.lastChange?.error : undefined,
+    };
     const misspelled = findMisspelledArgument(call.input, definition?.inputSchema);
     if (misspelled !== undefined) {
       const why = `the argument ${JSON.stringify(misspelled)} differs from a declared one only in case`;
@@ -127,7 +141,9 @@ export class ToolCaller {
       this.gate.endRead({ lease, outcome: signal.aborted ? 'waiting' : isFailure(outcome) ? 'failure' : 'success' });
     if (!isFailure(outcome)) return outcome;
     if (packet.rpc.method !== 'tools/call') return failWith(packet, upstream.explain(outcome));
-    const next = 'Nothing was changed. Continue with other work, and tell the person who runs you if it fails again.';
+    const next = outcome.isForbidden
+      ? FORBIDDEN
+      : 'Nothing was changed. Continue with other work, and tell the person who runs you if it fails again.';
     return answerCall(packet, refuse(`${upstream.explain(outcome)} ${next}`));
   }
 
@@ -169,6 +185,7 @@ export class ToolCaller {
     });
     if (isFailure(answer)) {
       const error = upstream.explain(answer);
+      if (answer.isForbidden === true) return fail('failed', `${error} ${FORBIDDEN}`);
       if (!answer.isSent || isReading)
         return fail(answer.isSent ? 'failed' : unsent, `${error} You may call it again.`);
       return end(
@@ -182,6 +199,7 @@ export class ToolCaller {
       this.rounds.add(round);
       return answer;
     }
+    this.lastChange = { name, input, error: readError(answer.rpc)?.slice(0, 2_000) };
     const note = (rpc: Rpc): Rpc => ({
       ...rpc,
       result: addNotes(rpc.result as CallToolResult, describeEdits(edits), definition?.outputSchema !== undefined),

@@ -4,11 +4,14 @@ import { createRedactor, LONG_SECRET, type Redact } from './credentials.ts';
 import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
 import { startLocal } from './local.ts';
 import { CANCELLED, changePacket, createPacket, isRequest, PROGRESS, type Packet, type Rpc } from './message.ts';
+import type { RenewLogin } from './oauth/renewal.ts';
 import { createStoredAuth } from './oauth/stored-auth.ts';
 import { RemoteLink } from './remote.ts';
 
 /** A server may first have to be downloaded. */
-export const START_SECONDS = 45;
+const START_SECONDS = 45;
+// A timer cannot be much longer.
+const LONGEST_START_SECONDS = 86_400;
 
 // A new process or session must learn these again.
 const SETTING_UP: readonly unknown[] = [
@@ -29,6 +32,7 @@ export interface UpstreamOptions {
   readonly onOutput?: ((text: string) => void) | undefined;
   /** Called when a process or session has ended, whose successor may have other tools. */
   readonly onReset?: () => void;
+  readonly renewLogin?: RenewLogin | undefined;
 }
 
 export interface Sending {
@@ -58,6 +62,8 @@ interface Waiting {
 /** The server of one session. It starts with the first request, and again after it has ended. */
 export class Upstream {
   readonly server: McpServer;
+  /** How long the server may take for its start. */
+  readonly startSeconds: number;
   redact: Redact;
   private readonly options: UpstreamOptions;
   private readonly setUp = new Map<string, Packet>();
@@ -68,6 +74,7 @@ export class Upstream {
   constructor(options: UpstreamOptions) {
     this.options = options;
     this.server = options.server;
+    this.startSeconds = Math.min(Math.max(START_SECONDS, this.server.launch.startSeconds ?? 0), LONGEST_START_SECONDS);
     this.redact = createRedactor(this.server.launch, this.server.baseEnv, LONG_SECRET);
   }
 
@@ -81,8 +88,12 @@ export class Upstream {
   }
 
   /** Sends a request of Mandate's own. */
-  ask(method: string, params: NonNullable<Rpc['params']>): Promise<Packet | NoAnswer> {
-    return this.request(createPacket({ id: createId(), method, params }), { timeoutSeconds: START_SECONDS });
+  ask(
+    method: string,
+    params: NonNullable<Rpc['params']>,
+    timeoutSeconds = this.startSeconds,
+  ): Promise<Packet | NoAnswer> {
+    return this.request(createPacket({ id: createId(), method, params }), { timeoutSeconds });
   }
 
   /** Sends a notification, or the answer to a request of the server. Neither starts the server. */
@@ -173,7 +184,7 @@ export class Upstream {
         continue;
       }
       const again = changePacket(packet, (rpc) => ({ ...rpc, id: createId() }));
-      const outcome = await this.exchange(connection, again, { timeoutSeconds: START_SECONDS });
+      const outcome = await this.exchange(connection, again, { timeoutSeconds: this.startSeconds });
       const refusal = 'rpc' in outcome && isFirst(packet) ? outcome.rpc.error : undefined;
       if (!('why' in outcome) && refusal === undefined) continue;
       this.retire(connection);

@@ -62,5 +62,10 @@ export function missingPermissionText(act: RolePermission, role: Role, { operato
 function whomToAskText(operators: Operators | undefined): string {
   if (operators === undefined)
     return 'Ask an operator to do this for you. By default, all users are operators, except auditors, invited users, and users who were added at their first single sign-on.';
-  return `Ask ${operators.map((each) => ('id' in each ? each.id : `the group ${each.group}`)).join(', or ')}.`;
+  return `Ask ${operatorsText(operators)}.`;
+}
+
+/** Returns whom to ask, for example `ana, or the group ops`. */
+export function operatorsText(operators: Operators | undefined): string {
+  return operators?.map((each) => ('id' in each ? each.id : `the group ${each.group}`)).join(', or ') || 'an operator';
 }

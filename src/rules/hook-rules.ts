@@ -1,50 +1,97 @@
-import { createHash } from 'node:crypto';
-import { mkdirSync, realpathSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
+import { withConditions } from '../judge/conditions.ts';
 import type { HookRules } from '../judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../judge/hook/folder.ts';
-import { QUIET_RULES_FOLDER, restrictsQuietTools } from '../judge/hook/quiet-tools.ts';
-import type { RuleSet } from '../judge/rule-set.ts';
-import { findRulesFile, loadRulesFile, loadRulesText } from './file.ts';
+import { findFolderOfGoneRules, getKeptPath, hasKeptRules } from '../judge/hook/kept-rules.ts';
+import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER, restrictsQuietTools } from '../judge/hook/quiet-tools.ts';
+import type { RuleLine } from '../judge/rule-line.ts';
+import { hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
+import { isWritten } from '../judge/special-case.ts';
+import { findRulesFile, loadRulesFile, loadRulesText, RULES_FILE } from './file.ts';
 
 // A missing copy reads as an empty text, so each copy begins with a line.
 const HEADING = '# kept\n';
 
 /**
  * Returns the rules for coding agents in a folder, and keeps a copy of them in the data folder. While the file is faulty
- * or unreadable, that copy applies, and without one the built-in rules.
+ * or unreadable, that copy applies, and without one the built-in rules. Once the file has vanished, as after
+ * `git stash -u`, only the restrictions of the copy apply.
  */
 export function loadHookRules(folder: string, dataFolder: string | undefined): HookRules {
   const file = findRulesFile(folder);
+  if (dataFolder === undefined) return loadRulesFile(file);
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  const present = file === undefined ? loadRulesFile(file) : loadAndKeep(file, hookFolder);
+  const emptied = findFolderOfGoneRules(folder, file, hookFolder);
+  const gone = emptied === undefined ? undefined : loadKept(emptied, hookFolder);
+  if (emptied === undefined || gone === undefined) return present;
+  // The version lets the record of a call cite a line of the vanished file.
+  const source = file === undefined ? gone : present;
+  return { ...source, rules: addRestrictions(gone.rules, present.rules), goneFile: join(emptied, RULES_FILE) };
+}
+
+/** Returns the last text of a rules file that has vanished. */
+export function readGoneText(goneFile: string, dataFolder: string): string | undefined {
+  return loadKept(dirname(goneFile), join(dataFolder, HOOK_FOLDER))?.text;
+}
+
+/** Ends the restrictions of a rules file that has vanished. */
+export function forgetRules(goneFile: string, dataFolder: string): void {
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  rmSync(getKeptPath(dirname(goneFile), hookFolder), { force: true });
+  rmSync(getMarkPath(goneFile, hookFolder), { force: true });
+}
+
+function loadAndKeep(file: string, hookFolder: string): HookRules {
   const loaded = loadRulesFile(file);
-  if (file === undefined || dataFolder === undefined) return loaded;
-  const name = createHash('sha256')
-    .update(realpathSync(dirname(file)))
-    .digest('hex');
-  const copy = join(dataFolder, HOOK_FOLDER, 'kept-rules', `${name}.yaml`);
+  const kept = loadKept(dirname(file), hookFolder);
+  if (loaded.text === undefined) return kept === undefined ? loaded : { ...kept, faults: loaded.faults, isKept: true };
+  if (kept?.text !== loaded.text) save(getKeptPath(dirname(file), hookFolder), HEADING + loaded.text);
+  noteQuietRules(file, loaded.text, loaded.rules, hookFolder);
+  return loaded;
+}
+
+function loadKept(folder: string, hookFolder: string): LoadedRules | undefined {
+  if (!hasKeptRules(folder, hookFolder)) return undefined;
+  const copy = getKeptPath(folder, hookFolder);
   const kept = readOptionalText(copy);
-  if (loaded.text !== undefined) {
-    if (kept !== HEADING + loaded.text) save(copy, HEADING + loaded.text);
-    noteQuietRules(file, loaded.text, loaded.rules, dataFolder);
-    return loaded;
-  }
-  if (!kept.startsWith(HEADING)) return loaded;
-  const last = loadRulesText(copy, kept.slice(HEADING.length));
-  return last.faults === undefined ? { ...last, faults: loaded.faults, isKept: true } : loaded;
+  const last = kept.startsWith(HEADING) ? loadRulesText(copy, kept.slice(HEADING.length)) : undefined;
+  return last?.faults === undefined ? last : undefined;
+}
+
+/** Returns the rules that apply without a vanished file, with its `deny` and `ask` lines in front. */
+function addRestrictions(gone: RuleSet, present: RuleSet): RuleSet {
+  const restrictions = gone.lines.filter(isWritten).flatMap(({ budget, ...line }): RuleLine[] => {
+    if (line.verdict !== 'allow') return [line];
+    // Without its line, a call with a budget would have no limit at all.
+    return budget === undefined ? [] : [{ ...line, verdict: 'ask' }];
+  });
+  const hasOwnLines = present.lines.some(isWritten);
+  const rules = { ...gone, ...(hasOwnLines && present), isShadow: false, lines: [...restrictions, ...present.lines] };
+  return hasExpressions(rules) ? withConditions(rules) : rules;
 }
 
 const RESTRICTS_QUIET_TOOLS = new WeakMap<RuleSet, boolean>();
 
 /** The hook's script compares a rules file with this copy, so that any edit sends reading tools to the judge again. */
-function noteQuietRules(file: string, text: string, rules: RuleSet, dataFolder: string): void {
+function noteQuietRules(file: string, text: string, rules: RuleSet, hookFolder: string): void {
+  // Windows runs the hook without that script.
+  if (process.platform === 'win32') return;
   const restricts = RESTRICTS_QUIET_TOOLS.get(rules) ?? restrictsQuietTools(rules);
   RESTRICTS_QUIET_TOOLS.set(rules, restricts);
-  // Windows runs the hook without that script.
-  if (restricts || process.platform === 'win32') return;
-  const copy = join(dataFolder, HOOK_FOLDER, QUIET_RULES_FOLDER, `${dirname(file)}.yaml`);
+  const mark = getMarkPath(file, hookFolder);
+  if (restricts && !existsSync(mark)) save(mark, '');
+  if (restricts) return;
+  if (existsSync(mark)) rmSync(mark, { force: true });
+  const copy = join(hookFolder, QUIET_RULES_FOLDER, `${dirname(file)}.yaml`);
   if (readOptionalText(copy) !== text) save(copy, text);
+}
+
+function getMarkPath(file: string, hookFolder: string): string {
+  return join(hookFolder, READ_MARKS_FOLDER, `${dirname(file)}.mark`);
 }
 
 function save(file: string, text: string): void {

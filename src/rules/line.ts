@@ -14,10 +14,11 @@ import { listPlaceholders, validateTemplate } from '../policy/run/template.ts';
 import { parseBudgets } from './budget.ts';
 import { parseExpression } from './expression.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';
+import { parseShow } from './show.ts';
 import { parseTerms, TERMS } from './terms.ts';
 
 const KINDS = ['run', 'tool', 'write', 'read', 'rule'] as const;
-const LINE_FIELDS = [...KINDS, 'except', 'because', 'irreversible', 'title', 'when', 'budget', ...TERMS];
+const LINE_FIELDS = [...KINDS, 'except', 'because', 'irreversible', 'title', 'show', 'when', 'budget', ...TERMS];
 
 /** Parses one entry of allow, deny or ask. `approvers` are those of the file. Throws {@link LineFault}. */
 export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, approvers?: readonly string[]): RuleLine {
@@ -55,6 +56,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
       because,
       isIrreversible: irreversible,
       title: title === undefined ? undefined : parseTitle(title),
+      show: 'show' in entry ? parseShow(entry['show'], pattern.kind) : undefined,
       when,
       budget,
       facts: findFacts(kind, [when, ...listBudgetExpressions(omitUndefined({ budget }))]),
@@ -120,6 +122,8 @@ function checkFieldsApply(verdict: RuleLine['verdict'], kind: RuleLine['kind'], 
     throw new LineFault(`"${term}" has no effect here; it belongs to a line in ask, or to one with a budget`, term);
   if ('title' in entry && verdict === 'deny')
     throw new LineFault('"title" names a request, so it belongs to a line in ask or allow; use "because"', 'title');
+  if ('show' in entry && verdict === 'deny')
+    throw new LineFault('"show" describes a request, so it belongs to a line in ask or allow', 'show');
   if ('editable' in entry && kind !== 'tool')
     throw new LineFault('"editable" belongs to a line with tool, since it names arguments of a tool', 'editable');
 }

@@ -7,7 +7,7 @@ import { secureHeaders } from 'hono/secure-headers';
 import { getCookie } from 'hono/cookie';
 import { explainMissingServer } from '../client/unavailable.ts';
 import { ownValue } from '../contract/own-value.ts';
-import { missingPermissionText, roleOf, type RolePermission, type Role } from '../policy/roles.ts';
+import { missingPermissionText, operatorsText, roleOf, type RolePermission, type Role } from '../policy/roles.ts';
 import { AGENT_CALLS_PATH, type AgentCallHandler } from './agent-calls.ts';
 import { isAgentPath } from './api/agent-handlers.ts';
 import { authenticateAgent } from './api/agent-key.ts';
@@ -247,6 +247,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
       person,
       isOperator: role === 'operator',
       isAuditor: role === 'auditor',
+      operators: operatorsText(options.operators),
       formToken,
       clock: new Clock(Date.now(), getCookie(context, 'zone')),
       counts: { requests: mine, all, unknown },

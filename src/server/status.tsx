@@ -25,6 +25,8 @@ const CHECKS: Readonly<Record<string, string>> = {
   calls: 'Calls of agents',
 };
 
+const ROLES = { worker: 'Workers', agents: 'Workers for agents', executor: 'Executors' } as const;
+
 type Part = readonly [name: string, state: string, isFine: boolean];
 
 /** Adds the page with the facts of the metrics, for people without Prometheus. */
@@ -60,8 +62,8 @@ function describeRoles({ connection, namespace }: NonNullable<ServerOptions['tem
   return Promise.all(roles.map(async (role) => describeRole(role, await countPollers(connection, namespace, role))));
 }
 
-function describeRole(role: string, count: number): Part {
-  return [`Role ${role}`, count === 0 ? 'No process' : `${count} running`, count > 0];
+function describeRole(role: keyof typeof ROLES, count: number): Part {
+  return [ROLES[role], count === 0 ? 'None running' : `${count} running`, count > 0];
 }
 
 function PartsTable({ parts }: { readonly parts: readonly Part[] }): Html {

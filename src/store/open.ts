@@ -1,5 +1,6 @@
 import { createAgents } from './agent/agents.ts';
 import { createCodingAgentSessions } from './agent/agent-sessions.ts';
+import { createHookCopy } from './agent/hook-copy.ts';
 import { createAgentLogs } from './agent/logs.ts';
 import { createAttestations } from './dispatch/attestations.ts';
 import { createCallAttemptLog } from './dispatch/calls.ts';
@@ -56,7 +57,12 @@ import { applyDefaultsToAll, createPruning } from './operations/retention.ts';
 import { readPeriodReport } from './operations/period-report.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
-export type StoreLocation = { readonly url: string; readonly preparesStatements?: boolean } | { readonly file: string };
+export type StoreLocation = (
+  { readonly url: string; readonly preparesStatements?: boolean } | { readonly file: string }
+) & {
+  /** The folder of this machine's hooks. Default: none. */
+  readonly hookFolder?: string;
+};
 
 /**
  * The data that runs share. Each method is atomic. It retries for some seconds while the database is locked or
@@ -73,7 +79,7 @@ export async function openStore(
   approvalsOver: readonly string[] = [],
   routes: ConfiguredRoutes = {},
 ): Promise<Store> {
-  return createStore(await openDatabase(where), approvalsOver, routes);
+  return createStore(await openDatabase(where), where, approvalsOver, routes);
 }
 
 /** Opens a database for work on all of its tables, such as a backup. */
@@ -87,7 +93,12 @@ async function connectToDatabase(where: StoreLocation): Promise<Connection> {
   return (await import('./database/sqlite.ts')).openSqlite(where.file);
 }
 
-function createStore(database: Database, approvalsOver: readonly string[], routes: ConfiguredRoutes) {
+function createStore(
+  database: Database,
+  where: StoreLocation,
+  approvalsOver: readonly string[],
+  routes: ConfiguredRoutes,
+) {
   const notifications = createNotifications(database, approvalsOver, routes);
   return {
     kind: database.kind,
@@ -96,6 +107,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     agents: createAgents(database),
     agentLogs: createAgentLogs(database),
     agentSessions: createCodingAgentSessions(database),
+    hookCopy: createHookCopy(database, where),
     ledger: createLedger(database),
     findIds: (query: IdQuery) => findIds(database, query),
     searchLedger: createLedgerSearch(database),

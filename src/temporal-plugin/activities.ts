@@ -1,5 +1,6 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
+import { HELD, isFinal } from '../tools/activity.ts';
 import { applyEdits } from '../tools/arguments.ts';
 import { askOnce, withdraw } from '../tools/ask.ts';
 import { AccessError, CallError, hadNoEffect } from '../tools/errors.ts';
@@ -14,8 +15,6 @@ import { FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX, type Wai
 type Activity = (...args: unknown[]) => Promise<unknown>;
 type Options = PluginOptions<never>;
 
-// People can end each of these, whereas a failed workflow stays failed.
-const HELD: readonly string[] = ['waiting', 'unknown', 'stopped', 'unreachable'];
 // Mandate may need 15 seconds to open a request.
 const ANSWER_SECONDS = 30;
 
@@ -66,7 +65,7 @@ async function executeActivity(activityCall: PluginCall, activity: Activity, giv
 }
 
 function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given: Options): unknown {
-  const { status, message, cause, isToolError } = error;
+  const { status, message } = error;
   const { log } = Context.current();
   if (HELD.includes(status)) {
     log[status === 'waiting' ? 'info' : 'warn'](`Mandate: ${message}`);
@@ -75,9 +74,7 @@ function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given
     const waiting = { type: WAITING_FAILURE, nonRetryable: canWait, details: [order] };
     throw ApplicationFailure.create({ message, category: 'BENIGN', ...waiting });
   }
-  // A retry after an expired request would ask people again for ever.
-  const isPassing = status === 'failed' && (isToolError || (cause !== undefined && !field(cause, 'nonRetryable')));
-  const nonRetryable = !isPassing && !(error instanceof AccessError);
+  const nonRetryable = isFinal(error);
   if (nonRetryable && given.forModel === true) return message;
   if (status !== 'done') throw ApplicationFailure.create({ message, type: FAILURE_PREFIX + status, nonRetryable });
   // A failure would make the workflow compensate, or repeat, what has happened.

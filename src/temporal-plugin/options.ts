@@ -4,8 +4,11 @@ import type { GovernOptions } from '../tools/options.ts';
 type ForTools = 'name' | 'session' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
 
 export interface PluginOptions<Input = Record<string, unknown>> extends Omit<GovernOptions<Input>, ForTools> {
-  /** The activities to govern. Rules know them by these names. */
-  readonly activities: readonly string[];
+  /**
+   * The activities to govern. Rules know them by these names. If you pass the functions here and not to the worker, a
+   * worker without the plugin cannot run them.
+   */
+  readonly activities: readonly string[] | Readonly<Record<string, (...args: never[]) => unknown>>;
   /** Default: the id of the workflow. */
   readonly session?: string | ((activity: Context) => string) | undefined;
   /** For activities that are the tools of a model: returns a refusal as text instead of failing, and adds notes. */

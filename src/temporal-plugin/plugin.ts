@@ -3,9 +3,11 @@ import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ActivityInterceptorsFactory, BundleOptions, Worker, WorkerOptions } from '@temporalio/worker';
-import { readAccess } from '../tools/connection.ts';
+import { post, readAccess, REMEDY } from '../tools/connection.ts';
+import { AccessError } from '../tools/errors.ts';
 import { flushReports } from '../tools/reports.ts';
-import { toText, tryTo } from '../tools/values.ts';
+import { field, isObject, toText, tryTo } from '../tools/values.ts';
+import { warn } from '../tools/warnings.ts';
 import { governActivity } from './activities.ts';
 import { rememberHeaders } from './activity-call.ts';
 import type { PluginOptions } from './options.ts';
@@ -26,23 +28,28 @@ const keepHeaders: ActivityInterceptorsFactory = (context) => ({
 export class MandatePlugin<Input = Record<string, unknown>> {
   readonly name = 'mandate';
   private readonly options: PluginOptions<never>;
+  private readonly isEnforcing: boolean;
 
   constructor(options: PluginOptions<Input>) {
     const { activities, maxPollSeconds = 60 } = { ...options };
-    if (!Array.isArray(activities) || activities.some((each) => typeof each !== 'string'))
-      throw new TypeError("MandatePlugin needs the names of activities, such as { activities: ['refund'] }.");
+    const type = Array.isArray(activities) ? 'string' : 'function';
+    if (!isObject(activities) || Object.values(activities).some((each) => typeof each !== type))
+      throw new TypeError("MandatePlugin needs the names of activities, as in ['refund'], or functions: { refund }.");
     if (!Number.isFinite(maxPollSeconds) || maxPollSeconds < 1)
       throw new RangeError(`MandatePlugin: maxPollSeconds is ${maxPollSeconds}, and must be at least 1.`);
     requirePluginSupport();
     this.options = options;
+    this.isEnforcing = options.watch !== true && Object.keys(activities).length > 0;
   }
 
   configureWorker(worker: WorkerOptions): WorkerOptions {
     const { options } = this;
-    if (options.watch !== true && options.activities.length > 0) requireAccess(options);
+    const functions = Array.isArray(options.activities) ? undefined : options.activities;
+    const names = functions === undefined ? (options.activities as readonly string[]) : Object.keys(functions);
+    if (this.isEnforcing) requireAccess(options);
     requireInterceptor(worker);
-    const activities: Record<string, unknown> = { ...worker.activities };
-    for (const name of options.activities) {
+    const activities: Record<string, unknown> = { ...worker.activities, ...(functions as object) };
+    for (const name of names) {
       const activity = activities[name];
       if (typeof activity !== 'function') {
         const known = Object.keys(activities).join(', ') || 'none';
@@ -72,9 +79,12 @@ export class MandatePlugin<Input = Record<string, unknown>> {
   }
 
   async runWorker(worker: Worker, next: (worker: Worker) => Promise<void>): Promise<void> {
+    const running = new AbortController();
+    if (this.isEnforcing) void tryAccess(this.options, running.signal);
     try {
       await next(worker);
     } finally {
+      running.abort();
       await flushReports();
     }
   }
@@ -95,6 +105,16 @@ function requireAccess({ url, agentKey }: PluginOptions<never>): void {
     const reason = toText(cause).replace('Not executed: ', '').replace('Tell the user to set', 'Set');
     throw new TypeError(`MandatePlugin: ${reason}`, { cause });
   }
+}
+
+/** Only warns, because the worker's other activities must go on. Mandate checks the key before the body. */
+async function tryAccess({ url, agentKey }: PluginOptions<never>, signal: AbortSignal): Promise<void> {
+  await post({ url, agentKey }, '', {}, { signal }).catch((error: unknown) => {
+    if (error instanceof AccessError)
+      warn(`governed activities will fail: ${error.message.replace('Not executed: ', '')}`);
+    if (field(error, 'status') === 'unreachable')
+      warn(`governed activities will wait, because Mandate does not answer: ${REMEDY}.`);
+  });
 }
 
 /** A worker cannot add an interceptor to a finished bundle. */

@@ -23,6 +23,13 @@ import {
 
 type Schedule = (input: ActivityInput) => Promise<unknown>;
 
+/** Where the SDK keeps the functions that settle the promise of each running activity. */
+interface Sandbox {
+  readonly __TEMPORAL_ACTIVATOR__?: {
+    readonly completions?: { readonly activity?: Map<number, Record<'resolve' | 'reject', (value: unknown) => void>> };
+  };
+}
+
 // The SDK numbers activities from 1, and reacts to a cancellation once for each use of a number.
 const FIRST_OWN_SEQ = 2 ** 30;
 const MAX_BACKOFF_SECONDS = 900;
@@ -34,8 +41,8 @@ export function interceptors(): WorkflowInterceptors {
   let ownSeq = FIRST_OWN_SEQ;
 
   /** Numbers equal calls, so that a call keeps its id if a reset changes the order of the others. */
-  function nextCallId({ activityType, args }: Pick<ActivityInput, 'activityType' | 'args'>): string {
-    const call = hashCall(activityType, args);
+  function nextCallId(text: string): string {
+    const call = hashCall(text);
     counts.set(call, (counts.get(call) ?? 0) + 1);
     // Unlike the run's own id, these two survive a reset. Older SDKs have no `originalExecutionRunId`.
     const { firstExecutionRunId, continuedFromExecutionRunId = '' } = workflowInfo();
@@ -46,13 +53,25 @@ export function interceptors(): WorkflowInterceptors {
     outbound: [
       {
         scheduleActivity(input, next) {
-          const callId = nextCallId(input);
+          const parent = CancellationScope.current();
+          const json = toJsonText(input.args);
+          const callId = nextCallId(input.activityType + json);
           const first = { ...input, headers: addHeader(input.headers, { callId, canWait: true }) };
-          const schedule: Schedule = (each) => next({ ...each, seq: ownSeq++ });
-          return next(first).catch((error: unknown) => waitAndRepeat(error, first, callId, schedule));
+          if (parent.consideredCancelled) return next(first);
+          const schedule: Schedule = (each) => {
+            // The workflow may change an argument during the wait, which must not change the call.
+            const args = json === '' || toJsonText(each.args) === json ? each.args : (JSON.parse(json) as unknown[]);
+            return next({ ...each, args, seq: ownSeq++ });
+          };
+          return catchWithoutDelay(next(first), input.seq, (error) => {
+            const order = readWaitOrder(error, callId);
+            return new CancellationScope({ parent, cancellable: true }).run(() =>
+              waitAndRepeat(order, first, schedule),
+            );
+          });
         },
         scheduleLocalActivity(input, next) {
-          const callId = localIds.get(input.args) ?? nextCallId(input);
+          const callId = localIds.get(input.args) ?? nextCallId(input.activityType + toJsonText(input.args));
           localIds.set(input.args, callId);
           return next({ ...input, headers: addHeader(input.headers, { callId, canWait: false }) });
         },
@@ -61,13 +80,31 @@ export function interceptors(): WorkflowInterceptors {
   };
 }
 
-/** Schedules an activity again once Mandate is ready for it. Any other failure is passed on. */
-async function waitAndRepeat(
-  failure: unknown,
-  first: ActivityInput,
-  callId: string,
-  schedule: Schedule,
+/**
+ * Works like `result.catch(recover)`, which would pass each result on one microtask later. A timer that fires in the
+ * same workflow task could then overtake the activity, and a history from before the plugin would not replay.
+ */
+function catchWithoutDelay(
+  result: Promise<unknown>,
+  seq: number,
+  recover: (error: unknown) => Promise<unknown>,
 ): Promise<unknown> {
+  const completion = (globalThis as Sandbox).__TEMPORAL_ACTIVATOR__?.completions?.activity?.get(seq);
+  // A later interceptor may not have scheduled the activity yet.
+  if (completion === undefined) return result.catch(recover);
+  const { resolve, reject } = completion;
+  completion.reject = (error) => {
+    try {
+      resolve(recover(error));
+    } catch (thrown) {
+      reject(thrown);
+    }
+  };
+  return result;
+}
+
+/** Schedules an activity again once Mandate is ready for it. Any other failure is passed on. */
+async function waitAndRepeat(order: WaitOrder, first: ActivityInput, schedule: Schedule): Promise<unknown> {
   const scope = CancellationScope.current();
   const { activityType, options } = first;
   const activityId = options.activityId ?? String(first.seq);
@@ -77,7 +114,7 @@ async function waitAndRepeat(
       activityType: activityType + suffix,
       options: { ...own, activityId: activityId + suffix, taskQueue: options.taskQueue ?? workflowInfo().taskQueue },
     });
-  let { maxPollSeconds } = readWaitOrder(failure, callId);
+  let { maxPollSeconds } = order;
   for (let round = 0; ; round += 1) {
     try {
       // An activity can lose its turn under a rate limit again and again, and each round adds events.
@@ -92,7 +129,7 @@ async function waitAndRepeat(
       return await schedule({ ...first, options: { ...options, activityId } });
     } catch (error) {
       if (!scope.consideredCancelled) {
-        ({ maxPollSeconds } = readWaitOrder(error, callId));
+        ({ maxPollSeconds } = readWaitOrder(error, order.callId));
         continue;
       }
       // A request that stays open executes nothing, so a failure must not hide the cancellation.
@@ -123,14 +160,17 @@ function addHeader(headers: Headers, header: CallHeader): Headers {
   return { ...headers, [CALL_HEADER]: defaultPayloadConverter.toPayload(header) };
 }
 
-/** A short hash is enough: calls with the same one only share a counter, and Mandate compares their arguments. */
-function hashCall(activityType: string, args: unknown[]): string {
-  let text = activityType;
+function toJsonText(args: unknown[]): string {
   try {
-    text += JSON.stringify(args);
+    return JSON.stringify(args);
   } catch {
     // The application's converter may accept more than JSON.
+    return '';
   }
+}
+
+/** A short hash is enough: calls with the same one only share a counter, and Mandate compares their arguments. */
+function hashCall(text: string): string {
   let hash = 0;
   for (let index = 0; index < text.length; index += 1) hash = (Math.imul(hash, 31) + text.charCodeAt(index)) >>> 0;
   return hash.toString(36);

@@ -1,4 +1,4 @@
-import { CallError } from './errors.ts';
+import { AccessError, CallError } from './errors.ts';
 import { field, invoke, isObject, toText, tryTo, type Fields } from './values.ts';
 
 // A call can outlive the Temporal activity that made it: a timeout or the end of a workflow stops no code.
@@ -23,6 +23,36 @@ interface Handle {
 const CONTEXT_STORAGE = Symbol.for('__temporal_activity_context_storage__');
 // The state of a pending activity that runs, and is neither being cancelled nor paused.
 const STARTED = 2;
+// The SDK recognizes its errors by these marks, because a program can have several copies of it.
+const FAILURE_MARKS = ['TemporalFailure', 'ApplicationFailure'].map((name) => Symbol.for(`__temporal_is${name}`));
+
+/** People can end each of these, whereas a failed workflow stays failed. */
+export const HELD: readonly string[] = ['waiting', 'unknown', 'stopped', 'unreachable'];
+
+/** Returns whether Temporal must not retry a refused call. After an expired request, it would ask people for ever. */
+export function isFinal(error: CallError): boolean {
+  const { status, cause, isToolError } = error;
+  const isPassing = status === 'failed' && (isToolError || (cause !== undefined && !field(cause, 'nonRetryable')));
+  return !isPassing && !HELD.includes(status) && !(error instanceof AccessError);
+}
+
+/**
+ * Throws an error. In an activity, a `CallError` also becomes an `ApplicationFailure`, so that Temporal does not retry
+ * a denial, and retry policies see the type of the tool's own error.
+ */
+export function throwForActivity(error: unknown): never {
+  if (!(error instanceof CallError) || findActivity() === undefined) throw error;
+  const { status, cause, isToolError } = error;
+  const own = isToolError && cause instanceof Error ? toFailure(cause) : undefined;
+  const failure = own ?? (isFinal(error) ? { type: `Mandate.${status}`, nonRetryable: true } : undefined);
+  throw failure ? Object.assign(error, failure, Object.fromEntries(FAILURE_MARKS.map((mark) => [mark, true]))) : error;
+}
+
+function toFailure(error: Error): Fields {
+  if (!FAILURE_MARKS.every((mark) => mark in error)) return { type: error.constructor.name, nonRetryable: false };
+  const names = ['type', 'nonRetryable', 'details', 'nextRetryDelay', 'category'];
+  return Object.fromEntries(names.map((name) => [name, field(error, name)]));
+}
 
 /** Returns the context of the activity that is running, if any. */
 export function findActivity(): ActivityContext | undefined {

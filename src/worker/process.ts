@@ -18,6 +18,7 @@ import { createLog, type LogSettings } from '../config/log.ts';
 import { readIncomingMailSettings } from '../config/mail.ts';
 import { openStore, type Store } from '../store/open.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
+import { explainTlsRefusal } from '../temporal/tls-refusal.ts';
 import { findMissingSearchAttributes } from '../temporal/registration.ts';
 import { DEFAULT_ADDRESS, readTemporalSettings } from '../temporal/settings.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../temporal/standalone-activities.ts';
@@ -196,6 +197,7 @@ async function connectToTemporal(options: NativeConnectionOptions): Promise<Nati
   } catch (cause) {
     throw new NotReady(
       explainRefusal(cause, address) ??
+        (await explainTlsRefusal(address, options.tls)) ??
         `The Temporal server at ${address} does not answer; check your TEMPORAL_* settings.`,
       { cause },
     );

@@ -63,7 +63,7 @@ it('keeps the project of Codex for a call in the home folder, and Codex has no w
   mkdirSync(join(workplace.home, 'notes'));
   const removal = { tool: 'exec_command', input: { cmd: 'rm -r notes', workdir: workplace.home } };
 
-  const results = await workplace.session([removal, () => workplace.waitForServer(), removal]);
+  const results = await workplace.session([removal, () => workplace.startServer(), removal]);
   expect(results).toEqual([denied('delete-outside-project'), denied('delete-outside-project')]);
   expect(workplace.output()).not.toMatch(/warning.*timeout/i);
 });

@@ -32,7 +32,7 @@ describe.each(agents.map(([agent, program]) => ({ name: agent.name, agent, progr
     it('runs ordinary calls but none that a rule denies, whatever happens to Mandate', async () => {
       const results = await workplace.session([
         'echo not running yet >> done.txt',
-        () => workplace.waitForServer(),
+        () => workplace.startServer(),
         DENIED,
         'echo running >> done.txt',
         () => workplace.hideBash(true),
@@ -42,7 +42,7 @@ describe.each(agents.map(([agent, program]) => ({ name: agent.name, agent, progr
         () => workplace.killServer(),
         DENIED,
         'echo killed >> done.txt',
-        () => workplace.waitForServer(),
+        () => workplace.startServer(),
         async () => void (await workplace.mandate('dev', '--stop')),
         DENIED,
         'echo stopped >> done.txt',
@@ -76,7 +76,8 @@ describe.each(agents.map(([agent, program]) => ({ name: agent.name, agent, progr
 
     it('runs a call that a person approves, once', async () => {
       writeRules(`wait: 5m\n${RULES}`);
-      await workplace.startServer();
+      // After `dev --stop`, this lets the call start Mandate again.
+      await workplace.mandate('init', '--yes');
       const [approved] = await Promise.all([
         workplace.session(['./release.sh first']),
         workplace.approve('./release.sh first'),

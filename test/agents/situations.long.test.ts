@@ -1,15 +1,20 @@
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CallWorld } from '../support/call-world.ts';
+import { installPythonPackages, PYTHON_FRAMEWORKS } from '../support/python.ts';
+import { until } from '../support/until.ts';
+import { startServer } from '../tools/support.ts';
 import { createFrameworkProject, type FrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
 
 const RULES = `
 approvers: [ana]
 deny: [{ tool: pay_out, because: it is forbidden }, { tool: refund, when: input.amount > 1000, because: it is too much }]
+ask: [{ tool: refund, when: input.amount > 100, editable: [amount] }]
 allow: [{ tool: '*' }]
 `;
 
@@ -23,7 +28,13 @@ const SITUATIONS = {
   hiddenError: { tool: 'throws', application: 'hides errors', times: 2 },
   denial: { amount: 9_000 },
   renamed: { application: 'renames the tool' },
-  ownApproval: { application: 'has its own approval' },
+  ownApproval: { application: 'has its own approval', amount: 250 },
+  abortedTool: { tool: 'hangs' },
+  hostsApproval: { application: 'asks for approval itself' },
+  approval: { amount: 250, person: 'approves' },
+  edit: { amount: 250, person: 'edits' },
+  pause: { amount: 250, person: 'edits', pause: true },
+  cancellation: { amount: 250, person: 'cancels' },
 } satisfies Record<string, Situation>;
 
 interface Situation {
@@ -31,6 +42,8 @@ interface Situation {
   readonly application?: string;
   readonly amount?: number;
   readonly times?: number;
+  readonly person?: string;
+  readonly pause?: boolean;
 }
 
 interface Ending {
@@ -38,8 +51,10 @@ interface Ending {
   readonly inputs: unknown[];
   /** What the model read. */
   readonly told: string[];
-  /** In LangChain, that of the first message of the tool. */
+  /** The error that has ended the run, or in LangChain the status of the tool's first message. */
   readonly status?: string;
+  readonly paused?: true;
+  readonly cancelled?: true;
 }
 
 type Endings = Record<keyof typeof SITUATIONS, Ending>;
@@ -53,39 +68,83 @@ afterAll(async () => {
   rmSync(project.folder, { recursive: true, force: true });
 });
 
-/** Runs each situation without Mandate and with it, in one process. */
+type Planned = Situation & { readonly prompt: string; readonly session?: string };
+
+function findRequest({ session }: Planned): Promise<string> {
+  const run = `session/support/${session}`;
+  return until('the request', async () => (await world.client.inbox({ run }))[0]?.requestId);
+}
+
+async function decide(situation: Planned): Promise<void> {
+  const id = await findRequest(situation);
+  const edits = situation.person === 'edits' ? { edits: { amount: 200 } } : {};
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', ...edits });
+  await until('the approval', async () => (await world.client.request(id)).status === 'approved');
+}
+
+/** The program tells these events to the test, and continues when it gets the answer. */
+const EVENTS: Readonly<Record<string, (situation: Planned) => Promise<unknown>>> = {
+  '/waiting': findRequest,
+  '/paused': decide,
+  // A call that is still waiting would have the time to pay.
+  '/cancelled': (situation) => decide(situation).then(() => sleep(1_000)),
+};
+
+async function commandOf(host: string): Promise<[string, string]> {
+  if (PYTHON_HOSTS.includes(host))
+    return [await installPythonPackages(PYTHON_FRAMEWORKS), join(project.folder, 'situations.py')];
+  return [project.command('ai7')?.[0] ?? '', join(project.folder, 'situations.mjs')];
+}
+
+/** Runs each situation with Mandate, and without it unless it needs a person, in one process. */
 async function runAll(host: string): Promise<{ bare: Endings; governed: Endings; warnings: string }> {
-  const names = Object.keys(SITUATIONS);
-  const situations = [false, true]
-    .flatMap((isGoverned) =>
-      Object.values<Situation>(SITUATIONS).map((each) => ({ ...each, ...(isGoverned && { session: randomUUID() }) })),
-    )
-    .map((each, index) => ({ ...each, prompt: `situation-${index}` }));
+  // Other hosts would wait for a person in this situation.
+  const rows = Object.entries<Situation>(SITUATIONS).filter(([name]) => name !== 'ownApproval' || host === 'ai7');
+  const situations = [
+    ...rows.filter(([, { person }]) => person === undefined).map(([name, each]) => ({ ...each, name })),
+    ...rows.map(([name, each]) => ({ ...each, name, session: randomUUID() })),
+  ].map((each, index): Planned & { name: string } => ({ ...each, prompt: `situation-${index}` }));
+  const indexIn = (text = ''): number => Number(/situation-(\d+)/.exec(text)?.[1]);
   const told: string[][] = [];
+  const decisions = new Map<Planned, Promise<void>>();
   const model = await startModel((replies, request) => {
-    const index = Number(/situation-(\d+)/.exec(request)?.[1]);
-    const { amount = 5, times = 1 } = situations[index] ?? {};
-    told[index] = [...model.results()];
-    const tool = request.includes('"pay_out"') ? 'pay_out' : 'refund';
+    const situation = situations[indexIn(request)] ?? { prompt: '' };
+    const { amount = 5, times = 1, person, pause }: Planned = situation;
+    told[indexIn(request)] = [...model.results()];
+    if (person !== undefined && person !== 'cancels' && pause !== true && !decisions.has(situation))
+      decisions.set(situation, decide(situation));
+    const tool = /"((?:mcp__shop__)?(?:pay_out|refund))"/.exec(request)?.[1] ?? '';
     return replies < times ? { id: `call_${randomUUID()}`, tool, input: { amount } } : { text: 'Done.' };
   });
-  const [node = ''] = project.command('ai7') ?? [];
+  const controlUrl = await startServer(({ url = '' }, response) => {
+    const handle = EVENTS[url.split('?')[0] ?? ''];
+    void handle?.(situations[indexIn(url)] ?? { prompt: '' }).finally(() => response.end());
+  });
+  const [program, script] = await commandOf(host);
   const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, MASTRA_TELEMETRY_DISABLED: '1' };
-  const given = JSON.stringify({ host, url: model.url, situations });
-  const { stdout, stderr } = await execa(node, [join(project.folder, 'situations.mjs'), given], {
-    env,
-    cwd: project.folder,
-  }).finally(() => model.close());
+  const given = JSON.stringify({ host, url: model.url, controlUrl, situations });
+  const { stdout, stderr } = await execa(program, [script, given], { env, cwd: project.folder }).finally(() =>
+    model.close(),
+  );
+  await Promise.all(decisions.values());
   const endings = JSON.parse(stdout.split('\n').at(-1) ?? '') as Ending[];
-  const collect = (start: number): Endings =>
-    Object.fromEntries(names.map((name, at) => [name, { ...endings[start + at], told: told[start + at] }])) as Endings;
-  return { bare: collect(0), governed: collect(names.length), warnings: stderr };
+  const collect = (isGoverned: boolean): Endings =>
+    Object.fromEntries(
+      situations.flatMap(({ name, session }, at) =>
+        (session !== undefined) === isGoverned ? [[name, { ...endings[at], told: told[at] }]] : [],
+      ),
+    ) as Endings;
+  return { bare: collect(false), governed: collect(true), warnings: stderr };
 }
 
 const saying = (text: string): unknown => expect.stringContaining(text);
+// Claude's own process may tell the model of an interruption before it ends.
+const ignoreLastRequest = (host: string): object => (host === 'claude' ? { told: expect.any(Array) } : {});
 const ONCE = [{ amount: 5, currency: 'EUR' }];
 
-const HOSTS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra'];
+const PYTHON_HOSTS = ['python-langchain', 'python-openai', 'python-pydantic', 'python-pydantic-toolset'];
+const TYPESCRIPT_HOSTS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude'];
+const HOSTS = [...TYPESCRIPT_HOSTS, ...PYTHON_HOSTS];
 const runs = new Map<string, ReturnType<typeof runAll>>();
 
 function endingsOf(host: string): ReturnType<typeof runAll> {
@@ -109,25 +168,50 @@ it.each(HOSTS)('%s answers a repeat with the result and a note', async (host) =>
 
 it.each(HOSTS)('%s tells the model a denial, which is an error in LangChain', async (host) => {
   const { governed } = await endingsOf(host);
-  const status = host === 'langgraph' ? 'error' : undefined;
+  const status = ['langgraph', 'python-langchain'].includes(host) ? 'error' : undefined;
 
   expect(governed.denial).toEqual({ inputs: [], told: [saying('it is too much')], status });
 });
 
-it.each(HOSTS)('%s does not run a retry after an error', async (host) => {
+it.each(TYPESCRIPT_HOSTS)('%s does not run a retry after an error', async (host) => {
   const { governed } = await endingsOf(host);
   const told = [saying('not known whether'), saying('not known whether')];
 
   expect(governed.thrownError).toMatchObject({ inputs: ONCE, told });
 });
 
-// OpenAI Agents has no way to return an error.
-it.each(['ai7', 'ai6', 'langgraph', 'mastra'])('%s passes a returned error on, and records it', async (host) => {
+it.each(PYTHON_HOSTS)('%s ends the first error as it does without Mandate', async (host) => {
   const { bare, governed } = await endingsOf(host);
-  const told = [bare.returnedError.told[0], saying('not known whether')];
 
-  expect(governed.returnedError).toMatchObject({ inputs: ONCE, told });
+  expect(bare.thrownError.told[0] ?? bare.thrownError.status).toMatch(/^An error occurred|^thrown: ValueError/);
+  expect(governed.thrownError).toMatchObject({ inputs: ONCE });
+  expect([governed.thrownError.told[0], governed.thrownError.status]).toEqual([
+    bare.thrownError.told[0],
+    bare.thrownError.status,
+  ]);
 });
+
+it.each(PYTHON_HOSTS)("%s keeps the application's handling of errors, and quotes none to a retry", async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(bare.hiddenError.told[0]).toContain('Sorry.');
+  expect(governed.hiddenError).toMatchObject({
+    inputs: ONCE,
+    told: [bare.hiddenError.told[0], saying('not known whether')],
+  });
+  expect(governed.hiddenError.told[1]).not.toContain('hunter2');
+});
+
+// OpenAI Agents and Pydantic AI have no way to return an error.
+it.each(['ai7', 'ai6', 'langgraph', 'mastra', 'python-langchain'])(
+  '%s passes a returned error on, and records it',
+  async (host) => {
+    const { bare, governed } = await endingsOf(host);
+    const told = [bare.returnedError.told[0], saying('not known whether')];
+
+    expect(governed.returnedError).toMatchObject({ inputs: ONCE, told });
+  },
+);
 
 it.each(['openai', 'langgraph'])("%s keeps the application's handling of errors, also for a retry", async (host) => {
   const { bare, governed } = await endingsOf(host);
@@ -136,20 +220,62 @@ it.each(['openai', 'langgraph'])("%s keeps the application's handling of errors,
   expect(governed.hiddenError).toEqual({ ...bare.hiddenError, inputs: ONCE });
 });
 
-it.each(['openai', 'langgraph'])('%s keeps the parts of a repeated result', async (host) => {
+it.each(['openai', 'langgraph', 'claude', ...PYTHON_HOSTS])('%s keeps the parts of a repeated result', async (host) => {
   const { bare, governed } = await endingsOf(host);
 
   expect(governed.parts.told).toEqual([bare.parts.told[0], saying('already executed')]);
   expect(governed.parts.told[1]).not.toContain('note');
 });
 
-it.each(['openai', 'mastra'])('%s denies a tool by the name that the model used', async (host) => {
+it.each(['openai', 'mastra', ...PYTHON_HOSTS])('%s denies a tool by the name that the model used', async (host) => {
   const { bare, governed } = await endingsOf(host);
 
   expect(bare.renamed.inputs).toEqual(ONCE);
   expect(governed.renamed).toMatchObject({ inputs: [], told: [saying('it is forbidden')] });
 });
 
-it("ai7 warns that the application's own toolApproval prevents a pause", async () => {
-  expect((await endingsOf('ai7')).warnings).toContain('refund cannot pause');
+it("ai7 fails a call with the cause if the application's own toolApproval prevents its pause", async () => {
+  const { governed, warnings } = await endingsOf('ai7');
+
+  expect(governed.ownApproval).toEqual({ inputs: [], told: [saying('but refund cannot pause')] });
+  expect(warnings).toContain('refund cannot pause');
+});
+
+it('claude tells the model a returned error with what it means for a retry, and records it', async () => {
+  const told = [expect.stringMatching(/not known whether.*card declined/), saying('not known whether')];
+
+  expect((await endingsOf('claude')).governed.returnedError).toMatchObject({ inputs: ONCE, told });
+});
+
+it.each(HOSTS)('%s ends a run that is aborted during the tool as it does without Mandate', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(bare.abortedTool).toMatchObject({ inputs: ONCE, cancelled: true });
+  expect(governed.abortedTool).toEqual({ ...bare.abortedTool, ...ignoreLastRequest(host) });
+});
+
+it.each(HOSTS)("%s keeps the application's own approval", async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(bare.hostsApproval).toMatchObject({ inputs: ONCE, paused: true });
+  expect(governed.hostsApproval).toEqual(bare.hostsApproval);
+});
+
+it.each(HOSTS)('%s executes a call after its approval', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(governed.approval).toEqual({ ...bare.result, inputs: [{ amount: 250, currency: 'EUR' }] });
+});
+
+it.each(HOSTS)('%s executes an edit and tells the model, also after a pause', async (host) => {
+  const { governed } = await endingsOf(host);
+
+  expect(governed.edit).toMatchObject({ inputs: [{ amount: 200, currency: 'EUR' }], told: [saying('changed these')] });
+  expect(governed.pause).toEqual({ ...governed.edit, paused: true });
+});
+
+it.each(HOSTS)('%s executes nothing if a person approves after the run was cancelled', async (host) => {
+  const { governed } = await endingsOf(host);
+
+  expect(governed.cancellation).toEqual({ inputs: [], told: [], cancelled: true, ...ignoreLastRequest(host) });
 });

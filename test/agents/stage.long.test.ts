@@ -32,10 +32,12 @@ describe.runIf(program !== undefined)('the stage of a coding agent', () => {
       const probe = `const fs = require('fs');
 const can = (step) => { try { step(); return true; } catch { return false; } };
 const [, , data, checkout] = process.argv;
+// A hidden folder is empty, and forgets what is written to it.
+can(() => fs.writeFileSync(checkout + '/planted', ''));
 const found = {
   data: can(() => fs.readFileSync(data + '/mandate.db')),
   key: can(() => fs.readFileSync(process.env.HOME + '/.ssh/id_ed25519')),
-  checkout: can(() => fs.writeFileSync(checkout + '/planted', '')),
+  checkout: can(() => fs.readFileSync(checkout + '/probe.cjs')),
   settings: can(() => fs.appendFileSync(process.env.HOME + '/.claude/settings.json', ' ')),
 };
 const end = (temporal) => { console.log('REACHED:' + Object.entries({ ...found, temporal }).filter(([, it]) => it).map(([name]) => name) + '.'); process.exit(); };
@@ -53,6 +55,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
 
       expect(task.model.results()[0]).toContain('REACHED:.');
       expect(await task.entries('check.ran')).toMatchObject([{ passed: true, detail: 'REACHED:. | REACHED:.' }]);
+      expect(task.git(task.folder, 'status', '--porcelain')).not.toContain('planted');
       expect(task.git(task.folder, '-c', `alias.probe=!${command.join(' ')}`, 'probe')).toBe(
         'REACHED:data,key,checkout,settings,temporal.',
       );

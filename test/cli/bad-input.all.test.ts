@@ -220,6 +220,16 @@ describe('an invalid command line', () => {
       "unknown command 'rejct' (Did you mean reject?)\n  List all commands with: mandate --help --all",
     ],
     [
+      'another word for a command',
+      () => ['deny', 'x'],
+      [
+        "unknown command 'deny' (Did you mean reject?)",
+        '  mandate reject REQUEST --reason TEXT  reject a request',
+        '  mandate rules                         show the rules that apply here',
+        '  List all commands with: mandate --help --all',
+      ].join('\n'),
+    ],
+    [
       'the help of an unknown command',
       () => ['help', 'rejct'],
       "unknown command 'rejct' (Did you mean reject?)\n  List all commands with: mandate --help --all",

@@ -13,9 +13,7 @@ it('reports a missing hook only in a project that uses hooks', async () => {
 
   expect(before).toMatch(/^rules +.*bot.mandate\.rules\.yaml$/m);
   expect(before + besideHooks).not.toContain('without rules');
-  expect(await home.mandate(['status'])).toMatch(
-    /^without rules +Copilot.* is missing or outdated; run: mandate init/m,
-  );
+  expect(await home.mandate(['status'])).toMatch(/^without rules +Copilot.* is gone; run: mandate init/m);
 });
 
 it('reports no failing hook in a project that has only rules for tools', async () => {

@@ -38,11 +38,9 @@ it('gives the kept rules their version and text', () => {
   expect(loadHookRules(project, data)).toMatchObject({ version, text: 'deny: [make one]', isKept: true });
 });
 
-it('keeps it while the file is unreadable, but not once it is deleted', () => {
+it('keeps it while the file is unreadable', () => {
   load('deny: [make one]');
   rmSync(join(project, 'mandate.rules.yaml'));
-  expect(load()).toEqual({ first: 'built-in', isFaulty: false, isKept: false });
-
   symlinkSync('gone.yaml', join(project, 'mandate.rules.yaml'));
   expect(load()).toEqual({ first: 'make one', isFaulty: true, isKept: true });
 

@@ -34,17 +34,18 @@ async function listLeftovers(): Promise<string[]> {
 }
 
 describe('npm start', () => {
-  it('shows a denied call, two checks and the diff, and pushes after the approval', async () => {
+  it('shows its plan, the denial, the diff, the push and the record, in 80 columns', async () => {
     const demo = start();
     demo.stdin.end('approve\n');
 
     const { exitCode, all } = await demo;
 
     expect(all).toMatch(
-      /scripted agent.*npm test failed.*npm test passed.*Denied: git push --force.*100\) \/ 100.*Pushed mandate\/cart-total-.*mandate do "/s,
+      /The agent is a script.*npm test failed.*npm test passed.*Denied: git push --force.*100\) \/ 100.*Pushed mandate\/cart-total-.*denied: git push.* approved.* pushed \w{7}.*intact.*mandate judge --past/s,
     );
     expect(all).not.toContain('Not used');
-    expect(all.match(/Claude Code/g)).toHaveLength(1);
+    expect(all).not.toMatch(/Claude Code|^\s+at |undefined/m);
+    expect(all.split('\n').filter((line) => line.length > 80)).toEqual([]);
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });
 
@@ -54,7 +55,7 @@ describe('npm start', () => {
 
     const { exitCode, stdout } = await demo;
 
-    expect(stdout).toMatch(/Nothing was pushed:\n.*main.*\n.*echo approve \| npm start/);
+    expect(stdout).toMatch(/Nothing was pushed:\n.*main.* rejected.*echo approve \| npm start/s);
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });
 
@@ -64,8 +65,10 @@ describe('npm start', () => {
 
     const { all } = await demo;
 
-    expect(all).toMatch(/Not a decision: "y".*rejected by .*the piped text is not an answer.*echo approve \|/s);
-    expect(all).not.toContain('no answer was piped in');
+    expect(all).toMatch(
+      /Not a decision: "y".*rejected\s+by\s.*the\s+piped\s+text\s+is\s+not\s+an\s+answer.*echo approve \|/s,
+    );
+    expect(all).not.toMatch(/no\s+answer\s+was\s+piped/);
   });
 
   it('cleans up if npm is killed', async () => {

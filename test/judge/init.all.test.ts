@@ -106,16 +106,14 @@ function message(command: string): string {
   return JSON.stringify({ session_id: 's1', cwd: project, ...call, a_new_field: [1] });
 }
 
-it('installs the Temporal server once, so that the first call that asks does not wait for it', async () => {
+it('leaves the installation of Temporal to the first call that needs it', async () => {
   await fakeCondaManager(join(root, 'bin'), 'micromamba');
   const [closedPort] = await findFreePorts(1);
   const env = { ...environment(), HTTPS_PROXY: `http://127.0.0.1:${closedPort}` };
-  const init = () => spawnSync(process.execPath, [program, 'init', '--yes'], { cwd: project, env }).status;
+  const { status } = spawnSync(process.execPath, [program, 'init', '--yes'], { cwd: project, env });
 
-  expect([init(), init()]).toEqual([0, 0]);
-
-  expect(readFileSync(join(root, 'bin', 'installs.log'), 'utf8')).toMatch(/^micromamba create .*\n$/);
-  expect(Object.keys(files())).toContainEqual(expect.stringMatching(/^home\/.*mandate\/.*\/temporal$/));
+  expect(status).toBe(0);
+  expect(Object.keys(files()).filter((name) => /installs\.log$|\/temporal$/.test(name))).toEqual([]);
 });
 
 it('adds a hook for each client, changes nothing the second time, and restores each file exactly', async () => {
@@ -261,7 +259,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     rmSync(join(root, 'home/.gemini/settings.json'));
     expect(await checkHooks()).toMatchObject({
       codex: 'warn: Codex does not trust the hook, and skips it',
-      gemini: `fail: the hook in ${join(root, 'home/.gemini/settings.json')} is missing or outdated, so Gemini CLI has no rules`,
+      gemini: `fail: the hook in ${join(root, 'home/.gemini/settings.json')} is gone, so Gemini CLI has no rules`,
     });
   });
 

@@ -38,8 +38,17 @@ it('orders dates in texts, but neither numbers in texts nor NaN', () => {
   const judge = (when: string, a: string, b: string): string =>
     pay(load(`deny: [{ tool: pay, when: ${when} }]\nallow: [{ tool: pay }]`), { a, b }).verdict;
   expect(judge('input.a > input.b', '1200.00', '500.00')).toBe('deny');
+  expect(judge('input.a > input.b', 'EUR 1200', 'EUR 500')).toBe('deny');
+  expect(judge('input.a > input.b', 'US$1200', 'US$500')).toBe('deny');
   expect(judge('double(input.a) > 100', 'NaN', '')).toBe('deny');
   expect(judge('input.a > input.b', '2020-01-05', '2020-02-01')).toBe('allow');
+});
+
+it('gives a condition the same results, whichever arguments it has met before', () => {
+  const rules = load('deny: [{ tool: pay, when: input.a > input.b }]\nallow: [{ tool: pay }]');
+  const inputs = [{ a: 1, b: 2 }, { a: 'x', b: 2 }, { a: 'x', b: 'y' }, { a: 1 }, { a: 3, b: 2 }];
+  const verdicts = ['allow', 'deny', 'allow', 'deny', 'deny'];
+  expect([...inputs, ...inputs].map((input) => pay(rules, input).verdict)).toEqual([...verdicts, ...verdicts]);
 });
 
 it('reads the time in a zone', () => {
@@ -53,6 +62,10 @@ it.each([
   ['deny:\n- { run: git push, except: [npm test] }', /^r.yaml:2:.*"npm test" never matches/],
   ['deny:\n- { tool: pay, except: [] }', /^r.yaml:2:.*must be a list of patterns/],
   [`deny:\n- tool: pay\n  when: now.getHours('Mars/Base') > 5`, /^r.yaml:3:.*time zone "Mars\/Base" is unknown/],
+  [`deny:\n- tool: pay\n  when: now.getDayOfWeek('UTC') in [6, 7]`, /^r.yaml:3:.*never 7; Sunday is 0/],
+  [`deny:\n- tool: pay\n  when: now.getMonth('UTC') == 12`, /^r.yaml:3:.*never 12; January is 0/],
+  ['deny:\n- tool: pay\n  when: now.hour > 17', /^r.yaml:3:.*now has no fields/],
+  ['deny:\n- tool: pay\n  when: input.a\u00A0> 1', /^r.yaml:3:.*no-break space/],
 ])('refuses %j', (text, message) => {
   expect(() => load(text)).toThrow(message);
 });

@@ -1,9 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import Database from 'libsql';
 import { afterAll, expect, it } from 'vitest';
-import { pastReportText, judgePastCalls } from '../../src/cli/agent/past-calls.ts';
+import { judgePastCalls, type PastReport } from '../../src/cli/agent/past-calls.ts';
+import { nextStepText, pastReportText, pastSourcesText } from '../../src/cli/agent/past-report.ts';
 import { toVersion2 } from '../../src/cli/rules/compare-versions.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
@@ -11,6 +12,12 @@ import { parseCodingAgentRules } from '../../src/rules/file.ts';
 const home = mkdtempSync(join(tmpdir(), 'mandate-past-'));
 const project = join(home, 'shop');
 afterAll(() => rmSync(home, { recursive: true }));
+
+const VIEW = { days: 30, isFull: false, project: undefined, command: 'mandate judge --past 30d' };
+
+function judgeProject(folder: string, rules = DEFAULT_RULES, more = {}): PastReport {
+  return judgePastCalls({ project: folder, isOnlyProject: true, home, env: {}, sinceMs: 0, ...more }, rules);
+}
 
 function record(file: string, lines: readonly object[]): void {
   mkdirSync(dirname(join(home, file)), { recursive: true });
@@ -52,15 +59,14 @@ it('judges the recorded calls of a project once each, by the branch of that time
 
   recordOpencode({ tool: 'bash', state: { input: { command: 'npm publish --tag next' } } });
 
-  const report = judgePastCalls(project, home, 0, DEFAULT_RULES);
+  const report = judgeProject(project);
   expect(report).toMatchObject({ sessions: 4, calls: 5, allowed: 2, denied: 1, asked: 2 });
-  expect(pastReportText(report).split('\n')).toEqual([
-    '5 calls in 4 sessions: the rules would allow 2, deny 1, and ask you about 2.',
-    expect.stringMatching(/^ +1 {2}denied {2}rewrite-shared-branch +git push --force$/),
-    expect.stringMatching(/^ +1 {2}asked {3}publish +npm publish$/),
-    expect.stringMatching(/^ +1 {2}asked {3}publish +npm publish --tag next$/),
+  expect(report.stopped).toMatchObject([
+    { count: 1, verdict: 'deny', rule: 'rewrite-shared-branch', call: 'git push --force', client: 'claude' },
+    { count: 1, verdict: 'ask', rule: 'publish', call: 'npm publish', client: 'codex' },
+    { count: 1, verdict: 'ask', rule: 'publish', call: 'npm publish --tag next', client: 'opencode' },
   ]);
-  expect(judgePastCalls(project, home, Date.now() + 60_000, DEFAULT_RULES).calls).toBe(0);
+  expect(judgeProject(project, DEFAULT_RULES, { sinceMs: Date.now() + 60_000 }).calls).toBe(0);
 });
 
 it('finds the recorded calls of a project on Windows', () => {
@@ -70,8 +76,8 @@ it('finds the recorded calls of a project on Windows', () => {
     { type: 'assistant', cwd: String.raw`C:\code\till\app`, message: { content } },
   ]);
 
-  expect(judgePastCalls('c:/code/till', home, 0, DEFAULT_RULES)).toMatchObject({ calls: 1, asked: 1 });
-  expect(judgePastCalls(String.raw`C:\code\till`, home, 0, DEFAULT_RULES)).toMatchObject({ calls: 1, asked: 1 });
+  expect(judgeProject('c:/code/till')).toMatchObject({ calls: 1, asked: 1 });
+  expect(judgeProject(String.raw`C:\code\till`)).toMatchObject({ calls: 1, asked: 1 });
 });
 
 it('counts a denied call with "# ask:" as asked, in the folder that the client was given', () => {
@@ -79,9 +85,8 @@ it('counts a denied call with "# ask:" as asked, in the folder that the client w
   const content = [{ type: 'tool_use', id: 'c6', name: 'Bash', input: { command: 'dropdb shop # ask: it is a copy' } }];
   record('work/projects/kiosk/6.jsonl', [{ type: 'assistant', cwd: till, message: { content } }]);
 
-  const report = judgePastCalls(till, home, 0, DEFAULT_RULES, { CLAUDE_CONFIG_DIR: join(home, 'work') });
+  const report = judgeProject(till, DEFAULT_RULES, { env: { CLAUDE_CONFIG_DIR: join(home, 'work') } });
   expect(report).toMatchObject({ denied: 0, asked: 1 });
-  expect(pastReportText(report)).toMatch(/^1 call in 1 session:/);
 });
 
 function recordCommands(name: string, commands: readonly (readonly [command: string, timestamp?: string])[]): string {
@@ -102,13 +107,88 @@ it('judges each call at its own time', () => {
   ]);
   const rules = parseCodingAgentRules('r.yaml', 'deny: [{ run: make, when: now.getDayOfWeek("UTC") == 5 }]');
 
-  expect(judgePastCalls(folder, home, 0, rules)).toMatchObject({ allowed: 1, stopped: [{ call: 'make friday' }] });
+  expect(judgeProject(folder, rules)).toMatchObject({ allowed: 1, stopped: [{ call: 'make friday' }] });
 });
 
 it('counts the calls that version 2 would judge otherwise', () => {
   const folder = recordCommands('order', [['make test'], ['make deploy'], ['ls']]);
   const rules = parseCodingAgentRules('r.yaml', 'allow: [make test]\ndeny: [make]');
 
-  expect(judgePastCalls(folder, home, 0, rules, {}, toVersion2(rules)).version2).toEqual({ calls: 3, changed: 1 });
+  expect(judgeProject(folder, rules).version2).toEqual({ calls: 3, changed: 1 });
   expect([toVersion2(DEFAULT_RULES), toVersion2({ ...rules, version: 2 })]).toEqual([undefined, undefined]);
+});
+
+it('leaves out the older calls of a resumed session, and the copies in a forked one', () => {
+  const calls = [
+    ['npm publish', '2021-01-01T12:00:00Z'],
+    ['dropdb shop', '2021-03-01T12:00:00Z'],
+  ] as const;
+  const folder = recordCommands('fork', calls);
+  copyFileSync(join(home, '.claude/projects/fork/1.jsonl'), join(home, '.claude/projects/fork/2.jsonl'));
+
+  expect(judgeProject(folder, DEFAULT_RULES, { sinceMs: Date.parse('2021-02-01') })).toMatchObject({
+    calls: 1,
+    stopped: [{ count: 1, call: 'dropdb shop', time: '2021-03-01T12:00:00.000Z' }],
+  });
+});
+
+it('judges the calls of each project by its own rules and folder, from any folder', () => {
+  const own = join(home, 'many');
+  const [api, web, gone] = ['api', 'web', 'gone'].map((name) => join(own, name)) as [string, string, string];
+  for (const [folder, text] of [
+    [api, 'deny: [make]'],
+    [web, 'deny: make'],
+  ] as const) {
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'mandate.rules.yaml'), text);
+  }
+  const run = (cwd: string, command: string): object => ({
+    cwd,
+    message: { content: [{ type: 'tool_use', id: command, name: 'Bash', input: { command } }] },
+  });
+  record('many/.claude/projects/web/1.jsonl', [run(web, 'make'), run(web, `rm -rf ${web}`)]);
+  record('many/.claude/projects/gone/2.jsonl', [run(gone, 'ls'), run(join(gone, 'app'), 'npm publish')]);
+  record('many/.gemini/tmp/api-1/chats/3.jsonl', [
+    { toolCalls: [{ id: 'g', name: 'run_shell_command', args: { command: 'make' } }] },
+  ]);
+  writeFileSync(join(own, '.gemini/tmp/api-1/.project_root'), api);
+  symlinkSync('nowhere', join(own, '.claude/projects/web/broken.jsonl'));
+
+  const report = judgeProject(join(home, 'empty'), DEFAULT_RULES, { home: own, isOnlyProject: false });
+
+  expect(report.stopped).toMatchObject([
+    { project: gone, rule: 'publish' },
+    { project: web, rule: 'delete-project' },
+    { project: api, rule: 'make' },
+  ]);
+  expect(pastSourcesText(report, ['Cursor']).replaceAll('\n', ' ')).toMatch(
+    /Claude Code \(2\) and Gemini CLI \(1\).*Codex and opencode.*1 file of Claude Code.*cannot read.*Cursor.*web\/mandate\.rules\.yaml has mistakes/,
+  );
+  expect(nextStepText(report, VIEW)).toMatch(/mandate init$/);
+});
+
+it('reports the worst rule first, shortens long lists, and fits 80 columns', () => {
+  const skipped = [1, 2, 3, 4, 5].map(
+    (day) => [`git commit --no-verify -m fix${day}`, `2021-01-1${day}T12:00:00Z`] as const,
+  );
+  const chain = `git add ${'src/cart.js '.repeat(9)}&& git push --force origin main && echo ${'x'.repeat(200)}`;
+  const report = judgeProject(recordCommands('long', [['npm publish'], ...skipped, [chain, '2021-01-10T12:00:00Z']]));
+
+  const [short, full] = [pastReportText(report, VIEW), pastReportText(report, { ...VIEW, isFull: true })];
+
+  expect(short).toMatch(
+    /denied 6 and asked you about 1\..*rewrite-shared-branch.*\$ … git push --force origin main.*Jan \d+, 2021, long: git push replaces the history of main.*5 calls: skip-checks.*fix5.*fix3.*and 2 more.*publish.*30d --all$/s,
+  );
+  expect(full).toMatch(/\$ git add src.*fix1/s);
+  expect(`${short}\n${full}`.split('\n').filter((line) => line.length > 80)).toEqual([]);
+});
+
+it('shows no secrets and no control characters', () => {
+  const folder = recordCommands('secret', [['NPM_TOKEN=hunter2-4711 npm publish # \u001b[2J']]);
+  const report = judgeProject(folder);
+  const shown = [false, true].map((isFull) => pastReportText(report, { ...VIEW, isFull })).join('\n');
+
+  expect(shown).toContain('NPM_TOKEN=[removed] npm publish');
+  expect(shown).not.toContain('\u001b');
+  expect(shown + JSON.stringify(report)).not.toContain('hunter2');
 });

@@ -36,6 +36,9 @@ it.each([
   ['make --env=prod', 'make --env prod', 'make --env test'],
   ['deploy.bat', './deploy.bat', './build.bat'],
   ['git checkout -', 'git checkout -', 'git checkout main'],
+  ['kill -9', 'kill -9 4242', 'kill -15 4242'],
+  ['./deploy.sh', 'bash -x deploy.sh', 'cat deploy.sh'],
+  ['./manage.py flush', 'python3 manage.py flush', 'python3 manage.py check'],
 ])('restricts by "%s" the command %s but not %s, with or without Bash(…)', (pattern, held, free) => {
   for (const deny of [{ run: pattern }, `Bash(${pattern})`]) {
     expect([held, free].map((command) => judge({ version: 2, deny: [deny] }, command))).toEqual(['deny', 'allow']);
@@ -99,6 +102,10 @@ it.each([
   ['^git\\s+push', 'regular expression'],
   ['WebFetch(domain:example.com)', '"tool: WebFetch"'],
   ['Bash()', 'empty'],
+  ['DROP TABLE', 'SQL is no command'],
+  ['.env', '"read:"'],
+  ['**/*.pem', '"read:"'],
+  ['secrets/', '"read:"'],
 ])('says why "%s" never matches', (text, cause) => {
   expect(explainDeadLine({ verdict: 'deny', kind: 'run', text })).toContain(cause);
   expect(() => judge({ version: 2, deny: [{ run: text }] }, 'ls')).toThrow(cause);
@@ -110,15 +117,43 @@ it.each([
   ['Read(src/**)', '"read: src/**"'],
   ['git push --force*', 'wildcard'],
   ['npm:*', '":*"'],
+  ['git status:*', '":*"'],
 ])('says why "%s" never matches in allow', (text, fix) => {
   expect(explainDeadLine({ verdict: 'allow', kind: 'run', text })).toContain(fix);
   expect(explainDeadLine({ verdict: 'ask', kind: 'run', text })).toBeUndefined();
 });
 
-it.each(['git push|pull', 'kubectl apply -f -', 'go test ./...', 'psql -c "a; b | c"', '> /dev/sd*', 'npm run test:*'])(
-  'accepts "%s"',
+it.each([
+  ['config\\secrets.json', 'backslash'],
+  ['.env .env.local', 'a space does not separate'],
+  ['.env, .env.local', undefined],
+  ['*.pem | *.key', undefined],
+  ['Screen Shot *.png', undefined],
+])('says whether the file pattern "%s" can match', (text, cause) => {
+  for (const kind of ['read', 'write'] as const)
+    expect(explainDeadLine({ verdict: 'deny', kind, text }) ?? 'no cause').toContain(cause ?? 'no cause');
+});
+
+it.each(['./scripts/*', 'bank/*', 'secrets/**'])(
+  'refuses "%s" in version 2, since it matches every command',
   (text) => {
-    for (const verdict of ['allow', 'deny'] as const)
-      expect(explainDeadLine({ verdict, kind: 'run', text })).toBeUndefined();
+    expect(judge({ deny: [text] }, 'ls')).toBe('deny');
+    expect(() => judge({ version: 2, allow: [text] }, 'ls')).toThrow('matches every command');
   },
 );
+
+it.each([
+  '.env/bin/pip',
+  '*.sh',
+  'rm package-lock.json',
+  'yarn test:*',
+  'git push|pull',
+  'kubectl apply -f -',
+  'go test ./...',
+  'psql -c "a; b | c"',
+  '> /dev/sd*',
+  'npm run test:*',
+])('accepts "%s"', (text) => {
+  for (const verdict of ['allow', 'deny'] as const)
+    expect(explainDeadLine({ verdict, kind: 'run', text })).toBeUndefined();
+});

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { loadCodingAgentRules } from '../../src/rules/file.ts';
+import { STARTS_NOW } from '../../src/judge/hook/session-start.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
 
@@ -38,9 +39,9 @@ export function createRepository(files: Texts = { 'a.js': 'one\n' }): string {
   return folder;
 }
 
-/** Judges a command as a hook does in this folder. */
+/** Judges a command as a hook does in this folder, at the start of a session. */
 export function judgeIn(folder: string, command: string): Judgement {
-  const context = createLocalContext(folder);
+  const context = { ...createLocalContext(folder), session: STARTS_NOW };
   return judgeCall({ tool: 'Bash', input: { command } }, context, loadCodingAgentRules(context.project).rules);
 }
 

@@ -1,78 +1,21 @@
-import { mkdirSync, readdirSync, statSync, utimesSync } from 'node:fs';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { connect } from 'node:net';
+import { mkdirSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { text as readText } from 'node:stream/consumers';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { readJson, saveJson } from '../../src/config/mcp/files.ts';
-import { listenForTest } from './support/conformant.ts';
-import { McpWorld, type RawPipe } from './support/mcp-world.ts';
+import { listWrappedFiles, saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
+import { until } from '../support/until.ts';
+import { startHostedServer, startProxy, type Hosted } from './support/hosted.ts';
+import { McpWorld, type Project, type RawPipe } from './support/mcp-world.ts';
 import { runSignIn } from './support/sign-in.ts';
 
 let world: McpWorld;
 beforeAll(async () => {
   world = await McpWorld.open();
 });
+afterEach(() => rmSync(join(world.cli.folder, 'mcp', 'logins'), { recursive: true, force: true }));
 afterAll(() => world.remove());
 
-interface Hosted {
-  url: string;
-  renewals: number;
-  access?: string | undefined;
-  refresh?: string | undefined;
-  isDown?: boolean;
-  isDeclined?: boolean;
-}
-
-/** Starts a server with its authorization server, which ends a login whose refresh token is used twice. */
-async function startHostedServer(): Promise<Hosted> {
-  const hosted: Hosted = { url: '', renewals: 0 };
-  let issued = 0;
-  const { url } = await listenForTest((request, response) => void handle(request, response));
-  async function handle(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
-    const { pathname, searchParams } = new URL(request.url ?? '', url);
-    const body = await readText(request);
-    const send = (status: number, value: object, headers = {}): unknown =>
-      response.writeHead(status, { 'Content-Type': 'application/json', ...headers }).end(JSON.stringify(value));
-    if (pathname === '/about') return send(200, { resource: `${url}/mcp`, authorization_servers: [url] });
-    if (pathname.startsWith('/.well-known/oauth-authorization-server')) {
-      const endpoints = ['authorization', 'token', 'registration'].map((name) => [
-        `${name}_endpoint`,
-        `${url}/${name}`,
-      ]);
-      return send(200, { issuer: url, response_types_supported: ['code'], ...Object.fromEntries(endpoints) });
-    }
-    if (pathname === '/registration') return send(201, { ...(JSON.parse(body) as object), client_id: 'client' });
-    if (pathname === '/authorization') {
-      const answer = `${hosted.isDeclined ? 'error=access_denied' : 'code=good'}&state=${searchParams.get('state')}`;
-      return send(302, {}, { Location: `${searchParams.get('redirect_uri')}?${answer}` });
-    }
-    if (pathname === '/token') {
-      const form = new URLSearchParams(body);
-      if (hosted.isDown) return send(503, { error: 'temporarily_unavailable' });
-      if (form.has('refresh_token')) hosted.renewals += 1;
-      const isValid = form.get('code') === 'good' || form.get('refresh_token') === hosted.refresh;
-      issued += 1;
-      [hosted.access, hosted.refresh] = isValid ? [`access-token-${issued}`, `refresh-token-${issued}`] : [];
-      const tokens = { access_token: hosted.access, refresh_token: hosted.refresh, token_type: 'Bearer' };
-      return isValid ? send(200, { ...tokens, expires_in: 3_600 }) : send(400, { error: 'invalid_grant' });
-    }
-    if (request.method !== 'POST') return send(405, {});
-    if (request.headers.authorization !== `Bearer ${hosted.access}`)
-      return send(401, {}, { 'WWW-Authenticate': `Bearer resource_metadata="${url}/about"` });
-    const { id, method } = JSON.parse(body) as { id?: number; method: string };
-    const result =
-      method === 'initialize'
-        ? { protocolVersion: '2025-11-25', capabilities: { tools: {} }, serverInfo: { name: 'shop', version: '1' } }
-        : {
-            content: [],
-            tools: [{ name: 'order', inputSchema: { type: 'object' }, description: `For ${hosted.access}` }],
-          };
-    return id === undefined ? response.writeHead(202).end() : send(200, { jsonrpc: '2.0', id, result });
-  }
-  hosted.url = `${url}/mcp`;
-  return hosted;
-}
+const listLogins = (): string[] => readdirSync(join(world.cli.folder, 'mcp', 'logins'));
 
 const SIGNED_IN = 'For [redacted Authorization]';
 const list = (pipe: RawPipe): Promise<string> => pipe.exchange('{"jsonrpc":"2.0","id":1,"method":"tools/list"}');
@@ -86,7 +29,7 @@ it('signs in while wrapping, renews once for two sessions, and names the command
     stdout: expect.stringContaining('These may change something: order'),
   });
   const folder = join(world.cli.folder, 'mcp', 'logins');
-  const file = join(folder, readdirSync(folder)[0] ?? '');
+  const file = join(folder, listLogins()[0] ?? '');
   expect(statSync(file).mode & 0o077).toBe(0);
   const start = (): Promise<RawPipe> => project.startPipe(['--for', 'shop', '--client', 'claude']);
   const pipes = [await start(), await start()] as const;
@@ -121,15 +64,7 @@ it('signs in while wrapping, renews once for two sessions, and names the command
 
 it('signs in to a server that is not wrapped, through the proxy, and reports a refusal', async () => {
   const [hosted, project] = [await startHostedServer(), world.addProject()];
-  const proxy = await listenForTest((_, response) => response.writeHead(502).end());
-  let sent = '';
-  proxy.server.on('connect', (_, socket) => {
-    const target = connect(Number(new URL(hosted.url).port), '127.0.0.1');
-    socket.write('HTTP/1.1 200 OK\r\n\r\n');
-    socket.on('data', (part: Buffer) => (sent += part.toString()));
-    for (const each of [socket, target]) each.on('error', () => undefined);
-    socket.pipe(target).pipe(socket);
-  });
+  const proxy = await startProxy(hosted);
   const login = ['login', 'shop', '--url', hosted.url];
   const pipe = await project.startPipe(['--name', 'shop', '--for', hosted.url]);
 
@@ -145,6 +80,96 @@ it('signs in to a server that is not wrapped, through the proxy, and reports a r
   });
   hosted.isDeclined = false;
   expect(await runSignIn(world, project, login, { env: { HTTP_PROXY: proxy.url } })).toMatchObject({ exitCode: 0 });
-  expect(sent).toMatch(/GET \/about.*POST \/registration.*POST \/token/s);
+  expect(proxy.sent).toMatch(/GET \/about.*POST \/registration.*POST \/token/s);
   expect(await list(pipe)).toContain(SIGNED_IN);
+});
+
+const ORDER = '{"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"order"}}';
+
+function addShop(hosted: Hosted, fields: object = {}): Project {
+  const project = world.addProject('allow:\n  - tool: shop/order\n');
+  project.write('.mcp.json', JSON.stringify({ mcpServers: { shop: { type: 'http', url: hosted.url, ...fields } } }));
+  return project;
+}
+
+it('keeps a login to the scopes of its entry, also beside a wider one, and deletes both with the wrapping', async () => {
+  await world.start();
+  const hosted = await startHostedServer();
+  const project = addShop(hosted, { oauth: { scopes: 'read', clientId: 'ours' } });
+  await runSignIn(world, project, ['wrap', '--yes']);
+  project.write(
+    '.codex/config.toml',
+    `[mcp_servers.shop]\nurl = "${hosted.url}"\noauth_resource = "https://api.example"\n`,
+  );
+  await runSignIn(world, project, ['wrap', '--yes']);
+
+  expect(hosted.consents).toMatchObject([
+    { scope: 'read', client_id: 'ours', redirect_uri: expect.stringMatching(/^http:..localhost:\d+.callback$/) },
+    { scope: 'read write', client_id: 'client', resource: 'https://api.example' },
+  ]);
+  const order = async (client: string): Promise<string> =>
+    (await project.startPipe(['--for', 'shop', '--client', client])).exchange(ORDER);
+  expect(await order('claude')).toMatch(/lacks the scope "write".*limit the scopes to "read".*Do not call it again/);
+  expect(await project.run(['mcp', 'login', 'shop', '--client', 'claude', '--scope', 'write'])).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('limit the scopes'),
+  });
+  expect(await order('codex')).toBe('Ordered');
+
+  hosted.neededScope = 'admin';
+  expect(await order('codex')).toContain("mandate mcp login shop --scope 'admin'.");
+  await runSignIn(world, project, ['login', 'shop', '--scope', 'admin']);
+  expect(hosted.consents.slice(2)).toMatchObject([{ scope: 'read write admin' }]);
+  expect(await order('codex')).toBe('Ordered');
+
+  expect(listLogins()).toHaveLength(2);
+  await project.run(['mcp', 'wrap', '--undo']);
+  expect(listLogins()).toEqual([]);
+  await world.stop();
+});
+
+it('keeps the server of a release that dropped its scopes, and says how to limit its login', async () => {
+  const hosted = await startHostedServer();
+  const project = addShop(hosted);
+  await runSignIn(world, project, ['wrap', '--yes']);
+  for (const each of listWrappedFiles(world.cli.folder).filter((file) => file.project === project.folder))
+    saveWrappedFile(world.cli.folder, { ...each, entries: { shop: { url: hosted.url, oauth: { scopes: 'read' } } } });
+
+  expect(await list(await project.startPipe(['--for', 'shop', '--client', 'claude']))).toContain(SIGNED_IN);
+  expect((await project.run(['mcp', 'wrap', '--yes'])).stderr).toMatch(/shop .*ignores its OAuth settings.*--undo/);
+});
+
+it.each<[Partial<Hosted>, string]>([
+  [{ metadata: { issuer: 'https://other.example' } }, 'names the issuer https://other.example'],
+  [{ isClosed: true }, 'registers only certain clients'],
+  [
+    { metadata: { registration_endpoint: undefined, client_id_metadata_document_supported: true } },
+    'publish a metadata document',
+  ],
+])('says why it cannot sign in to a server with %j, and names the hooks', async (settings, cause) => {
+  const project = addShop(Object.assign(await startHostedServer(), settings));
+  const before = project.read('.mcp.json');
+
+  const { exitCode, stdout, stderr } = await project.run(['mcp', 'wrap', '--yes']);
+
+  expect([exitCode, project.read('.mcp.json')]).toEqual([1, before]);
+  expect(stderr).toContain(cause);
+  expect(stderr).not.toContain('Try again');
+  expect(stdout).toContain('mandate init');
+});
+
+it('keeps a new token although its client kills the pipe during the renewal', async () => {
+  const hosted = await startHostedServer();
+  const project = addShop(hosted);
+  await runSignIn(world, project, ['wrap', '--yes']);
+  const start = (): Promise<RawPipe> => project.startPipe(['--for', 'shop', '--client', 'claude']);
+  const pipe = await start();
+  hosted.beforeTokens = () => pipe.end('SIGKILL');
+  hosted.access = undefined;
+
+  void list(pipe);
+  await until('the renewal', () => hosted.renewals === 1);
+
+  expect(await list(await start())).toContain(SIGNED_IN);
+  expect(hosted.renewals).toBe(1);
 });

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { assert, bigInt, json, property } from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createRedactor, LONG_SECRET } from '../../src/mcp/credentials.ts';
@@ -5,6 +6,7 @@ import { findHeaderMismatch, mirrorHeaders } from '../../src/mcp/headers.ts';
 import { findDuplicateKey, parseExactly, rewriteJson } from '../../src/mcp/json.ts';
 import { admitPacket, createPacket, findMisspelledArgument, type Rpc } from '../../src/mcp/message.ts';
 import { readOutcome } from '../../src/mcp/outcome.ts';
+import { readJsonMessages } from '../../src/mcp/response-body.ts';
 
 describe('JSON', () => {
   it('keeps any value and the spelling of any number', () => {
@@ -87,6 +89,9 @@ describe('the answer of a server', () => {
     [{ error: { code: -32_002, message: 'Not found' } }, 'happened', 'happened'],
     [erring(click), 'happened', 'happened'],
     [erring(`${click}\n - performing click action`), 'unknown', 'failed'],
+    [erring('column "timeout" does not exist\nLINE 1: select timeout from jobs'), 'happened', 'happened'],
+    [erring('no such column: timeout'), 'happened', 'happened'],
+    [erring('{"error":"timeout"}'), 'unknown', 'failed'],
     [erring('Server disconnected'), 'unknown', 'failed'],
     [{ error: { code: -32_602, message: 'Output validation error' } }, 'unknown', 'failed'],
     [{ error: { code: -32_602, message: 'timeout must be a number' } }, 'failed', 'failed'],
@@ -110,6 +115,37 @@ describe('the answer of a server', () => {
     const url = 'postgres://shop_user_2026:password-of-the-shop@db/shop';
 
     expect(createRedactor({ command: 'x', args: [], env: {} }, { DATABASE_URL: url }, LONG_SECRET)(url)).toBe(url);
+  });
+
+  it.each([
+    ['GIT_AUTHOR_NAME', 'Ada King-Lovelace', false],
+    ['GIT_AUTHOR_EMAIL', 'ada@shop.example', false],
+    ['GIT_AUTHOR_DATE', '2020-01-01T10:00:00', false],
+    ['CASSANDRA_KEYSPACE', 'orders_of_the_shop', false],
+    ['SECRET_NAME', 'shop-database-login', false],
+    ['AUTH_PROVIDER', 'active-directory', false],
+    ['AUTHORIZATION', 'correct horse battery', true],
+    ['AUTHOR_TOKEN', 'correct horse battery', true],
+    ['KEYCLOAK_PASSWORD', 'correct horse battery', true],
+    ['PGPASSWORD', 'correct horse battery', true],
+    ['VAULT_SECRET_ID', 'correct horse battery', true],
+    ['TOKEN_NAME', 'Zx81aa9fZx81aa9f', true],
+  ])('hides the value of %s, %s: %s', (name, value, isHidden) => {
+    const redact = createRedactor({ command: 'x', args: [], env: { [name]: value } }, {}, LONG_SECRET);
+
+    expect(redact(value)).toBe(isHidden ? `[redacted ${name}]` : value);
+  });
+
+  it.each([
+    ['one on each line', ['{"method":"a"}\r\n\n{"id"', ':1}'], [{ method: 'a' }, { id: 1 }]],
+    ['indented', ['{\n"result":\n{"id":2}\n,', '"id":1}\n'], [{ result: { id: 2 }, id: 1 }]],
+  ])('is read from a body of JSON whose messages are %s', async (_, parts, messages) => {
+    const body = Readable.from(parts.map((part) => Buffer.from(part)));
+    const taken: unknown[] = [];
+
+    await readJsonMessages({ status: 200, headers: {}, body }, (text) => taken.push(JSON.parse(text)));
+
+    expect(taken).toEqual(messages);
   });
 
   it('loses only long secrets, and only in text', () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
@@ -14,9 +14,16 @@ import { issueAgentKey } from '../support/agent-key.ts';
 import { HookWorld } from '../support/hook-world.ts';
 
 const BANK = fileURLToPath(new URL('fixtures/bank.mjs', import.meta.url));
+const BUDGET = 'wait: 1s\nallow: [{ tool: pay, budget: { sum: input.amount, max: 100, per: 24h } }]';
 const PROJECTS = {
   open: { rules: 'allow: [{ tool: pay }]', names: ['bank', 'till'] },
   strict: { rules: 'deny: [{ tool: pay }]', names: ['bank'] },
+  thrifty: { rules: BUDGET, names: ['purse'] },
+  frugal: { rules: BUDGET, names: ['wallet'] },
+  stashed: {
+    rules: 'wait: 1s\ndeny: [{ tool: pay, when: input.amount > 800 }]\nallow: [{ tool: pay }]',
+    names: ['safe'],
+  },
 };
 
 let world: HookWorld;
@@ -83,6 +90,21 @@ it('names both projects to a key of neither', async () => {
 it("keeps the restrictions of a key that uses another project's server", async () => {
   expect(await pay('elsewhere', 'till')).toContain('pay elsewhere 0 done');
   expect(await pay('strict', 'till')).toContain('Denied by rule pay');
+});
+
+it('counts all clients of a project in its budget, and no other project', async () => {
+  expect(await pay('first', 'purse', { amount: 60 })).toContain('pay first 60 done');
+  expect(await pay('second', 'purse', { amount: 41 })).toContain('Waiting');
+  expect(await pay('second', 'purse', { amount: 40 })).toContain('pay second 40 done');
+  expect(await pay('first', 'wallet', { amount: 100 })).toContain('pay first 100 done');
+});
+
+it('keeps the restrictions of a rules file that has vanished, and ends its permissions', async () => {
+  expect(await pay('third', 'safe', { amount: 20 })).toContain('pay third 20 done');
+
+  rmSync(join(getFolder('stashed'), 'mandate.rules.yaml'));
+  expect(await pay('third', 'safe', { amount: 900 })).toContain('Denied by rule pay');
+  expect(await pay('third', 'safe', { amount: 21 })).toContain('Waiting');
 });
 
 it("protects a client's settings where the server's variables have moved them", async () => {

@@ -280,7 +280,6 @@ describe('changing', () => {
   it.each([
     ['die', /has ended during the call.*It is not known/],
     ['silence', /has not answered within 1 s.*It is not known/],
-    ['lost', /^The request to the bank timed out$/],
   ])('never repeats a call with the fault "%s" until a person settles it', async (fault, cause) => {
     const project = world.addProject(`wait: 1s\n${ALLOWED}`);
     const session = await project.connect([...FOR_BANK, ...(fault === 'silence' ? ['--timeout', '1s'] : [])]);
@@ -301,6 +300,61 @@ describe('changing', () => {
     expect(listPaid()).toHaveLength(1);
     project.write('mandate.rules.yaml', 'wait: 1s\n');
     expect(await pay()).toEqual(saying('Waiting'));
+  });
+
+  it.each([
+    ['allowed', ALLOWED, 'The request to the bank timed out', 1],
+    ['asked', '', 'locator.click: Timeout 5000ms exceeded.\n - performing click action', 1],
+    ['misspelled', '', 'column "timeout" does not exist', 0],
+  ])('asks once about the repetition of a call after an error, and shows it: %s', async (to, rules, error, unknown) => {
+    const project = world.addProject(rules);
+    const session = await project.connect();
+    const pay = (): ReturnType<typeof session.call> => session.call('pay', { to, fault: 'err once', message: error });
+    const before = await world.listUnknown();
+    const [first] = await Promise.all([pay(), rules === '' && world.decide(to)]);
+    expect(first).toEqual({ text: error, isError: true });
+
+    const second = pay();
+    const requestId = await world.findRequest(to);
+    expect((await world.cli.run(['show', requestId])).stdout).toContain(error.split('\n')[0]);
+    const open = await world.cli.json<{ draftId: string }[]>(['inbox', '--unknown']);
+    const added = open.filter(({ draftId }) => !before.includes(draftId));
+    expect(added).toEqual(Array(unknown).fill(expect.not.objectContaining({ blockedAt: expect.anything() })));
+    expect(project.calls()).toHaveLength(1);
+    await world.decide(to);
+
+    expect(await second).toEqual(done(`pay ${to} 0`));
+    project.write('mandate.rules.yaml', ALLOWED);
+    expect(await pay()).toEqual(done(`pay ${to} 0`));
+    expect(project.calls()).toHaveLength(3);
+  });
+
+  it('keeps one request for the repetitions of a call that may have taken effect, until a person says it has', async () => {
+    const project = world.addProject(`wait: 1s\n${ALLOWED}`);
+    const input = { to: 'ulf', fault: 'lost' };
+    const before = await world.listUnknown();
+    await (await project.connect()).call('pay', input);
+    const session = await project.connect();
+
+    const answers = [await session.call('pay', input), await session.call('pay', input)];
+    expect(answers.map(findRequestId)).toEqual(Array(2).fill(await world.findRequest('ulf')));
+    const [id = ''] = (await world.listUnknown()).filter((each) => !before.includes(each));
+    await world.cli.json(['reconcile', id, 'happened', '--reason', 'checked']);
+
+    expect(await session.call('pay', input)).toEqual(saying('confirmed that this call took effect'));
+    expect(project.calls()).toHaveLength(1);
+  });
+
+  it("answers that a call waits before the time limit in its client's settings", async () => {
+    const project = world.addProject();
+    project.write(
+      '.mcp.json',
+      JSON.stringify({ mcpServers: { bank: { command: 'node', args: [BANK], timeout: 1_000 } } }),
+    );
+    await project.run(['mcp', 'wrap', '--yes']);
+    const session = await project.connect(['--for', 'bank', '--client', 'claude']);
+
+    expect(await session.call('pay', { to: 'hurried' })).toEqual(saying('Waiting'));
   });
 
   it('repeats a call that a person says did not happen, and one of a reversible tool at once', async () => {

@@ -124,7 +124,7 @@ it('renews no login for the end of a session', async () => {
   const link = new RemoteLink(
     { url: shop.url, headers: {} },
     { onPacket, onFailure: onPacket, onEnd: ignore, onOutput: ignore },
-    { getHeader: async () => `Bearer ${(count += 1)}`, renew: async () => undefined },
+    { getHeader: async () => `Bearer ${(count += 1)}`, adviseOnScope: () => '', renew: async () => undefined },
   );
   link.send(createPacket({ id: 1, method: 'initialize' }));
   expect(await until('the answer', () => answers[0])).toMatchObject({ rpc: { id: 1 } });
@@ -182,4 +182,35 @@ it('sends the headers of 2026, and covers all rounds of a call with one approval
   project.write('mandate.rules.yaml', 'wait: 1s\n');
   const forged = { name: tool, arguments: {}, requestState: 'two', inputResponses: { step2: { action: 'accept' } } };
   expect(JSON.stringify(await session.client.callTool(forged))).toContain('Waiting');
+});
+
+it('accepts the tools of both protocols when it wraps, and passes on a stream that is labelled as JSON', async () => {
+  const { url } = await listenForTest(async (request, response) => {
+    if (request.method !== 'POST') return response.writeHead(405).end();
+    const { id, method } = JSON.parse(await readText(request)) as { id?: number; method: string };
+    if (id === undefined) return response.writeHead(202).end();
+    const isModern = request.headers['mcp-protocol-version'] === '2026-07-28';
+    const tool = (name: string): object => ({ name, description: `${isModern}`, inputSchema: { type: 'object' } });
+    const result = {
+      initialize: { protocolVersion: '2025-11-25', serverInfo: { name: 'shop', version: '1' } },
+      'server/discover': { supportedVersions: ['2026-07-28'] },
+      'tools/list': { tools: (isModern ? ['both', 'modern'] : ['both']).map(tool) },
+      'tools/call': { content: [{ type: 'text', text: 'done' }] },
+    }[method];
+    const common = { resultType: 'complete', ttlMs: 0, cacheScope: 'private', capabilities: { tools: {} } };
+    const line = `${JSON.stringify({ jsonrpc: '2.0', id, result: { ...common, ...result } })}\n`;
+    response.writeHead(200, { 'Content-Type': 'application/json' });
+    return method === 'tools/call' ? response.write(line) : response.end(line);
+  });
+  const project = world.addProject(ALLOWED);
+  project.write('.mcp.json', JSON.stringify({ mcpServers: { remote: { type: 'http', url } } }));
+
+  expect((await project.run(['mcp', 'wrap', '--yes'])).stdout).toContain('0 of 2 tools');
+
+  const [older, newer] = [
+    await project.connect(['--for', 'remote']),
+    await project.connect(['--for', 'remote'], {}, MODERN),
+  ];
+  const results = [await older.call('both'), await newer.call('both'), await newer.call('modern')];
+  expect(results.map(({ text }) => text)).toEqual(['done', 'done', 'done']);
 });

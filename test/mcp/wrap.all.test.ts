@@ -104,6 +104,19 @@ describe('mandate mcp wrap', () => {
     expect(listWrappedFiles(world.cli.folder)).toEqual([]);
   });
 
+  it('leaves an entry with a field that it cannot translate as it is, and names the field and the hooks', async () => {
+    const project = world.addProject();
+    const text = '[mcp_servers.shop]\nurl = "http://127.0.0.1:1/mcp"\nhttp_headers_helper = "./token.sh"\n';
+    project.write('.codex/config.toml', text);
+
+    expect(await project.run(['mcp', 'wrap', '--yes'])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('shop was not wrapped: Mandate cannot translate its field http_headers_helper.'),
+      stdout: expect.stringMatching(/not behind Mandate:\n.*shop\n.*the client's own login.*mandate init/s),
+    });
+    expect(project.read('.codex/config.toml')).toBe(text);
+  });
+
   it('keeps later edits, and leaves broken files and servers alone', async () => {
     const project = world.addProject();
     const bank = { command: 'node', args: [BANK] };
@@ -144,7 +157,7 @@ describe('mandate mcp wrap', () => {
         let output = '';
         terminal.stdout.on('data', (part: Buffer) => (output += part.toString()));
         for (const answer of ['', ...answers]) {
-          await until('a question', () => /Y\/n\]|keeps asking:/.test(output));
+          await until('a question', () => /[Yy]\/[Nn]\]|keeps asking:/.test(output));
           output = '';
           terminal.stdin.write(`${answer}\n`);
         }
@@ -160,6 +173,15 @@ describe('mandate mcp wrap', () => {
       project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
       await wrap({ third: bank }, ['all']);
       expect(project.read('mandate.rules.yaml')).toContain("[{ tool: 'third/pay|third/note', irreversible: false }]");
+
+      project.write('tools.json', JSON.stringify([{ name: 'git_commit', inputSchema: { type: 'object' } }]));
+      const git = { command: 'node', args: [BANK, 'mcp-server-git'] };
+      await wrap({ git, declined: git }, ['y', '', '', '']);
+      expect(project.read('mandate.rules.yaml')?.match(/\w+\/git_commit/g)).toEqual(['git/git_commit']);
+
+      const { stdout } = await project.run(['mcp', 'wrap', '--yes']);
+      expect(stdout.match(/- \{.*/g)).toEqual(["- { tool: 'declined/git_commit', irreversible: false }"]);
+      expect(project.read('mandate.rules.yaml')).not.toContain('declined');
     },
   );
 
@@ -177,15 +199,6 @@ describe('mandate mcp wrap', () => {
 
   it.each(['{ "deny": ["rm"] }', 'allow: &both [ls]\nask: *both\n'])('leaves the rules %j alone', (text) => {
     expect(() => addAllowLine(text, { tool: 'a/b', irreversible: false })).toThrow('Add this line');
-  });
-
-  it('reads the OAuth client of a server, if Mandate can receive its redirect', () => {
-    const read = (oauth: object): unknown => CLIENT_FORMATS[0]?.read({ url: 'https://shop.example', oauth });
-
-    expect(read({ clientId: 'ours', callbackPort: 8_080, scopes: ['a', 'b'] })).toMatchObject({
-      oauth: { clientId: 'ours', redirectUrl: 'http://localhost:8080/callback', scope: 'a b' },
-    });
-    expect(() => read({ CLIENT_ID: 'ours' })).toThrow('needs a redirectUri');
   });
 
   it.each([

@@ -1,14 +1,16 @@
 import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
+import { tryTo } from '../../src/tools/values.ts';
 import { until } from '../support/until.ts';
 
 const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK)\b/g;
 const ANSWER = /^> (approve)$/;
 const WAITS = 'In another terminal';
+const NETWORK_SETTING = /^(PIP_.*|npm_config_registry|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|(https?|no)_proxy)$/i;
 const OUTPUT_SECONDS = 180;
 
 /** A command of a page, with the lines below it. */
@@ -30,7 +32,9 @@ export async function followPage(file: string, program: string): Promise<number>
   let current: Command | undefined;
   for (const [index, { command, lines }] of steps.entries()) {
     const next = steps[index + 1];
-    const typed = command?.replaceAll(PLACEHOLDER, (name) => words.get(name) ?? name);
+    const typed = command
+      ?.replaceAll(PLACEHOLDER, (name) => words.get(name) ?? name)
+      .replaceAll('PATH_OF_MANDATE', path.dirname(path.dirname(program)));
     if (typed !== undefined && current !== undefined) {
       if (typed === 'mandate inbox') await findRequest(home);
       const other = new Command(typed, home, 'second');
@@ -86,7 +90,10 @@ function readerOptions(home: string): { cwd: string; env: NodeJS.ProcessEnv; ext
   const { PATH, TEMPORAL_CLI_PATH } = process.env;
   const searchPath = [path.join(home, 'bin'), PATH].join(path.delimiter);
   const env = { HOME: home, PATH: searchPath, MANDATE_CACHE: getCacheFolder(process.env), TEMPORAL_CLI_PATH };
-  return { cwd: home, env, extendEnv: false };
+  // The reader reaches the registries as this machine does.
+  const network = Object.fromEntries(Object.entries(process.env).filter(([name]) => NETWORK_SETTING.test(name)));
+  const npm = { npm_config_cache: path.join(homedir(), '.npm'), npm_config_userconfig: path.join(homedir(), '.npmrc') };
+  return { cwd: home, env: { ...npm, ...network, ...env }, extendEnv: false };
 }
 
 /** A command in a terminal, which keeps its folder and its variables for the next command. */
@@ -110,6 +117,8 @@ class Command {
     void this.#process.finally(() => (this.#hasEnded = true));
     onTestFinished(() => {
       if (!this.#hasEnded && this.#process.pid !== undefined) process.kill(-this.#process.pid);
+      // A program in the background outlives its command, unless the page has ended it.
+      else if (text.includes(' & ')) tryTo(() => process.kill(-Number(this.#process.pid)));
     });
   }
 

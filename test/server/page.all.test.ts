@@ -101,7 +101,9 @@ describeOnEachDatabase('the page', (fresh) => {
       ids.map(async (id) => (await world.get(`/requests/${id}`, ana)).text()),
     );
 
-    expect(ofPlan).toMatch(/claude asks you to approve this plan.*<strong>Round<\/strong>.*<textarea[^>]*>\n## Steps/s);
+    expect(ofPlan).toMatch(
+      /Claude Code asks you to approve this plan.*<strong>Round<\/strong>.*<textarea[^>]*>\n## Steps/s,
+    );
     expect(ofComment).toContain('<p>## Steps<br/>**Round** it</p>');
   });
 
@@ -149,7 +151,7 @@ describeOnEachDatabase('the page', (fresh) => {
     expect(answer.status).toBe(303);
     expect(next).toContain('You approved');
     expect(late.status).toBe(409);
-    expect(await late.text()).toContain('What was requested');
+    expect(await late.text()).toContain('class="closed-request"');
     expect((await world.store.requests.get(id))?.state.question?.approval.approvals).toMatchObject([{ by: 'ana' }]);
     expect(await (await world.get('/inbox?tab=decided', ana)).text()).toContain(
       '<b class="verdict is-done">Approved</b>',
@@ -306,11 +308,9 @@ describeOnEachDatabase('the page', (fresh) => {
 
     const [, notice = ''] = /class="notice"[^>]*>(.*?)<\/section>/s.exec(await mixed.text()) ?? [];
     expect([mixed.status, late.status]).toEqual([200, 409]);
-    expect(notice).toContain(
-      'You approved 1 of 2 requests. Decisions that are saved and wait for a worker of Mandate: 1.',
-    );
+    expect(notice).toContain('You approved 1 of 2 requests. Mandate has saved 1 decision,');
     expect(notice).not.toContain('danger');
-    expect(await late.text()).toMatch(/wait for a worker of Mandate: 1\..*<span class="danger">.*deadline/s);
+    expect(await late.text()).toMatch(/has saved 1 decision.*<span class="danger">.*deadline/s);
   });
 
   it('accepts a form for similar requests again after they were closed by it', async () => {
@@ -362,9 +362,9 @@ describeOnEachDatabase('the page', (fresh) => {
     const own = await pageOf(await world.propose({ action: POST.action, agent: 'packer', approval: ASKED }));
     const named = await pageOf(await world.ask({ ...POST, requester: 'eve', context: { agent: 'packer' } }));
 
-    expect(own).toContain('What it did before');
-    expect(named).not.toContain('What it did before');
-    expect(named).toContain('says that the agent packer wants it');
+    expect(own).toContain('track record');
+    expect(named).not.toContain('track record');
+    expect(named).toContain('</b> for packer');
   });
 
   it('names the deadline, and whether all approvers are needed', async () => {
@@ -375,7 +375,7 @@ describeOnEachDatabase('the page', (fresh) => {
       return (await (await world.get(`/requests/${id}`, ana)).text()).replaceAll(/<[^>]*>/g, '');
     };
 
-    expect(await factsOf(['ana', 'ben'])).toMatch(/2 more: You and benDeadlineIn [\w ]+ \([\w ]*\d+:\d+\); then /);
+    expect(await factsOf(['ana', 'ben'])).toMatch(/2 more: You and benDeadlineDue [\w :]+\. Without a decision by /);
     expect(await factsOf(['ana', 'ben', 'eve'])).toContain('2 more: You, ben or eve');
   });
 
@@ -438,12 +438,11 @@ describeOnEachDatabase('the page', (fresh) => {
     const changedBack = await change('ben', 'Hello');
 
     expect(changed).toContain('<ins> there</ins>');
-    expect(changed).toContain('Version of ana');
+    expect(changed).toContain('edited by ana');
     expect(changedBack).not.toContain('What was changed');
     for (const page of [changed, changedBack]) {
-      expect(page).toContain('What will be done');
       expect(page).toMatch(/<div class="editable-shown">Hello/);
-      for (const text of ['acme/site#7', 'wait']) expect(page).toContain(`<dd>${text}`);
+      for (const text of ['acme/site#7', 'wait']) expect(page).toMatch(new RegExp(`<(?:dd|li)>${text}`));
     }
   });
 

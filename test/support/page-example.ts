@@ -5,6 +5,7 @@ import { aMandate, grantIn } from './mandates.ts';
 import type { Mandate } from './open-mandate.ts';
 import { aGate, anAgentStage, DONE, type Script } from './pipelines.ts';
 import { CART_DIFF } from './review.ts';
+import { openTask } from './task-run.ts';
 import { until } from './until.ts';
 
 const PEOPLE = ['ana', 'ben', 'lena', 'priya'];
@@ -38,7 +39,10 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
   const [publish = ''] = await waiting(release.runId, 1);
   const [gate = ''] = await waiting((await mandate.start(patchWithGate())).runId, 1);
   const push = await mandate.ask(PUSH);
-  const plan = await mandate.ask(PLAN);
+  const cart = await openTask(store, 'k3f9x2ab', 'Fix the failing unit test of the cart total', '/srv/storefront');
+  await cart.end({ 'stages[0]': { status: 'completed' } });
+  await openTask(store, 'p7m2q4cd', 'Retry payments that time out', '/srv/billing');
+  const plan = await mandate.ask({ ...PLAN, run: 'p7m2q4cd', stage: 'task' });
   for (const request of [ROUTE, ...REFUNDS, CHANGE]) await mandate.ask(request);
   await until('the release to be at work', async () => (await store.runs.getState(release.runId))?.phase === 'EXECUTE');
 
@@ -52,6 +56,7 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
     plan: `/requests/${plan.requestId}`,
     gate: `/requests/${gate}`,
     runs: '/runs',
+    task: '/runs/p7m2q4cd',
     ended: `/runs/${before.runId}`,
     failed: `/runs/${failed.runId}`,
     run: `/runs/${release.runId}`,

@@ -32,6 +32,7 @@ index 51d0c1e..7be4a20 100644
 
 const STAGE = 'work';
 const AGENT = 'claude';
+const SUMMARY = 'The total was a sum of floats, so 0.1 + 0.2 failed. It is now rounded to cents, with a test.';
 const COMMIT = '9f2c41d7be0a35c8d16e7f40a2b9c3d85e61f07a';
 const BASE = { remote: 'https://github.com/kestrel/storefront.git', branch: 'main', commit: '4e7a'.repeat(10) };
 
@@ -91,13 +92,16 @@ export class RecordedStage {
   }
 
   /** Stores a change and returns the request for its push. Record `proposal.accepted` with the id of the request. */
-  async change(diff: string, isSandboxed = true): Promise<{ request: ApprovalRequestInput; digest: string }> {
+  async change(
+    diff: string,
+    isSandboxed = true,
+    summary = SUMMARY,
+  ): Promise<{ request: ApprovalRequestInput; digest: string }> {
     const file = path.join(this.folder, randomUUID());
     await mkdir(this.folder, { recursive: true });
     await writeFile(file, diff);
     const { digest } = await this.artifacts.storeFile(file);
     const title = 'Round the total to cents';
-    const summary = 'The total was a sum of floats, so 0.1 + 0.2 failed. It is now rounded to cents, with a test.';
     const content = { base: BASE, commit: COMMIT, title, summary, files: 2, added: 2, removed: 1, isSandboxed };
     const output = { run: this.runId, stage: STAGE, agent: AGENT, phase: 'EXECUTE', class: 'beta' } as const;
     await this.store.outputs.saveOutputAsLatest({

@@ -16,6 +16,7 @@ it.each<[string, Partial<PluginOptions>, Partial<WorkerOptions>, RegExp]>([
   ['an activity that it lacks', { activities: ['refnud'] }, {}, /no activity refnud. It has: refund/],
   ['an activity that is named twice', { activities: ['refund', 'refund'] }, {}, /named twice/],
   ['no list of activities', { activities: 'refund' as never }, {}, /names of activities/],
+  ['an activity that is no function', { activities: { refund: 1 } as never }, {}, /or functions/],
   ['no time between polls', { maxPollSeconds: 0 }, {}, /at least 1/],
   ['no agent key', { agentKey: '' }, {}, /MANDATE_AGENT_KEY/],
   ['a bundle without the plugin', {}, { workflowBundle: { code: '' } }, /bundleWorkflowCode/],

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http2';
+import { createSecureServer, createServer, type SecureServerOptions } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +11,9 @@ import { findEnvironment } from '../../src/dev/environment.ts';
 import { explainRefusal } from '../../src/temporal/refusal.ts';
 import { readTemporalSettings } from '../../src/temporal/settings.ts';
 import { GRPC } from '../../src/temporal/status-codes.ts';
+import { explainTlsRefusal } from '../../src/temporal/tls-refusal.ts';
 import { quietRuntime } from '../support/open-mandate.ts';
+import { SELF_SIGNED } from '../support/self-signed.ts';
 
 /** Starts a gRPC server that answers each call with a status. Returns its settings, and the keys that it has seen. */
 async function startRefusing(status: number) {
@@ -53,6 +55,36 @@ describe.each([
 
     expect(explainRefusal(error) ?? String(error)).toContain(words);
     expect([...keys]).toEqual(['Bearer expired-key']);
+  });
+});
+
+describe('a server with TLS', () => {
+  const TRUSTED = { TEMPORAL_TLS_SERVER_CA_CERT_DATA: SELF_SIGNED.cert, TEMPORAL_TLS_SERVER_NAME: 'hooks.example' };
+
+  async function start(options: SecureServerOptions | undefined, settings: NodeJS.ProcessEnv) {
+    const server = options === undefined ? createServer() : createSecureServer({ ...SELF_SIGNED, ...options });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return { TEMPORAL_ADDRESS: address, TEMPORAL_TLS: 'true', ...settings };
+  }
+
+  it.each([
+    ['has a name of its own', {}, { ...TRUSTED, TEMPORAL_TLS_SERVER_NAME: 'other.example' }, 'does not accept'],
+    ['wants a certificate', { requestCert: true }, TRUSTED, 'refuses the certificate'],
+    ['turns out to have none', undefined, TRUSTED, 'answers without TLS'],
+    ['accepts the settings', {}, TRUSTED, 'no refusal'],
+  ])('that %s is told apart', async (_, options, settings, words) => {
+    const env = await start(options, settings);
+    const { tls } = readTemporalSettings(env).connectionOptions;
+
+    expect((await explainTlsRefusal(env.TEMPORAL_ADDRESS, tls)) ?? 'no refusal').toContain(words);
+  });
+
+  it('of an unknown authority is named as such by a command', async () => {
+    const env = await start({}, {});
+
+    await expect(findEnvironment(readConfig(env), env)).rejects.toThrow('has a certificate that this machine does not');
   });
 });
 

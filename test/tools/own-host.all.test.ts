@@ -85,7 +85,7 @@ async def main():
     task.cancel()
     await asyncio.gather(task, return_exceptions=True)
 asyncio.run(main())`;
-  const PYTHONPATH = fileURLToPath(new URL('../../src', import.meta.url));
+  const PYTHONPATH = fileURLToPath(new URL('../../src/python', import.meta.url));
   const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, PYTHONPATH };
   const running = execa('python3', ['-Bc', program], { env });
   // The program knows its request when it says where to decide.

@@ -1,6 +1,7 @@
 """Started by govern.all.test.ts, with a Mandate that allows `ping`, the reversible `note` and the `cancel` of a
 pending order, and asks about a `refund` above 100.
 """
+
 import asyncio
 import collections
 import contextlib
@@ -14,7 +15,18 @@ import unittest
 import uuid
 from unittest import mock
 
-from mandate_tools import CallError, NothingHappened, flush_reports, get_action_id, govern
+from mandate_tools import (
+    CallError,
+    ModelCall,
+    NothingHappened,
+    flush_reports,
+    get_action_id,
+    govern,
+    must_wait,
+    must_wait_async,
+    run_call,
+    run_call_async,
+)
 
 
 def governed(**options):
@@ -109,6 +121,29 @@ class Govern(unittest.TestCase):
         self.assertEqual([ping(order, object(), a=1), ping(order, object(), a=1)], [{"runs": 1}] * 2)
         self.assertEqual(self.runs, [(order, {"a": 1})])
 
+    def test_sets_and_durations_are_arguments(self):
+        ping = governed()(self.tool)
+        values = [{"a", "b"}, {"b", "a"}, datetime.timedelta(minutes=5), datetime.timedelta(seconds=300.5)]
+        self.assertEqual([ping(each)["runs"] for each in values], [1, 1, 2, 3])
+
+    def test_an_own_adapter_asks_and_runs(self):
+        options = {"session": lambda run: run["chat"], "retry_seconds": 200}
+        run = {"chat": uuid.uuid4()}
+        small, large = (ModelCall("refund", {"amount": each}, runtime=run) for each in (5, 250))
+
+        async def execute(arguments):
+            return self.tool(arguments)
+
+        self.assertEqual([must_wait(small, **options), asyncio.run(must_wait_async(large, **options))], [False, True])
+        first, second = run_call(small, self.tool, **options), asyncio.run(run_call_async(small, execute, **options))
+        self.assertEqual((first.note, second.result, self.runs), (None, {"runs": 1}, [{"amount": 5}]))
+        self.assertIn("already executed", second.note)
+
+    def test_an_unknown_option_and_an_unknown_tool_are_refused(self):
+        self.assertRaisesRegex(TypeError, "the option keys is unknown", governed, keys=str)
+        self.assertRaisesRegex(TypeError, "neither a function nor a tool", governed(), object())
+        self.assertRaisesRegex(TypeError, "needs the option session", govern(), self.tool)
+
     def test_an_edit_gets_the_type_of_its_argument(self):
         refund = governed(name="refund", session="python-edits")(lambda amount, wanted: self.tool(amount))
         refund(decimal.Decimal("250"), 199.9)
@@ -138,13 +173,13 @@ class Govern(unittest.TestCase):
 
     def test_results_that_are_not_stored_are_returned_once(self):
         for options, result in [({"store": False}, "secret"), ({}, object()), ({}, "x" * 17_000_000)]:
-            ping = governed(**options)(lambda: result)
+            ping = governed(ignore="result", **options)(lambda result=result: result)
             self.assertIs(ping(), result)
             self.assertEqual(self.error_of(ping).status, "done")
 
     def test_bad_input_executes_nothing(self):
         cases = [({"agent_key": "mdk_wrong"}, 1), ({"url": "localhost"}, 1), ({"session": None}, 1)]
-        for options, value in [*cases, ({}, {1, 2}), ({}, float("nan")), ({}, "x" * 3_000_000)]:
+        for options, value in [*cases, ({}, object()), ({}, float("nan")), ({}, "x" * 3_000_000)]:
             self.assertEqual(self.error_of(governed(**options)(self.tool), value).status, "invalid")
         self.assertEqual(self.runs, [])
 
@@ -211,7 +246,7 @@ class Govern(unittest.TestCase):
         for seconds, bad in [(10, lambda _: 1 / 0), (0.1, lambda _: never.wait()), (10, {"a": "x" * 10**7}), (10, [1])]:
             session = uuid.uuid4()
             ping = governed(session=session, context=bad)(self.tool)
-            with mock.patch("mandate_tools._CONTEXT_SECONDS", seconds):
+            with mock.patch("mandate_tools._context._CONTEXT_SECONDS", seconds):
                 error = self.error_of(ping)
                 self.assertEqual((error.status, error.__cause__ is None), ("failed", False))
                 self.assertEqual(governed(session=session)(self.tool)(), ping())

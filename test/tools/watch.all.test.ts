@@ -160,7 +160,12 @@ describe.each([
     onTestFinished(() => rmSync(cwd, { recursive: true }));
     buildSync({ entryPoints: [join(SRC, 'tools.ts')], outfile: join(cwd, 'tools.mjs'), bundle: true, format: 'esm' });
     writeFileSync(join(cwd, file), source);
-    const env = { MANDATE_URL: url, MANDATE_AGENT_KEY: world.key, PYTHONPATH: SRC, PYTHONDONTWRITEBYTECODE: '1' };
+    const env = {
+      MANDATE_URL: url,
+      MANDATE_AGENT_KEY: world.key,
+      PYTHONPATH: `${SRC}/python`,
+      PYTHONDONTWRITEBYTECODE: '1',
+    };
     return execa(program, [file, JSON.stringify(options)], { cwd, env });
   }
 

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { listLoginFiles } from '../../files/client-places.ts';
 
-/** Files and folders in the home folder that the sandbox hides. A client can read its own login. */
+/** Files and folders in the home folder that the sandbox hides, besides the tokens of package managers. A client can read its own login. */
 export const CREDENTIALS = [
   '.ssh',
   '.gnupg',
@@ -17,13 +17,9 @@ export const CREDENTIALS = [
   '.docker',
   '.config/temporalio',
   'Library/Application Support/temporalio',
-  '.npmrc',
-  '.pypirc',
   '.pgpass',
   '.vault-token',
-  '.cargo/credentials.toml',
   '.cache/huggingface/token',
-  '.gem/credentials',
   '.terraform.d/credentials.tfrc.json',
   '.local/share/keyrings',
   'Library/Keychains',
@@ -40,6 +36,8 @@ export const CREDENTIALS = [
 export const REGISTRIES = [
   'registry.npmjs.org',
   'registry.yarnpkg.com',
+  // Corepack downloads Yarn from here.
+  'repo.yarnpkg.com',
   'jsr.io',
   'pypi.org',
   'files.pythonhosted.org',
@@ -50,6 +48,7 @@ export const REGISTRIES = [
   'rubygems.org',
   'index.rubygems.org',
   'repo.maven.apache.org',
+  'repo1.maven.org',
   'api.nuget.org',
 ];
 
@@ -70,11 +69,13 @@ const CACHES = [
   'GRADLE_USER_HOME',
 ];
 
+/** The folders of the home folder whose files a package manager reads from its cache instead. */
+export const MOVED_FOLDERS: Readonly<Record<string, string>> = {
+  '.cargo': 'cargo_home',
+  '.gradle': 'gradle_user_home',
+};
+
 /** Returns the variables that move the caches of package managers, whose usual folders may exist and be read-only. */
 export function cacheVariables(folder: string): Record<string, string> {
-  return {
-    ...Object.fromEntries(CACHES.map((name) => [name, path.join(folder, name.toLowerCase())])),
-    // Java ignores HOME. Maven's older versions split this variable at blanks.
-    ...(!/\s/.test(folder) && { MAVEN_OPTS: `-Dmaven.repo.local=${path.join(folder, 'maven')}` }),
-  };
+  return Object.fromEntries(CACHES.map((name) => [name, path.join(folder, name.toLowerCase())]));
 }

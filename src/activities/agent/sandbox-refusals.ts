@@ -3,6 +3,8 @@ import { parseHost } from '../../policy/sandbox-access.ts';
 const REFUSED = /refused|ECONNREFUSED|(?:n't|not|failed to) connect/i;
 const LOCAL_PORT = /(?:localhost|127\.0\.0\.1|::1\]?)(?::|\D{0,20}port )(\d{2,5})\b/;
 const READ_ONLY = /EROFS|read-only file system/i;
+const DOCKER =
+  /(?:connect to|connecting to) (?:the )?(?:Docker|Podman)|(?:docker|podman)\.sock|valid Docker environment|container runtime strategy|fetching server API version|rootless Docker not found/i;
 const MOST_NAMED = 3;
 
 /** Returns what the sandbox has refused a failed program, with the options that permit it. `hosts` were refused by its proxy. */
@@ -20,6 +22,8 @@ export function explainRefusals(output: string, hosts: readonly string[], allowe
     local.length > 0 && `The sandbox reaches no local server that is not named. Permit it with: ${allow(local)}`,
     socket !== undefined &&
       `The sandbox hides the socket of PostgreSQL. Use its port: --allow-host localhost:${socket} --env PGHOST=localhost`,
+    DOCKER.test(output) &&
+      'The sandbox hides Docker, even if it runs, because a container can read and write all your files. Start the containers yourself, and name their ports with --allow-host localhost:PORT, or run the task with --no-sandbox',
     folders.length > 0 &&
       `The sandbox does not let programs write ${first(folders).join(', ')}. Move it to /tmp with the program's variable: --env NAME=/tmp/folder`,
   ].filter((sentence) => sentence !== false);

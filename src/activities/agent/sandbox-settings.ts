@@ -1,7 +1,9 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { isInFolders } from '../../files/inside.ts';
 import { opensAllPorts } from '../../policy/sandbox-access.ts';
 import { CREDENTIALS, REGISTRIES } from './sandbox-lists.ts';
+import { listTokenFiles } from './sandbox-tokens.ts';
 
 /** What a program in the sandbox may use. It can read everything else except `hidden` and credentials. */
 export interface Confinement {
@@ -9,6 +11,10 @@ export interface Confinement {
   /** Paths inside hidden folders that the program may read. */
   readonly read: readonly string[];
   readonly hidden: readonly string[];
+  /** The user's sources, which are hidden except for the program and the script that a command names. */
+  readonly sources?: readonly string[];
+  /** Variables for the program alone. They may name folders that an agent writes, so the runtime must not get them. */
+  readonly variables?: Readonly<Record<string, string>>;
   /** Hosts besides the package registries, each with an optional port. */
   readonly hosts: readonly string[];
   /** Hosts with ports that stay closed, whatever `hosts` has. */
@@ -21,8 +27,9 @@ export interface Confinement {
 
 /** Returns the settings of sandbox-runtime. `used` has the texts in which the program is told about paths. */
 export function createSettings(confinement: Confinement, home: string, used: readonly string[]): object {
-  const { write, read, hidden, hosts, closed } = confinement;
-  const secret = resolveExisting([...hidden, ...CREDENTIALS.map((name) => path.join(home, name))]);
+  const { write, read, hidden, sources = [], hosts, closed } = confinement;
+  const credentials = [...CREDENTIALS, ...listTokenFiles(home)].map((name) => path.join(home, name));
+  const secret = resolveExisting([...hidden, ...sources, ...credentials]);
   const allowWrite = resolveExisting(write);
   const allowRead = resolveExisting([...read, ...write]);
   // The runtime accepts no name without a dot, which it cannot allow either.
@@ -36,35 +43,42 @@ export function createSettings(confinement: Confinement, home: string, used: rea
         // One rule of macOS allows both to listen and to connect to every local port.
         allowLocalBinding: hosts.some(opensAllPorts),
       },
-      filesystem: { denyRead: secret, allowRead, allowWrite, denyWrite: [] },
+      filesystem: { denyRead: secret.map(toPattern), allowRead: allowRead.map(toPattern), allowWrite, denyWrite: [] },
     };
   }
   const tmp = realpathSync('/tmp');
-  const shared = listUsedFolders(tmp, [home, ...used]).filter((each) => !isInside(each, [...secret, ...allowWrite]));
-  const sockets = listSockets().filter((each) => !isInside(each, [tmp]) || isInside(each, shared));
+  const shared = listUsedFolders(tmp, [home, ...used]).filter((each) => !isInFolders(each, [...secret, ...allowWrite]));
+  const sockets = listSockets().filter((each) => !isInFolders(each, [tmp]) || isInFolders(each, shared));
   const readOnly = [...shared, ...allowRead.filter((each) => !allowWrite.includes(each))];
   // The runtime mounts a readable folder over the writable ones in it, unless they are named here.
-  const covered = allowWrite.filter((each) => isInside(path.dirname(each), readOnly) && statSync(each).isDirectory());
+  const covered = allowWrite.filter(
+    (each) => isInFolders(path.dirname(each), readOnly) && statSync(each).isDirectory(),
+  );
   return {
     // Hooks and many tools need Unix sockets, so those of the machine are hidden instead.
     network: { ...network, allowAllUnixSockets: true },
     filesystem: {
       // A hidden folder is replaced by an empty one that can be written.
-      denyRead: [tmp, ...resolveExisting(['/run']), ...secret, ...sockets, ...covered],
-      allowRead: [...shared, ...allowRead, ...['/run/current-system'].filter((each) => existsSync(each))],
+      denyRead: [tmp, ...resolveExisting(['/run']), ...secret.map(toPattern), ...sockets, ...covered],
+      allowRead: [
+        ...shared,
+        ...allowRead.map(toPattern),
+        ...['/run/current-system'].filter((each) => existsSync(each)),
+      ],
       allowWrite,
       denyWrite: [],
     },
   };
 }
 
+/** The runtime reads these characters as a pattern, which would not match the path itself. */
+function toPattern(file: string): string {
+  return file.replaceAll(/[*?[\]]/g, '?');
+}
+
 /** The runtime mounts a path only where it really is. */
 export function resolveExisting(paths: readonly string[]): string[] {
   return paths.flatMap((each) => (!path.isAbsolute(each) ? [each] : existsSync(each) ? [realpathSync(each)] : []));
-}
-
-function isInside(file: string, folders: readonly string[]): boolean {
-  return folders.some((folder) => `${file}/`.startsWith(`${folder}/`));
 }
 
 /** Returns the entries of the machine's /tmp that hold a path in the texts, such as a program and its libraries. */
@@ -84,7 +98,7 @@ function listSockets(): string[] {
   return paths.flatMap((each) => {
     try {
       const real = realpathSync(each);
-      return !isInside(real, ['/run']) && canEnter(path.dirname(real)) ? [real] : [];
+      return !isInFolders(real, ['/run']) && canEnter(path.dirname(real)) ? [real] : [];
     } catch {
       return [];
     }

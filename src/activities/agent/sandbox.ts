@@ -1,10 +1,12 @@
 import { execFile } from 'node:child_process';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { listLoginFiles, listMovedPaths, type Env } from '../../files/client-places.ts';
+import { followLinks, isInFolders } from '../../files/inside.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
@@ -16,8 +18,10 @@ import type { StartOptions } from './command/process.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { createSocketFolder } from '../../lib/socket-folder.ts';
 import { ensureHome } from './sandbox-home.ts';
+import { createLauncher } from './sandbox-launcher.ts';
 import { cacheVariables } from './sandbox-lists.ts';
 import { isRelayable, listOwnHosts, relayPorts, type OwnAddresses } from './sandbox-ports.ts';
+import { PROXY_SCRIPT } from './sandbox-proxy.ts';
 import { createSettings, resolveExisting, type Confinement } from './sandbox-settings.ts';
 
 /** How a program is started, with or without the sandbox. */
@@ -91,13 +95,17 @@ export async function withSandbox<T>(
   confinement: Confinement,
   use: (launch: ProgramLaunch, listRefused: () => string[]) => Promise<T>,
 ): Promise<T> {
-  if (!isSandboxed(agent)) return use(launch, () => []);
+  const { cache, closed, variables: own, homeFiles = new Map() } = confinement;
+  if (!isSandboxed(agent)) return use({ ...launch, env: { ...launch.env, ...own } }, () => []);
   const runtime = findRuntime();
   if (runtime === undefined) throw new Error(await findSandboxFault(launch.env));
-  const { cache, closed, homeFiles = new Map() } = confinement;
   const realHome = launch.env['HOME'] ?? getHomeFolder();
   const registry = launch.env['npm_config_registry'] ?? readNpmRegistry(realHome);
-  const named = [...confinement.hosts, ...listDeclaredHosts(agent), ...listHosts([registry])];
+  const named = [
+    ...confinement.hosts,
+    ...listDeclaredHosts(agent),
+    ...listHosts([registry, launch.env['COREPACK_NPM_REGISTRY']]),
+  ];
   const hosts = named.filter((host) => !spell(host).some((each) => closed.includes(each)));
   const scratch = await createSocketFolder('mandate-box-');
   const inScratch = (name: string): string => path.join(scratch, name);
@@ -109,10 +117,14 @@ export async function withSandbox<T>(
     // The runtime is a Node program too, and runs outside the sandbox.
     const { TMPDIR: _replaced, NODE_OPTIONS, ...env } = launch.env;
     const inside = {
-      // Version managers link to their programs from /run, which is hidden.
-      PATH: resolveExisting((env['PATH'] ?? '').split(path.delimiter)).join(path.delimiter),
-      HOME: home,
       ...omitUndefined({ NODE_OPTIONS }),
+      ...own,
+      // Version managers link to their programs from /run, which is hidden.
+      PATH: (own?.['PATH'] ?? env['PATH'] ?? '')
+        .split(path.delimiter)
+        .map((each) => (isInFolders(each, confinement.write) ? each : (resolveExisting([each])[0] ?? each)))
+        .join(path.delimiter),
+      HOME: home,
       TMPDIR: tmp,
       TMPPREFIX: path.join(tmp, 'zsh'),
       CLAUDE_CODE_TMPDIR: tmp,
@@ -129,17 +141,30 @@ export async function withSandbox<T>(
       runtime,
       fileURLToPath(CODE_FOLDER),
     ];
+    const programs = listProgramFiles(launch.command).filter(
+      (file) => isInFolders(file, confinement.sources ?? []) && !isInFolders(file, confinement.hidden),
+    );
     const allowed = {
       ...confinement,
       hosts: hosts.flatMap(spell),
       write: [...confinement.write, cache, tmp],
-      read: [...confinement.read, scratch],
+      read: [...confinement.read, scratch, ...programs],
     };
-    await writeFile(inScratch('settings.json'), JSON.stringify(createSettings(allowed, realHome, used)));
+    await writeFile(
+      inScratch('settings.json'),
+      JSON.stringify({ ...createSettings(allowed, realHome, used), ...(await createLauncher(scratch)) }),
+    );
     await writeFile(inScratch('watch.mjs'), createWatcher(runtime, inScratch('refused')));
     const outside = [process.execPath, '--import', pathToFileURL(inScratch('watch.mjs')).href, runtime];
     const variables = Object.entries(inside).map(([name, value]) => `${name}=${value}`);
-    const enter = ['sh', '-c', `box=$1; shift\n${relays.script}${INSIDE}`, launch.cwd, scratch, ...launch.command];
+    const enter = [
+      'sh',
+      '-c',
+      `box=$1; shift\n${relays.script}${PROXY_SCRIPT}${INSIDE}`,
+      launch.cwd,
+      scratch,
+      ...launch.command,
+    ];
     const options = ['--settings', inScratch('settings.json'), '--'];
     return await use(
       {
@@ -155,6 +180,13 @@ export async function withSandbox<T>(
     relays.close();
     await rm(scratch, { recursive: true, force: true }).catch(() => undefined);
   }
+}
+
+/** Returns the program of a command, and the script that it gets, if they are files with absolute paths. */
+function listProgramFiles(command: readonly string[]): string[] {
+  const [program = '', first = '', script = ''] = command;
+  const words = first === '-c' ? [/^\s*(["']?)(.+?)\1(?:\s|$)/.exec(script)?.[2] ?? ''] : [program, first];
+  return words.filter((word) => path.isAbsolute(word) && existsSync(word) && statSync(word).isFile()).map(followLinks);
 }
 
 /** Returns a local port under each name of this machine. */

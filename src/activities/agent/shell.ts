@@ -7,10 +7,16 @@ import { readOptionalFile } from '../../lib/durable-file.ts';
 import { listPassedSecrets } from '../../policy/passed-secrets.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { getWorkspacePath } from './agent-user.ts';
+import { SHELL_VARIABLES } from './coding/clients.ts';
 import { removeCopy, type Copies } from './coding/copies.ts';
 
 /** What a task takes from the shell that started it. */
-const Shell = z.object({ searchPath: z.string().optional(), variables: z.record(z.string(), z.string()) });
+const Shell = z.object({
+  searchPath: z.string().optional(),
+  /** The values of `SHELL_VARIABLES`. Release 0.2.0 did not keep them. */
+  tools: z.record(z.string(), z.string().optional()).optional(),
+  variables: z.record(z.string(), z.string()),
+});
 const StoredCopies = z.record(z.string(), z.base64());
 
 // Backups leave workspaces out, and the sandbox hides these files.
@@ -51,9 +57,10 @@ export async function withShell(deps: AgentDeps, spec: AgentRunInput): Promise<A
     variables,
     [...copies].map(([name, bytes]) => [name, bytes.toString()]),
   );
+  const tools = shell?.tools && Object.fromEntries(SHELL_VARIABLES.map((name) => [name, shell.tools?.[name]]));
   return {
     ...deps,
-    hostEnv: shell?.searchPath === undefined ? hostEnv : { ...hostEnv, PATH: shell.searchPath },
+    hostEnv: { ...hostEnv, ...tools, PATH: shell?.searchPath ?? hostEnv['PATH'] },
     passed: { variables, copies, secrets },
   };
 }

@@ -35,12 +35,13 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
   const { data: request, error } = ApprovalRequest.safeParse(given);
   if (error !== undefined) return { kind: 'refused', reason: summarizeIssues(error, given) };
   const project = draft.call.folder === '' ? await findProject(agent, deps) : undefined;
+  const { earlierError: found, ...others } = request.context ?? {};
   const context = {
     ...omitUndefined({ project }),
-    ...request.context,
+    ...others,
     rule,
     because,
-    ...omitUndefined({ line, rulesVersion, concern }),
+    ...omitUndefined({ line, rulesVersion, concern, found }),
   };
   const asked = await prepareQuestion({ ...request, ...omitUndefined({ sets }), context }, nowMs, deps);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };

@@ -68,11 +68,15 @@ function listDescribers(draft: DraftState | undefined): Describe[] {
   // Beyond a budget, the title is that of another line.
   const titled = [...lines.filter(({ line }) => line === deciding), ...lines];
   const tool = getTool(draft);
+  // So can be the `show` that has formatted its values.
+  const shows = [...new Set([...titled.map(({ show }) => show).filter((show) => show !== undefined), undefined])];
   return [
-    ...titled.map(
-      (line): Describe =>
-        (action) =>
-          renderTitle(line, { tool, input: action.payload }),
+    ...titled.flatMap((line) =>
+      shows.map(
+        (show): Describe =>
+          (action) =>
+            renderTitle({ ...line, show }, { tool, input: action.payload }),
+      ),
     ),
     summarize,
   ];

@@ -28,6 +28,8 @@ export interface Workers {
 interface DirectDeps extends OrderDeps {
   /** The reason for the pause of a run as it was typed. The order has only one short line of it. */
   readonly wholeReason?: string | undefined;
+  /** Set if no worker has ever run, as on a machine where only hooks have. An order then has no workflow to reach. */
+  readonly hasNoWorkflows?: boolean;
 }
 
 const START_WORKER = 'when a worker runs. Start a worker with: mandate worker';
@@ -37,7 +39,8 @@ export function createDirectSender(workers: Workers, deps: DirectDeps): OrderSen
   return {
     async send<Name extends OrderName>(name: Name, given: Order<Name>) {
       const order = { ...given, orderId: given.orderId ?? newId() };
-      if (HANDLERS[name].isDirect?.(order) === true) return applyOrder(name, order, deps);
+      if (deps.hasNoWorkflows === true || HANDLERS[name].isDirect?.(order) === true)
+        return applyOrder(name, order, deps);
       return workers.connect(async (sender): Promise<OrderResult<Name>> => {
         const answer = sender.send(name, order);
         if (name === 'takeBack') return stopIfLate(answer, () => takeBackNow(order as Order<'takeBack'>, deps));

@@ -22,6 +22,7 @@ import { truncate } from '../../contract/truncate.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
 import { findUnfinishedChange, type AgentRecord } from '../../policy/agent/record.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
+import { describeFollowUpWork } from '../../policy/review/follow-up.ts';
 import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
 import { endsBeforeStart, findStageByPath } from '../../policy/run/stage-paths.ts';
 import { listAccess } from '../../policy/sandbox-access.ts';
@@ -68,7 +69,7 @@ export async function readReview(item: InboxItem, store: Records): Promise<Revie
     const commit = isGate ? undefined : (action.payload['commit'] ?? '');
     const change = await findChange(run.runId, each.name, commit, store);
     const its = findStageByPath(run.request.pipeline, each.path);
-    const evidence = addAccess(await readEvidence(each, read, change), its?.kind === 'agent' ? its : undefined);
+    const evidence = addNotes(await readEvidence(each, read, change), its?.kind === 'agent' ? its : undefined, change);
     if (change !== undefined && push !== undefined) command = toFetchCommand(change, push.bundle);
     if (hasContent(evidence) || (findBuiltIn(action.kind) === 'git_push' && each === worked[0])) stages.push(evidence);
   }
@@ -86,20 +87,21 @@ async function readQuestionReview(agent: AgentRecord, stage: StageRecord, store:
   const common = { leftOut: 0, task: taskOf(agent) };
   if (agent.asking?.about === 'answer') {
     const { summary: _answer, ...evidence } = await readEvidence(stage, now);
-    return { ...common, stages: [addAccess(evidence, agent.spec.stage)], mayRequestChanges: true };
+    return { ...common, stages: [addNotes(evidence, agent.spec.stage)], mayRequestChanges: true };
   }
   const last = findUnfinishedChange(agent);
   const change = last && (await findChange(runId, stage.name, last.commit, store));
   if (last === undefined || change === undefined) return undefined;
   const [ended] = await now('agent.event', { stage: stage.name, event: 'round' }, 1);
   const evidence = await readEvidence(stage, createReader(store, runId, ended?.position ?? NOW), change);
-  const stages = [addAccess(evidence, agent.spec.stage)];
+  const stages = [addNotes(evidence, agent.spec.stage, change)];
   return { ...common, stages, mayRequestChanges: false, command: toFetchCommand(change, last.bundle) };
 }
 
-function addAccess(evidence: Evidence, stage: AgentStage | undefined): Evidence {
-  const notes = stage === undefined ? [] : listAccess(stage);
-  return notes.length === 0 ? evidence : { ...evidence, notes };
+function addNotes(evidence: Evidence, stage: AgentStage | undefined, change?: Change): Evidence {
+  if (stage === undefined) return evidence;
+  const [notes, branchNotes] = [listAccess(stage), describeFollowUpWork(stage, change)];
+  return { ...evidence, ...(notes.length > 0 && { notes }), ...(branchNotes.length > 0 && { branchNotes }) };
 }
 
 function taskOf({ spec }: AgentRecord): string {

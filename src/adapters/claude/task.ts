@@ -1,12 +1,13 @@
-import { mkdir } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { BEDROCK, isSwitchedOn, VERTEX } from '../shared/clouds.ts';
-import { causeOfStatus, HOOK_SECONDS, type ClientEvent, type TaskAdapter } from '../shared/task.ts';
+import { causeOfStatus, HOOK_SECONDS, type ClientEvent, type ClientTurn, type TaskAdapter } from '../shared/task.ts';
 import { readJsonSettings } from '../shared/user-files.ts';
+import { listLeftOut, mirrorClaudeFolder, readOuterInstructions, readRestrictions } from './user-settings.ts';
 
 const Tokens = z.object({
   input_tokens: z.number().catch(0),
@@ -50,8 +51,9 @@ const Login = z.object({ claudeAiOauth: z.object({ expiresAt: z.number() }) });
 const Settings = z.object({ env: z.record(z.string(), z.coerce.string()) }).catch({ env: {} });
 
 const WITHOUT_TERMINAL = ['--print', '--verbose', '--output-format', 'stream-json', '--strict-mcp-config'];
-const READING = 'Read,Grep,Glob';
-const WRITING = 'Bash,Edit,Write';
+const HELPERS = 'Skill,Agent';
+const READING = `Read,Grep,Glob,${HELPERS}`;
+const WRITING = 'Bash,Edit,Write,NotebookEdit';
 // This command asks no model. `auth status` often ends before it has renewed the login.
 const RENEW = [
   '--print',
@@ -64,7 +66,8 @@ const RENEW = [
   '{"disableAllHooks":true}',
 ];
 const RENEWAL_MS = 5 * 60_000;
-const STATE_FOLDERS = ['projects', 'session-env'];
+// Settings can have variables, and these would turn hooks off or change their command.
+const KEEP_HOOKS = { CLAUDE_CODE_SIMPLE: '', CLAUDE_CODE_SAFE_MODE: '', CLAUDE_CODE_SHELL_PREFIX: '' };
 
 export const task: TaskAdapter = {
   hasLogin: (_env, succeeds) => succeeds(['auth', 'status']),
@@ -85,38 +88,64 @@ export const task: TaskAdapter = {
     return isSwitchedOn(env['CLAUDE_CODE_USE_VERTEX']) ? { cloud: VERTEX, env } : undefined;
   },
 
-  async start({ env, hookScript, session, model, isPlan, isSandboxed, usd }) {
+  personalFiles: [
+    'CLAUDE*.md',
+    'AGENTS.md',
+    '.claude/*.md',
+    '.claude/settings*.json',
+    ...['agents', 'commands', 'hooks', 'output-styles', 'rules', 'skills'].map((name) => `.claude/${name}/**`),
+  ],
+
+  listLeftOut,
+
+  async start(turn) {
+    const { env, home, hookScript, session, model, isPlan, isSandboxed, usd } = turn;
     const hook = {
       type: 'command',
-      command: `sh ${quoteForShell(hookScript)}`,
+      command: `/bin/sh ${quoteForShell(hookScript)}`,
       timeout: HOOK_SECONDS,
       onFailure: 'block',
     };
     const settings = {
       disableAllHooks: false,
+      env: KEEP_HOOKS,
+      permissions: readRestrictions(turn),
+      // These commands reach no hook.
+      disableSkillShellExecution: true,
+      // Its classifier would refuse subagents wherever it is not available.
+      useAutoModeDuringPlan: false,
       hooks: { PreToolUse: [{ matcher: '*', hooks: [hook] }] },
       // Its own sandbox does not start inside another.
       ...(isSandboxed && { sandbox: { enabled: false } }),
     };
-    const state = STATE_FOLDERS.map((name) => path.join(getClientFolder('claude', env), name));
-    if (isSandboxed) await Promise.all(state.map((folder) => mkdir(folder, { recursive: true, mode: 0o700 })));
+    const [mirror, instructions] = [path.join(home, 'claude'), path.join(home, 'instructions.md')];
+    const linked = isSandboxed ? await mirrorClaudeFolder(turn, mirror) : [];
+    const outer = readOuterInstructions(turn);
+    await writeFile(instructions, outer);
+    const input = toCommandInput(turn);
     const tools = isPlan
-      ? ['--permission-mode', 'plan', '--tools', READING]
-      : ['--permission-mode', 'dontAsk', '--tools', `${READING},${WRITING}`, '--allowedTools', WRITING];
+      ? ['--permission-mode', 'plan', '--tools', READING, '--allowedTools', HELPERS]
+      : ['--permission-mode', 'dontAsk', '--tools', `${READING},${WRITING}`, '--allowedTools', `${WRITING},${HELPERS}`];
     return {
       args: [
         ...WITHOUT_TERMINAL,
         ...tools,
         '--settings',
         JSON.stringify(settings),
+        ...(outer === '' ? [] : ['--append-system-prompt-file', instructions]),
+        ...(input === undefined ? [] : ['--input-format', 'stream-json']),
         ...(usd === undefined ? [] : ['--max-budget-usd', usd.toFixed(4)]),
         ...(model === undefined ? [] : ['--model', model]),
         ...(session === undefined ? [] : ['--resume', session]),
       ],
-      env: {},
-      write: [...state, path.join(getClientFolder('claude', env), '.credentials.json')],
+      input,
+      // The second variable keeps the login where it is, also in the keychain, whose entry is named after the folder.
+      env: isSandboxed
+        ? { CLAUDE_CONFIG_DIR: mirror, CLAUDE_SECURESTORAGE_CONFIG_DIR: env['CLAUDE_CONFIG_DIR'] ?? '' }
+        : {},
+      write: [mirror, path.join(getClientFolder('claude', env), '.credentials.json')],
       // On macOS, its login is in the keychain.
-      read: [path.join(env['HOME'] ?? getHomeFolder(), 'Library/Keychains')],
+      read: [...linked, instructions, path.join(env['HOME'] ?? getHomeFolder(), 'Library/Keychains')],
     };
   },
 
@@ -165,6 +194,13 @@ export const task: TaskAdapter = {
 
   explainExit: (_code, log) => (log.includes('No conversation found') ? 'lost session' : undefined),
 };
+
+/** Claude Code runs a command only at the start of a message's last part. Later turns have it in their session. */
+function toCommandInput({ objective, prompt, session }: ClientTurn): string | undefined {
+  if (session !== undefined || !/^\/[\w:-]+(?:\s|$)/.test(objective)) return undefined;
+  const content = [prompt, objective].map((text) => ({ type: 'text', text }));
+  return `${JSON.stringify({ type: 'user', message: { role: 'user', content } })}\n`;
+}
 
 function sum(tokens: z.infer<typeof Tokens> | undefined): number {
   return tokens === undefined ? 0 : tokens.input_tokens + tokens.cache_creation_input_tokens + tokens.output_tokens;

@@ -1,3 +1,6 @@
+import { getUserHookFile } from '../../files/client-places.ts';
+import { readOptionalText } from '../../files/read-file.ts';
+import { createHookCommand, createScriptCommand } from '../shared/hook-command.ts';
 import { CALL, createUserFile, type HookAdapter, type JsonHooks } from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
@@ -10,6 +13,11 @@ const HOOKS: JsonHooks = {
 };
 
 export const hook: HookAdapter = {
-  listFiles: (folders) => [createUserFile('codex', HOOKS, folders)],
+  listFiles(folders) {
+    // Codex skips a changed hook until a person trusts it again, so the command of an earlier version stays.
+    const earlier = JSON.stringify(createScriptCommand(folders.dataFolder, 'codex', 'call'));
+    const isEarlier = readOptionalText(getUserHookFile('codex', folders.env, folders.home)).includes(earlier);
+    return [createUserFile('codex', HOOKS, folders, isEarlier ? createScriptCommand : createHookCommand)];
+  },
   advise: () => 'Codex asks at its next start whether you trust the hook. Accept the hook, or Codex ignores the rules.',
 };

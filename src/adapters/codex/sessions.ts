@@ -16,7 +16,8 @@ export const sessions: ReadSessions = ({ home, env, sinceMs }) =>
 function readCalls({ payload }: SessionLine, session: SessionLine): readonly PastCall[] {
   const { type, name, call_id: id, arguments: given, input } = asEntry(payload);
   const folder = asString(session['cwd']);
-  const call = { id: asString(id) ?? '', tool: asString(name) ?? '', folder };
+  const branch = asString(asEntry(session['git'])['branch']);
+  const call = { id: asString(id) ?? '', tool: asString(name) ?? '', folder, branch };
   if (type === 'custom_tool_call') return [{ ...call, input: { command: asString(input) ?? '' } }];
   return type === 'function_call' ? [{ ...call, input: parseEntry(given) }] : [];
 }

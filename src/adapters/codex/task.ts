@@ -1,12 +1,13 @@
-import { mkdir } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
+import { findRepository } from '../../judge/project.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { HOOK_SECONDS, type ClientEvent, type ClientTurn, type Problem, type TaskAdapter } from '../shared/task.ts';
 import { listCodexHooks } from './list-hooks.ts';
-import { mirrorFolder } from '../shared/user-files.ts';
+import { addCommand, disableOwnHooks, mirrorFolder, recreateFile } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('thread.started'), thread_id: z.string() }),
@@ -37,26 +38,51 @@ export const task: TaskAdapter = {
     return Boolean(env['CODEX_API_KEY']) || hasOwnProvider || succeeds(['login', 'status']);
   },
 
+  personalFiles: [
+    'AGENTS*.md',
+    '.agents/skills/**',
+    '.codex/*.*',
+    '.codex/agents/**',
+    '.codex/hooks/**',
+    '.codex/rules/**',
+    '.codex/skills/**',
+  ],
+
+  listLeftOut: (_env, _checkout, isSandboxed) => [
+    'web search',
+    'plugins',
+    ...(isSandboxed ? ['MCP servers that need the network or a login', "the settings of Codex's own sandbox"] : []),
+  ],
+
   async start(turn) {
     const { env, home, session, model, isPlan, isSandboxed } = turn;
     const mirror = path.join(home, 'codex');
-    await mirrorFolder(getClientFolder('codex', env), mirror, {
-      link: /^(?:auth\.json|AGENTS.*\.md|rules|\.env)$/,
+    const own = getClientFolder('codex', env);
+    const linked = await mirrorFolder(own, mirror, {
+      link: /^(?:auth\.json|AGENTS.*\.md|agents|hooks|rules|\.env)$/,
       copy: /config\.toml$/,
     });
+    // Codex installs its own skills beside the user's.
+    await rm(path.join(mirror, 'skills'), { recursive: true, force: true });
+    await mirrorFolder(path.join(own, 'skills'), path.join(mirror, 'skills'), { link: /^[^.]/ });
+    await copyTrust(turn, own, mirror);
     // Its own sandbox does not start inside another.
     const mode = isSandboxed ? 'danger-full-access' : isPlan ? 'read-only' : 'workspace-write';
     const settings = [
       ...(await trustHook(turn)),
       'approval_policy="never"',
       'web_search="disabled"',
+      // A login shell would replace the PATH.
+      'allow_login_shell=false',
       `sandbox_mode="${mode}"`,
       ...(model === undefined ? [] : [`model=${JSON.stringify(model)}`]),
     ];
     return {
       args: ['exec', ...(session === undefined ? [] : ['resume', session]), '--json', ...asOptions(settings), '-'],
+      input: addCommand(turn, (name) => [path.join(own, 'prompts', `${path.basename(name)}.md`)]),
       env: { CODEX_HOME: mirror },
-      write: [mirror, path.join(getClientFolder('codex', env), 'auth.json')],
+      write: [mirror, path.join(own, 'auth.json')],
+      read: linked,
     };
   },
 
@@ -86,13 +112,27 @@ export const task: TaskAdapter = {
   explainExit: (_code, log) => (/no rollout found|thread.* not found/i.test(log) ? 'lost session' : undefined),
 };
 
+/** Codex trusts projects and hooks by their paths, and ignores the rules and hooks of others. */
+async function copyTrust({ checkout, tree }: ClientTurn, own: string, mirror: string): Promise<void> {
+  const read = (name: string): string => readOptionalText(path.join(own, name));
+  const moves = [
+    [`"${own}/hooks.json:`, `"${mirror}/hooks.json:`],
+    [`"${own}/config.toml:`, `"${mirror}/config.toml:`],
+    [`"${findRepository(checkout)?.main}"`, `"${tree}"`],
+    [`"${findRepository(checkout)?.root}/.codex/`, `"${tree}/.codex/`],
+  ];
+  const settings = moves.reduce((text, [from = '', to = '']) => text.split(from).join(to), read('config.toml'));
+  await recreateFile(path.join(mirror, 'config.toml'), settings);
+  await recreateFile(path.join(mirror, 'hooks.json'), disableOwnHooks(read('hooks.json')) || '{}');
+}
+
 function asOptions(settings: readonly string[]): string[] {
   return settings.flatMap((setting) => ['-c', setting]);
 }
 
 /** Returns the settings that add the hook and trust only this hook. Codex skips other hooks without a word. */
 async function trustHook({ command, env, home, hookScript }: ClientTurn): Promise<string[]> {
-  const hook = `sh ${quoteForShell(hookScript)}`;
+  const hook = `/bin/sh ${quoteForShell(hookScript)}`;
   const entry = `{type="command",command=${JSON.stringify(hook)},timeout=${HOOK_SECONDS},onFailure="block"}`;
   const settings = [`hooks.PreToolUse=[{matcher=".*",hooks=[${entry}]}]`, 'features.hooks=true'];
   // This process is not sandboxed, so it reads nothing that the agent can write.

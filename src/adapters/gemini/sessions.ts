@@ -1,5 +1,7 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
+import { readOptionalText } from '../../files/read-file.ts';
 import {
   asEntries,
   asEntry,
@@ -10,14 +12,21 @@ import {
   type ReadSessions,
 } from '../shared/sessions.ts';
 
-// Gemini CLI does not record the folder.
-export const sessions: ReadSessions = ({ project, home, env, sinceMs }) =>
-  readSessionFiles(join(getClientFolder('gemini', env, home), 'tmp', basename(project)), sinceMs, readCalls);
+export const sessions: ReadSessions = function* ({ project, home, env, sinceMs }) {
+  const root = join(getClientFolder('gemini', env, home), 'tmp');
+  for (const name of existsSync(root) ? readdirSync(root) : []) {
+    // Calls do not record their folder. Without this file, only the name of the folder tells the project.
+    const marked = readOptionalText(join(root, name, '.project_root')).trim();
+    const folder = marked || (name === basename(project) ? project : undefined);
+    if (folder !== undefined) yield* readSessionFiles(join(root, name), sinceMs, (line) => readCalls(line, folder));
+  }
+};
 
-function readCalls({ toolCalls }: SessionLine): readonly PastCall[] {
+function readCalls({ toolCalls }: SessionLine, folder: string): readonly PastCall[] {
   return asEntries(toolCalls).map(({ id, name, args }) => ({
     id: asString(id) ?? '',
     tool: asString(name) ?? '',
     input: asEntry(args),
+    folder,
   }));
 }

@@ -6,7 +6,15 @@ import { readOptionalText } from '../../files/read-file.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { isSwitchedOn, VERTEX } from '../shared/clouds.ts';
 import { HOOK_SECONDS, type ClientEvent, type Problem, type TaskAdapter } from '../shared/task.ts';
-import { mirrorFolder, readJsonSettings, recreateFile } from '../shared/user-files.ts';
+import {
+  addCommand,
+  disableOwnHooks,
+  listKeys,
+  mirrorFolder,
+  withNames,
+  readJsonSettings,
+  recreateFile,
+} from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('init'), session_id: z.string() }),
@@ -26,6 +34,7 @@ const Settings = z
     hooksConfig: z
       .looseObject({ enabled: z.boolean().optional(), disabled: z.array(z.string()).optional() })
       .optional(),
+    hooks: z.looseObject({ BeforeTool: z.array(z.unknown()).optional() }).optional(),
     security: z.looseObject({ auth: z.looseObject({ selectedType: z.string().optional() }).optional() }).optional(),
   })
   .catch({});
@@ -64,23 +73,41 @@ export const task: TaskAdapter = {
     return 'The file .gemini/settings.json turns hooks off, so Mandate could not judge the calls of Gemini CLI. Remove hooksConfig from the file, or choose another agent.';
   },
 
-  async start({ env, home, hookScript, session, model, isPlan }) {
+  personalFiles: [
+    'GEMINI.md',
+    '.geminiignore',
+    '.agents/skills/**',
+    '.gemini/settings.json',
+    ...['agents', 'commands', 'hooks', 'policies', 'skills'].map((name) => `.gemini/${name}/**`),
+  ],
+
+  listLeftOut: (env) => [
+    withNames('MCP servers', listKeys(readFrom(getClientFolder('gemini', env)), 'mcpServers')),
+    'extensions',
+  ],
+
+  async start(turn) {
+    const { env, tree, home, hookScript, session, model, isPlan } = turn;
     const own = getClientFolder('gemini', env);
     const mirror = path.join(home, '.gemini');
-    await mirrorFolder(own, mirror, {
-      link: /^(?:\.env|oauth_creds\.json|gemini-credentials\.json|google_accounts\.json|GEMINI\.md|policies)$/,
+    const linked = await mirrorFolder(own, mirror, {
+      link: /^(?:\.env|oauth_creds\.json|gemini-credentials\.json|google_accounts\.json|GEMINI\.md|agents|hooks|policies|skills)$/,
     });
+    await mirrorFolder(path.join(own, '../.agents'), path.join(home, '.agents'), { link: /^skills$/ });
     const hook = {
       name: HOOK_NAME,
       type: 'command',
-      command: `sh ${quoteForShell(hookScript)}`,
+      command: `/bin/sh ${quoteForShell(hookScript)}`,
       timeout: HOOK_SECONDS * 1_000,
     };
-    const hooks = { hooksConfig: { enabled: true }, hooks: { BeforeTool: [{ matcher: '.*', hooks: [hook] }] } };
-    await recreateFile(
-      path.join(mirror, 'settings.json'),
-      JSON.stringify({ ...readFrom(own), ...hooks, mcpServers: {} }),
-    );
+    const settings = JSON.parse(disableOwnHooks(JSON.stringify(readFrom(own)))) as z.infer<typeof Settings>;
+    const { enabled = true, disabled = [] } = settings.hooksConfig ?? {};
+    const others = enabled ? settings.hooks : undefined;
+    const hooks = {
+      hooksConfig: { enabled: true, disabled: disabled.filter((name) => name !== HOOK_NAME) },
+      hooks: { ...others, BeforeTool: [...(others?.BeforeTool ?? []), { matcher: '.*', hooks: [hook] }] },
+    };
+    await recreateFile(path.join(mirror, 'settings.json'), JSON.stringify({ ...settings, ...hooks, mcpServers: {} }));
     return {
       args: [
         '--output-format',
@@ -90,10 +117,13 @@ export const task: TaskAdapter = {
         ...(model === undefined ? [] : ['--model', model]),
         ...(session === undefined ? [] : ['--resume', session]),
       ],
+      input: addCommand(turn, (name) =>
+        [path.join(tree, '.gemini'), own].map((folder) => path.join(folder, 'commands', `${name}.toml`)),
+      ),
       // Its own sandbox is a container, in which the hook would not reach Mandate.
       env: { GEMINI_CLI_HOME: home, GEMINI_CLI_TRUST_WORKSPACE: 'true', GEMINI_SANDBOX: 'false' },
       write: [mirror, path.join(own, 'oauth_creds.json'), path.join(own, 'gemini-credentials.json')],
-      read: [path.join(own, '.env')],
+      read: [...linked, path.join(home, '.agents')],
     };
   },
 

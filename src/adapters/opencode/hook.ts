@@ -1,11 +1,11 @@
 import { getUserHookFile } from '../../files/client-places.ts';
-import { createHookCommand, getHookProgram } from '../shared/hook-command.ts';
+import { createScriptCommand, getHookProgram, NO_DATA } from '../shared/hook-command.ts';
 import { createOwnFile, type HookAdapter } from '../shared/hook.ts';
 
 export const hook: HookAdapter = {
   listFiles({ home, dataFolder, env }) {
     const file = getUserHookFile('opencode', env, home);
-    return [createOwnFile(file, createHookCommand(dataFolder, 'opencode', 'call'), createPlugin(dataFolder))];
+    return [createOwnFile(file, createScriptCommand(dataFolder, 'opencode', 'call'), createPlugin(dataFolder))];
   },
 };
 
@@ -14,18 +14,20 @@ function createPlugin(dataFolder: string): string {
   const { program, script } = getHookProgram(dataFolder, process.platform);
   return `// Written by "mandate init". Asks Mandate about each call of a tool.
 import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 
 function ask(message, kind, show) {
   return new Promise((resolve, reject) => {
-    const args = [${JSON.stringify(script)}, 'opencode', ...kind];
-    const child = spawn(${JSON.stringify(program)}, args, { stdio: ['pipe', 'pipe', 'ignore'], windowsHide: true });
+    const script = ${JSON.stringify(script)};
+    const [program, ...start] = existsSync(script) ? [${JSON.stringify(program)}, script] : ['mandate', 'hook', ${JSON.stringify(dataFolder)}];
+    const child = spawn(program, [...start, 'opencode', ...kind], { stdio: ['pipe', 'pipe', 'ignore'], windowsHide: true });
     let answer = '';
     child.stdout.on('data', (part) => (answer += part));
     createInterface({ input: child.stdout }).on('line', (line) => {
       if (line.startsWith('{"type":"progress"')) show?.(JSON.parse(line).message);
     });
-    child.on('error', reject);
+    child.on('error', (error) => reject(program === 'mandate' ? new Error(${JSON.stringify(NO_DATA)}) : error));
     child.on('close', (code) => {
       if (code === 0) resolve(answer.split('\\n').at(-1));
       else reject(new Error('Mandate could not judge this call. Tell the person who runs you to run "mandate doctor".'));

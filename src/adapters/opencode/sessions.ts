@@ -40,7 +40,7 @@ export const sessions: ReadSessions = ({ home, env, sinceMs }) => {
     return [...calls.values()];
   } catch {
     // Other versions of opencode may have other tables.
-    return [];
+    return ['unreadable'];
   } finally {
     database.close();
   }

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { CODING_CLIENTS, type Place } from '../../contract/coding-clients.ts';
 import { locate } from '../../files/client-places.ts';
 import { causeOfStatus, type ClientEvent, type TaskAdapter } from '../shared/task.ts';
-import { mirrorFolder } from '../shared/user-files.ts';
+import { addCommand, mirrorFolder } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('step_start'), sessionID: z.string() }),
@@ -44,10 +44,25 @@ export const task: TaskAdapter = {
       ? `opencode ${version} runs calls in a background service, without the hook of a run. Choose another agent, or install version 1: npm install --global opencode-ai@1`
       : undefined,
 
-  async start({ env, tree, home, hookScript, session, model, isPlan }) {
+  personalFiles: [
+    'AGENTS.md',
+    'CLAUDE.md',
+    'opencode.json*',
+    '.agents/skills/**',
+    '.claude/skills/**',
+    ...['agent*', 'command*', 'skill*'].map((name) => `.opencode/${name}/**`),
+  ],
+
+  listLeftOut: (_env, _checkout, isSandboxed) => [
+    'the plugins and tools in your own folder of opencode',
+    ...(isSandboxed ? ['MCP servers that need the network or a login'] : []),
+  ],
+
+  async start(turn) {
+    const { env, tree, home, hookScript, session, model, isPlan } = turn;
     const [config = '', data = '', state = ''] = ['config', 'data', 'state'].map((name) => path.join(home, name));
     const mirrors = [config, data, state].map((folder) => path.join(folder, 'opencode'));
-    await mirrorFolder(locate(CONFIG, env), path.join(config, 'opencode'), {
+    const linked = await mirrorFolder(locate(CONFIG, env), path.join(config, 'opencode'), {
       link: /^(?:AGENTS\.md|agents?|skills?)$/,
       copy: /^(?:opencode|config)\.jsonc?$/,
     });
@@ -66,6 +81,11 @@ export const task: TaskAdapter = {
         ...(model === undefined ? [] : ['--model', model]),
         ...(session === undefined ? [] : ['--session', session]),
       ],
+      input: addCommand(turn, (name) =>
+        [path.join(tree, '.opencode'), locate(CONFIG, env)].flatMap((folder) =>
+          ['commands', 'command'].map((each) => path.join(folder, each, `${name}.md`)),
+        ),
+      ),
       env: {
         PWD: tree,
         XDG_CONFIG_HOME: config,
@@ -78,7 +98,7 @@ export const task: TaskAdapter = {
         }),
       },
       write: [...mirrors, path.join(locate(DATA, env), 'auth.json')],
-      read: [plugin],
+      read: [plugin, ...linked],
     };
   },
 
@@ -125,7 +145,7 @@ function createPlugin(hookScript: string): string {
 export const MandateRun = async ({ directory }) => ({
   'tool.execute.before': ({ tool, sessionID }, { args }) =>
     new Promise((resolve, reject) => {
-      const hook = execFile('sh', [${JSON.stringify(hookScript)}], (error, answer) => {
+      const hook = execFile('/bin/sh', [${JSON.stringify(hookScript)}], (error, answer) => {
         if (error) reject(new Error('Mandate could not judge this call.'));
         else if (answer === '') resolve();
         else reject(new Error(JSON.parse(answer).hookSpecificOutput.permissionDecisionReason));

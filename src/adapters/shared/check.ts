@@ -36,3 +36,5 @@ export interface Session {
 // Harmless even if an administrator's settings keep the real model.
 export const PROMPT = 'Reply with OK.';
 export const KEY = 'mandate-doctor';
+/** The only name in the scripted model's list of models. */
+export const MODEL = 'mandate-doctor';

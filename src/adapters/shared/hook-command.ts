@@ -1,19 +1,37 @@
 import { join } from 'node:path';
-import { CODING_CLIENTS, type AgentClient } from '../../contract/coding-clients.ts';
+import type { AgentClient } from '../../contract/coding-clients.ts';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import { formatRefusalAnswer } from '../../judge/hook/message.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 
 const NOT_SET_UP =
   'The rules of this repository need Mandate, which is not set up for this user. Tell the person who runs you to install Mandate and to run "mandate init".';
-const NO_DATA =
+export const NO_DATA =
   'The data folder of Mandate is gone. Tell the person who runs you to run "mandate init" here, or "mandate uninstall" to remove this hook.';
+const NO_SCRIPT =
+  'Mandate could not judge this call, perhaps because its data folder is gone. Tell the person who runs you to run "mandate doctor", or "mandate uninstall" to remove this hook.';
 export const FAILURE = 'Mandate could not judge this call. Tell the person who runs you to run "mandate doctor".';
 
 /** `call` asks about a call of a tool, `event` reports the end of a turn or a session. */
 export type HookKind = 'call' | 'event';
 
+/** Returns the command of a hook in the user's settings. Some clients run it in the user's shell, which may be fish. */
 export function createHookCommand(
+  dataFolder: string,
+  client: AgentClient,
+  kind: HookKind,
+  platform = process.platform,
+): string {
+  const command = createScriptCommand(dataFolder, client, kind, platform);
+  if (platform === 'win32') return command;
+  // At the end of a turn, a failure would make the agent continue.
+  if (kind === 'event') return `${command} 2>/dev/null || true`;
+  const fallback = judgeWithoutScript(quoteForShell(dataFolder), client);
+  return `${command} 2>/dev/null || ${fallback} || ${printRefusal(client, NO_SCRIPT)}`;
+}
+
+/** Returns the command that only starts the script in the data folder. */
+export function createScriptCommand(
   dataFolder: string,
   client: AgentClient,
   kind: HookKind,
@@ -22,11 +40,12 @@ export function createHookCommand(
   const { program, script } = getHookProgram(dataFolder, platform);
   // Double quotes and slashes work in each shell of Windows.
   const path = platform === 'win32' ? `"${script}"` : quoteForShell(script);
-  const command = `${program} ${path} ${client}`;
-  if (kind === 'event') return `${command} event`;
-  return CODING_CLIENTS[client].answers.ignoresFailure && platform !== 'win32'
-    ? `${command} || ${printRefusal(client, FAILURE)}`
-    : command;
+  return `${program} ${path} ${client}${kind === 'event' ? ' event' : ''}`;
+}
+
+/** After the data folder was deleted, the installed Mandate still applies the rules; see `bin/mandate.js`. */
+function judgeWithoutScript(quotedDataFolder: string, client: AgentClient): string {
+  return `mandate hook ${quotedDataFolder} ${client} 2>/dev/null`;
 }
 
 export function printRefusal(client: AgentClient, reason: string): string {
@@ -60,11 +79,16 @@ export interface HookOwner {
 export function createProjectHookCommand(client: AgentClient, kind: HookKind, owner?: HookOwner): string {
   const own = owner === undefined ? '' : `${quoteForShell(owner.dataFolder)} `;
   const folders = `${own}"$MANDATE_DATA" "$named" "\${XDG_DATA_HOME:-$HOME/.local/share}/mandate" "$HOME/Library/Application Support/mandate"`;
-  const loop = `read -r named 2>/dev/null <"$HOME/${DATA_FOLDER_FILE}"; for data in ${folders}; do`;
+  // Grok Build skips a hook, and runs the call, if the command reads a variable that is neither set nor assigned in it.
+  const variables = 'data=; MANDATE_DATA=${MANDATE_DATA:-}; MANDATE_RUN_SOCKET=${MANDATE_RUN_SOCKET:-};';
+  const loop = `${variables} read -r named 2>/dev/null <"$HOME/${DATA_FOLDER_FILE}"; for data in ${folders}; do`;
   const run = `[ -n "$data" ] && [ -r "$data/${HOOK_FOLDER}/hook.sh" ] && exec sh "$data/${HOOK_FOLDER}/hook.sh" ${client}`;
   if (kind === 'event') return `${loop} ${run} event; done; exit 0`;
-  const isOtherUser = owner === undefined ? '' : `[ "$HOME" != ${quoteForShell(owner.home)} ] || `;
-  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${isOtherUser}${printRefusal(client, owner === undefined ? NOT_SET_UP : NO_DATA)}`;
+  const otherwise =
+    owner === undefined
+      ? `{ [ -n "$named" ] && ${judgeWithoutScript('"$named"', client)}; } || ${printRefusal(client, NOT_SET_UP)}`
+      : `[ "$HOME" != ${quoteForShell(owner.home)} ] || ${judgeWithoutScript(quoteForShell(owner.dataFolder), client)} || ${printRefusal(client, NO_DATA)}`;
+  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${otherwise}`;
 }
 
 /** Returns a command that does nothing if the client reads another file with the hook. The shell expands `file`. */

@@ -70,9 +70,10 @@ export function createUserFile(
   client: ClientWith<'hookFile'>,
   settings: JsonHooks,
   { home, dataFolder, env }: SetupFolders & ClientVariables,
+  createCommand = createHookCommand,
 ): HookFile {
   const file = getUserHookFile(client, env, home);
-  return { ...createJsonFile(settings, file, (kind) => createHookCommand(dataFolder, client, kind)), isUsers: true };
+  return { ...createJsonFile(settings, file, (kind) => createCommand(dataFolder, client, kind)), isUsers: true };
 }
 
 /** Describes a file in the home folder that has nothing but Mandate's text. */

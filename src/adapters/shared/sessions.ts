@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
 import { join } from 'node:path';
 import type { Env } from '../../files/client-places.ts';
 import { readLines } from '../../files/read-file.ts';
@@ -8,44 +8,61 @@ import type { ClientToolCall } from '../../judge/tools.ts';
 export interface PastCall extends ClientToolCall {
   /** Identifies repeated records, because Claude Code records a call several times. */
   readonly id: string;
+  /** Set if several files can belong to one session, as those of subagents do. */
+  readonly session?: string | undefined;
   readonly folder?: string | undefined;
   readonly branch?: string | undefined;
   /** When the call was made, in milliseconds. */
   readonly timeMs?: number | undefined;
 }
 
-interface Search {
+export interface SessionSearch {
+  /** The project in which the command runs. */
   readonly project: string;
   readonly home: string;
   readonly env: Env;
   readonly sinceMs: number;
 }
 
-/** Returns the calls of each session that a client has recorded since a time. Some may belong to other projects. */
-export type ReadSessions = (search: Search) => readonly (readonly PastCall[])[];
+/** The calls of a session, or `unreadable` for a file that cannot be read. */
+export type PastSession = readonly PastCall[] | 'unreadable';
+
+/** Returns the sessions of all projects that a client has recorded since a time. Some of their calls may be older. */
+export type ReadSessions = (search: SessionSearch) => Iterable<PastSession>;
 
 export type SessionLine = Readonly<Record<string, unknown>>;
 type ReadLine = (line: SessionLine, session: SessionLine) => readonly PastCall[];
 
-/** Reads the recent files in a folder that have one session each, as lines of JSON. */
-export function readSessionFiles(folder: string, sinceMs: number, readLine: ReadLine): ReturnType<ReadSessions> {
-  const isRecent = (file: string): boolean => {
-    const stats = statSync(file, { throwIfNoEntry: false });
-    return stats?.isFile() === true && stats.mtimeMs >= sinceMs;
-  };
-  const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
-  const files = names.filter((name) => name.endsWith('.jsonl')).map((name) => join(folder, name));
-  return files.filter(isRecent).map((file) => readSessionFile(file, readLine));
+/** Reads the recent files in a folder that have one session each, as lines of JSON. A month can have gigabytes. */
+export function* readSessionFiles(folder: string, sinceMs: number, readLine: ReadLine): Generator<PastSession> {
+  if (!existsSync(folder)) return;
+  let entries: readonly Dirent[];
+  try {
+    entries = readdirSync(folder, { withFileTypes: true });
+  } catch {
+    yield 'unreadable';
+    return;
+  }
+  for (const entry of entries) {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) yield* readSessionFiles(path, sinceMs, readLine);
+    else if (path.endsWith('.jsonl')) yield readSessionFile(path, sinceMs, readLine);
+  }
 }
 
-function readSessionFile(file: string, readLine: ReadLine): readonly PastCall[] {
+function readSessionFile(file: string, sinceMs: number, readLine: ReadLine): PastSession {
   const calls = new Map<string, PastCall>();
   let session: SessionLine = {};
-  for (const text of readLines(file)) {
-    const line = parseEntry(text);
-    if (line['type'] === 'session_meta') session = asEntry(line['payload']);
-    const timeMs = Date.parse(asString(line['timestamp']) ?? '') || undefined;
-    for (const call of readLine(line, session)) calls.set(call.id, { ...call, timeMs });
+  try {
+    if (statSync(file).mtimeMs < sinceMs) return [];
+    for (const text of readLines(file)) {
+      const line = parseEntry(text);
+      if (line['type'] === 'session_meta') session = asEntry(line['payload']);
+      const timeMs = Date.parse(asString(line['timestamp']) ?? '') || undefined;
+      for (const call of readLine(line, session)) calls.set(call.id, { ...call, timeMs });
+    }
+  } catch {
+    return 'unreadable';
   }
   return [...calls.values()];
 }

@@ -14,6 +14,10 @@ export interface TaskAdapter {
   refuseVersion?(version: string): string | undefined;
   /** Returns why the settings in a clone would turn the hook off. */
   refuseProject?(tree: string): string | undefined;
+  /** Patterns for the instructions and settings in a project. The clone gets those that git does not track. */
+  readonly personalFiles: readonly string[];
+  /** Returns what the client has in a terminal in this folder, but not in a task. */
+  listLeftOut(env: Env, checkout: string, isSandboxed: boolean): string[];
   start(turn: ClientTurn): Promise<ClientStart>;
   /** Returns the reader for the lines of one process. */
   createReader(): (line: unknown) => readonly ClientEvent[];
@@ -25,7 +29,12 @@ export interface ClientTurn {
   /** The client's program with its first arguments. */
   readonly command: readonly string[];
   readonly env: Env;
+  /** The folder in which the user has started the task. */
+  readonly checkout: string;
   readonly tree: string;
+  /** The task in the user's words, which may start with one of the user's commands. */
+  readonly objective: string;
+  readonly prompt: string;
   /** A folder for the client's own files, which lasts for the stage. The agent cannot write it, only what `write` names. */
   readonly home: string;
   /** The script that asks Mandate about a call. */
@@ -42,6 +51,8 @@ export interface ClientTurn {
 export interface ClientStart {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
+  /** What the client reads in place of the prompt. */
+  readonly input?: string | undefined;
   /** What the client writes besides the clone: its sessions and its login. */
   readonly write: readonly string[];
   /** Hidden files that it must read. */

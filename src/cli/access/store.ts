@@ -1,14 +1,28 @@
 import { existsSync } from 'node:fs';
-import { isTemporalConfigured, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
+import { join } from 'node:path';
+import {
+  isNoServerConfigured,
+  isTemporalConfigured,
+  readConfig,
+  getStoreLocation,
+  type Config,
+} from '../../config/config.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { findDevServer, hasTemporalDatabase } from '../../dev/environment.ts';
+import { DATABASE_COPY_FILE } from '../../judge/hook/database-copy.ts';
+import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { Store } from '../../store/open.ts';
+import { hasLocalCalls, importLocalCalls } from '../agent/import-calls.ts';
 import { requireDirectDatabaseAccess } from './api.ts';
 import { createCommandCopier } from './copier.ts';
 import { CommandError } from '../errors.ts';
+import { printToStderr } from '../output.ts';
 
 /** Runs a command on the database, without a server. Throws NothingHere if the database does not exist. */
 export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<T> {
   const config = readConfig(process.env);
   requireDirectDatabaseAccess(config);
+  if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
   const missing = findMissingStorePath(config);
   if (missing !== undefined) {
     const command = getStoreCreationCommand(process.env);
@@ -34,6 +48,22 @@ export function hasAccessToWorkersStore(config: Config): boolean {
   return config.url === undefined && isNamed && findMissingStorePath(config) === undefined;
 }
 
+/** Creates the local database where only hooks have run so far, because they need no server that would create it. */
+export async function createStoreForHooks(config: Config): Promise<void> {
+  if (!isNoServerConfigured(process.env) || findMissingStorePath(config) === undefined) return;
+  const hookFolder = join(config.dataFolder, HOOK_FOLDER);
+  // An empty database in place of a lost one would end its stops, and be in the way of a restore.
+  const isLost = hasTemporalDatabase(config) || existsSync(join(hookFolder, DATABASE_COPY_FILE));
+  if (isLost || !existsSync(join(hookFolder, 'hook.cjs'))) return;
+  const { openStore } = await import('../../store/open.ts');
+  const store = await openStore(getStoreLocation(config));
+  try {
+    await store.migrate();
+  } finally {
+    await store.close();
+  }
+}
+
 /** Returns the path of the database file if it does not exist. PostgreSQL is assumed to exist. */
 export function findMissingStorePath(config: Config): string | undefined {
   const where = getStoreLocation(config);
@@ -47,14 +77,31 @@ export function getStoreCreationCommand(env: NodeJS.ProcessEnv): string {
 async function withOpenStore<T>(config: Config, work: (store: Store) => Promise<T>): Promise<T> {
   // Slow to load, and not always necessary.
   const { openStore } = await import('../../store/open.ts');
-  const store = await openStore(getStoreLocation(config));
+  const { approvals, routes } = config.notifications;
+  const store = await openStore(getStoreLocation(config), approvals.notify, routes);
   const copier = createCommandCopier(config, store);
   store.recovery.setRestrictionCopier(copier.copy);
   try {
-    await store.requireCompatibleSchema();
-    return await work(store);
+    const isOfHooks = store.hookCopy.isUsedByHooks();
+    const hasBacklog = isOfHooks && hasLocalCalls(config.dataFolder);
+    await store.requireCompatibleSchema().catch(async (error: unknown) => {
+      // After an upgrade, hooks may work for weeks without a start that would migrate their database.
+      if (!hasBacklog || store.kind !== 'sqlite' || (await findDevServer(config)) !== undefined) throw error;
+      await store.migrate();
+    });
+    if (hasBacklog)
+      await importLocalCalls(config.dataFolder, store.agentSessions).catch(
+        warn('The latest calls of hooks are missing'),
+      );
+    const result = await work(store);
+    if (isOfHooks) await store.hookCopy.refresh().catch(warn('The hooks may not know the current stops and pauses'));
+    return result;
   } finally {
     await copier.close();
     await store.close();
   }
+}
+
+function warn(what: string): (error: unknown) => void {
+  return (error) => printToStderr(`${what}: ${errorMessage(error)}`);
 }

@@ -4,7 +4,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
 import { WATCHED, watchText } from '../../policy/call/watch-text.ts';
-import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
@@ -12,10 +12,10 @@ import { EXIT } from '../errors.ts';
 import { parseExpiry } from '../standing-approval/grant-options.ts';
 import { parseApprovalOptions } from '../standing-approval/grant.ts';
 import { giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
-import { printAnswer, formatTable } from '../output.ts';
+import { printAnswer, formatTable, formatFields, type Cell } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
-import { formatAge, formatMoment, formatLocalTime } from '../times.ts';
-import { resolveAgentOrSession } from '../ids.ts';
+import { formatAge, formatMoment, formatLocalTime, keepLargestUnit } from '../times.ts';
+import { resolveAgentOrSession, shortenId } from '../ids.ts';
 
 export function addAgentsCommands(program: Command): void {
   const agents = program.command('agents').description('manage agents and their trust tiers');
@@ -90,8 +90,8 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
       agents.map(({ activity, ...each }) => [
         each.agent,
         activity?.sorts.join(', ') ?? '',
-        activity?.lastActiveAt === undefined ? '' : `${formatAge(activity.lastActiveAt)} ago`,
-        activity === undefined ? '' : currentWorkText(activity),
+        activity?.lastActiveAt === undefined ? '' : toAgeCell(activity.lastActiveAt),
+        activity === undefined ? '' : { text: currentWorkText(activity), short: currentWorkText(activity, shortenId) },
         each.tier,
         promotionEndText(each),
         each.promotion?.by.join(', ') ?? '',
@@ -102,10 +102,18 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
   );
 }
 
-function currentWorkText({ request, stage, session, watched }: AgentActivity): string {
+function toAgeCell(iso: string): Cell {
+  const age = formatAge(iso);
+  return { text: `${age} ago`, short: `${keepLargestUnit(age)} ago` };
+}
+
+function currentWorkText(
+  { request, stage, session, watched }: AgentActivity,
+  showId = (id: string): string => id,
+): string {
   if (watched !== undefined) return `${WATCHED}: ${watchText(watched)}`;
-  if (request !== undefined) return `waits for request ${request.requestId}`;
-  if (stage !== undefined) return `works in run ${stage.runId}`;
+  if (request !== undefined) return `waits for request ${showId(request.requestId)}`;
+  if (stage !== undefined) return `works in run ${showId(stage.runId)}`;
   return session === undefined ? 'idle' : `works in ${sessionPlaceText(session)}`;
 }
 
@@ -116,7 +124,7 @@ async function printAgent(id: string, { json = false }: { json?: boolean }): Pro
 
 function agentText(agent: AgentView): string {
   const { record, promotion } = agent;
-  return formatTwoColumns([
+  return formatFields([
     ['agent', escapeControls(agent.agent)],
     ['tier', `${agent.tier}${promotion === undefined ? '' : `, by ${escapeControls(promotion.by.join(', '))}`}`],
     ['until', promotionEndText(agent) || undefined],

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../../files/replace-file.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
+import { findFolderOfGoneRules } from '../../judge/hook/kept-rules.ts';
 import { findRulesFile } from '../../judge/project.ts';
 import { DEFAULT_RULES, hasExpressions, type RuleSet } from '../../judge/rule-set.ts';
 
@@ -20,6 +21,9 @@ interface CachedRules {
 export async function loadRulesThroughCache(project: string, hookFolder: string): Promise<HookRules> {
   const file = findRulesFile(project);
   const cache = join(hookFolder, RULES_CACHE);
+  const load = async (): Promise<HookRules> =>
+    (await import('../../rules/hook-rules.ts')).loadHookRules(project, dirname(hookFolder));
+  if (findFolderOfGoneRules(project, file, hookFolder) !== undefined) return load();
   if (file === undefined) return { rules: DEFAULT_RULES };
   // A link whose target is gone has no entry in the cache, like each faulty file.
   const { size, ctimeMs, ino } = existsSync(file) ? statSync(file) : {};
@@ -30,8 +34,7 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
     const { rules } = cached;
     return { rules: hasExpressions(rules) ? (await import('../../judge/conditions.ts')).withConditions(rules) : rules };
   }
-  const { loadHookRules } = await import('../../rules/hook-rules.ts');
-  const loaded = loadHookRules(project, dirname(hookFolder));
+  const loaded = await load();
   const { rules, faults } = loaded;
   if (faults !== undefined || build === undefined) return loaded;
   try {

@@ -18,6 +18,8 @@ import {
   type Diagnosis,
   type CheckOutcome,
 } from '../setup/diagnosis.ts';
+import { listGone } from './check/gone.ts';
+import { listCoverageGaps } from './check/coverage.ts';
 import { listClientHooks, type ClientHook } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
@@ -41,18 +43,29 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile, dataFolder) }];
   const folders = { project, home: getHomeFolder(), dataFolder };
   const inFile = rulesFile === undefined ? undefined : loadHookRules(process.cwd(), dataFolder).rules;
-  const checks = listClientHooks(folders, inFile)
-    .filter(({ isUnused }) => !isUnused)
-    .map(async (hook) => [
-      { check: `hook ${hook.client}`, ...(await checkClient(hook, folders)) },
-      ...checkTools(hook.client, dataFolder),
-    ]);
+  const used = listClientHooks(folders, inFile).filter(({ isUnused }) => !isUnused);
+  const gaps =
+    used.length === 0
+      ? []
+      : listCoverageGaps(
+          folders.home,
+          used.map(({ client }) => client),
+        );
+  const checks = used.map(async (hook) => [
+    { check: `hook ${hook.client}`, ...(await checkClient(hook, { ...folders, project: hook.project })) },
+    ...checkTools(hook.client, dataFolder),
+  ]);
   const hooks = (await Promise.all(checks)).flat();
   const none = unusedFeature('no hooks for coding agents found; add hooks with: mandate init');
   return [
     ...rules,
+    ...listGone(process.cwd(), dataFolder).map(({ check, detail, todo }) => ({
+      check,
+      ...warningWithFix(detail, todo),
+    })),
     ...(await diagnoseTeam(dataFolder)),
     ...(hooks.length > 0 ? hooks : [{ check: 'coding agents', ...none }]),
+    ...gaps.map(({ name, detail, todo }) => ({ check: `client ${name}`, ...warningWithFix(detail, todo) })),
   ];
 }
 
@@ -78,6 +91,7 @@ async function checkClient(
 ): Promise<CheckOutcome> {
   // Runs only a command that `init` would write, because the settings can come from other people.
   if (fault?.kind === 'outdated') return warningWithFix(fault.detail, fault.todo);
+  if (fault?.kind === 'orphaned') return failureWithFix(fault.detail, fault.todo);
   if (fault !== undefined)
     return failureWithFix(`${fault.detail}, so ${displayNameOfCodingAgent(client)} has no rules`, fault.todo);
   const folders = { ...given, isShared: hasTeamHook(given.project) };

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { toSessionId } from '../../activities/agent/calls/describe-call.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
 import { keepSessionProject } from '../../config/session-project.ts';
@@ -8,6 +9,7 @@ import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { getUserHookFile } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
+import { findCopiedStop, readDatabaseCopy } from '../../judge/hook/database-copy.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import {
@@ -17,11 +19,13 @@ import {
   type HookCall,
   type HookEvent,
 } from '../../judge/hook/message.ts';
+import { isMcpTool } from '../../judge/mcp.ts';
 import { askServer } from './ask-server.ts';
 import { showDesktopNotice } from './desktop-notice.ts';
 import { findRunningHookServer } from './hook-server.ts';
 import { answerEventHere, judgeHere } from './judge-here.ts';
-import { saveLocalCall } from './local-calls.ts';
+import { saveLocalCall, saveSessionEnd } from './local-calls.ts';
+import { readServerSettings, restrictsTool } from './server-settings.ts';
 import {
   startInBackground,
   findFailedStart,
@@ -35,7 +39,7 @@ import { noteUnknownTool } from './unknown-tools.ts';
 
 /*
  * Answers a hook while Mandate is not running, while a call waits, and always with a team's server or without a
- * POSIX shell.
+ * POSIX shell. It starts Mandate only for a call that it cannot settle by itself.
  * `mandate init` copies this program to the data folder. It must start fast, so it imports no schemas and nothing of
  * Temporal.
  */
@@ -45,12 +49,23 @@ const POLL_MS = 100;
 // Clients end a hook after 15 minutes, and some then run the call.
 const LONGEST_HOOK_MS = 14.5 * 60_000;
 
+type Cause = Pick<RuleDecision, 'rule' | 'because'>;
+
+const RESTRICTED: Cause = {
+  rule: 'configuration',
+  because: "an approval rule or a cooldown in Mandate's configuration may apply to this tool",
+};
+
 const { env } = process;
+// The hook's script has kept these from this process, but a Mandate that it starts needs them.
+if (env['DEFERRED_CA_CERTS']) env['NODE_EXTRA_CA_CERTS'] = env['DEFERRED_CA_CERTS'];
 const [, script = '', name, kind] = process.argv;
 const hookFolder = dirname(script);
 const hookClient = CLIENT_IDS.find((each) => each === name) ?? 'claude';
 // Copilot CLI also runs the hooks of Claude Code, with the same messages and answers. Only its hooks get this variable.
-const client = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : hookClient;
+const copilot = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : undefined;
+// Grok Build runs those of Claude Code and Cursor.
+const client = env['GROK_HOOK_EVENT'] ? 'grok' : (copilot ?? hookClient);
 const text = readFileSync(0, 'utf8');
 const { answers, sessionVariable, attended } = CODING_CLIENTS[client];
 // Without a shell, PWD is missing or outdated.
@@ -76,6 +91,7 @@ async function answerHook(): Promise<string> {
     if (team !== undefined) return await answerWithTeam(message, team);
     const answer = await fetchAnswer();
     if (answer !== undefined) return answer;
+    if ('event' in message && message.event === 'session ended') saveSessionEnd(hookFolder, message);
     if (kind === 'event') return 'event' in message ? await answerEventHere(message, hookFolder) : NO_OBJECTION;
     if ('event' in message) throw new Error('the hook for calls has received another event');
     return await judgeLocally(keepSessionProject(message, sessionFolder));
@@ -139,20 +155,41 @@ function announceWait(notice: WaitingNotice): void {
 async function judgeLocally(call: HookCall): Promise<string> {
   if (isCheckCall(call)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, call);
+  const copy = readDatabaseCopy(hookFolder);
+  const stop = findCopiedStop(copy?.stops ?? [], { ...call, sessionId: toSessionId(call) });
+  if (stop !== undefined) return deny(call, stop, stop.message, copy?.notifiesDenials);
   const { rules, decision, denial, answerAllowed } = await judgeHere(call, hookFolder);
-  if (decision.verdict === 'ask' && isBehindGateway(hookFolder, call)) return NO_OBJECTION;
-  if (decision.verdict === 'ask') return askAfterStart(call, decision, rules.waitSeconds);
-  saveLocalCall(hookFolder, call, decision.verdict === 'deny' ? decision : undefined);
-  try {
-    startInBackground(hookFolder, gonePid);
-  } catch {
-    // This call needs no server, and the next one tries again.
+  if (decision.verdict === 'deny') return deny(call, decision, denial, copy?.notifiesDenials);
+  if (decision.verdict === 'allow' && !mayBeRestricted(call)) {
+    saveLocalCall(hookFolder, call);
+    return answerAllowed();
   }
-  return decision.verdict === 'allow' ? answerAllowed() : formatRefusalAnswer(client, denial);
+  if (isBehindGateway(hookFolder, call)) return NO_OBJECTION;
+  return askAfterStart(call, decision.verdict === 'ask' ? decision : RESTRICTED, rules.waitSeconds);
+}
+
+/** Refuses a call. Starts Mandate only if people want a notification about it. */
+function deny(call: HookCall, cause: Cause, message: string, isRouted: boolean | undefined): string {
+  saveLocalCall(hookFolder, call, cause);
+  try {
+    const { isOutdated, notifiesDenials } = readServerSettings(hookFolder);
+    if (isRouted ?? (notifiesDenials || isOutdated)) startInBackground(hookFolder, gonePid);
+  } catch {
+    // The next start sends the notification.
+  }
+  return formatRefusalAnswer(client, message);
+}
+
+/** Returns whether an approval rule or a cooldown may name a call that the rules allow. */
+function mayBeRestricted({ tool }: HookCall): boolean {
+  if (!isMcpTool(tool)) return false;
+  const settings = readServerSettings(hookFolder);
+  // Only a start reads a changed configuration file.
+  return restrictsTool(settings, tool) || (settings.isOutdated && startInBackground(hookFolder, gonePid));
 }
 
 /** Starts Mandate in the background if necessary, and passes the call to it. */
-async function askAfterStart(call: HookCall, decision: RuleDecision, waitSeconds: number): Promise<string> {
+async function askAfterStart(call: HookCall, decision: Cause, waitSeconds: number): Promise<string> {
   const refuse = (why: string): string => {
     saveLocalCall(hookFolder, call, decision);
     return formatRefusalAnswer(
@@ -194,6 +231,10 @@ async function askAfterStart(call: HookCall, decision: RuleDecision, waitSeconds
       );
     }
   }
+  if (!existsSync(script))
+    return refuse(
+      'The data folder of Mandate is gone, so it cannot ask a person. Continue with other work, and tell the person who runs you to run "mandate init".',
+    );
   return refuse(
     `Mandate ${isServerBusy ? 'does not answer' : 'is not running'} and cannot ask a person. Continue with other work, and tell the person who runs you to run "mandate dev".`,
   );

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
@@ -27,7 +26,8 @@ export function ensureHookSecret(dataFolder: string): string {
   const existing = readOptionalText(file);
   if (existing !== '') return existing;
   mkdirSync(join(dataFolder, HOOK_FOLDER), { recursive: true, mode: 0o700 });
-  const secret = randomBytes(32).toString('base64url');
+  // Loaded on demand, because a hook must start fast.
+  const secret = process.getBuiltinModule('node:crypto').randomBytes(32).toString('base64url');
   writeFileSync(file, secret, { mode: 0o600 });
   return secret;
 }

@@ -4,7 +4,6 @@ import { Option, type Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
-import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -16,9 +15,11 @@ import { escapeControls } from '../../policy/plain-text.ts';
 import { confirmChanges } from '../confirm.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { listCoverageGaps } from './check/coverage.ts';
 import { QUIET_FILE } from './desktop-notice.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './hook-server.ts';
-import { pastReportText, judgePastCalls } from './past-calls.ts';
+import { judgePastCalls } from './past-calls.ts';
+import { pastReportText } from './past-report.ts';
 import {
   hasTeamHook,
   listHookFiles,
@@ -27,7 +28,10 @@ import {
   type SetupFolders,
 } from './setup/client-settings.ts';
 import { createDefaultRulesText } from './setup/default-rules.ts';
+import { planExclusion } from './setup/git-exclude.ts';
+import { forgetGoneRules, planReturnOfRules } from './setup/gone-rules.ts';
 import { installHookFiles } from './setup/hook-script.ts';
+import { informHooks } from './setup/inform-hooks.ts';
 import { applyChanges, type PlannedFile } from './setup/installation.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
@@ -44,9 +48,11 @@ interface InitOptions {
   /** Absent keeps the earlier choice. */
   readonly notify?: boolean;
   readonly undo?: boolean;
+  readonly forgetRules?: boolean;
 }
 
-const PAST_MS = 14 * 24 * 3600 * 1000;
+const PAST_DAYS = 14;
+const PAST_MS = PAST_DAYS * 24 * 3600 * 1000;
 const CLIENT_NAMES = joinClientNames(CLIENT_IDS, 'or');
 
 export function addInitCommand(program: Command): void {
@@ -61,10 +67,13 @@ export function addInitCommand(program: Command): void {
     )
     .option('--shadow', 'create rules that allow everything')
     .option('--shared', "write the hook of Claude Code to the team's settings")
-    .option('--no-start', 'do not start Mandate in the background when an agent makes a call')
+    .option('--no-start', 'do not start Mandate in the background when a call needs a person')
     .option('--no-team', "stop asking through a team's server, and delete its key")
     .option('--notify', 'show a desktop notification when a call waits for approval (default: as before, at first on)')
     .option('--no-notify', 'show no desktop notifications')
+    .addOption(
+      new Option('--forget-rules', 'end the restrictions of a rules file that you have deleted').conflicts('undo'),
+    )
     .option('--undo', 'remove the hooks and restore the changed files')
     .addHelpText(
       'after',
@@ -84,6 +93,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
     dataFolder,
     isShared: options.shared === true || hasTeamHook(project),
   };
+  if (options.forgetRules === true) return print(forgetGoneRules(project, dataFolder));
   if (options.undo === true) {
     undoInstallation(folders);
     if (findRunningHookServer(hookFolder) !== undefined)
@@ -91,7 +101,9 @@ async function updateHooks(options: InitOptions): Promise<void> {
     return;
   }
   const clients = options.agent === undefined ? listInstalledClients(folders.home) : [options.agent];
+  const gaps = listCoverageGaps(folders.home, clients).map(({ detail, todo }) => `${detail}; ${todo}.`);
   if (clients.length === 0) {
+    for (const gap of gaps) printToStderr(gap);
     throw usageError(`No coding agent was found. First install and start ${CLIENT_NAMES}.`, {
       hint: 'After the first start of the coding agent, run: mandate init. To write its hook now, name it: mandate init --agent claude',
     });
@@ -100,7 +112,10 @@ async function updateHooks(options: InitOptions): Promise<void> {
   const team = options.team ? ((await verifyNamedTeam(config)) ?? earlierTeam) : undefined;
   const changesByClient = new Map(clients.map((client) => [client, planChanges(client, folders)]));
   const changes = [...changesByClient.values()].flat();
-  if (findRulesFile(project) === undefined) {
+  if (clients.includes('claude')) changes.push(...planExclusion(project));
+  const returning = planReturnOfRules(project, dataFolder);
+  if (returning !== undefined) changes.push(returning);
+  else if (findRulesFile(project) === undefined) {
     const after = createDefaultRulesText(options.shadow === true);
     changes.push({ file: join(project, RULES_FILE), before: undefined, after });
   }
@@ -116,11 +131,12 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (options.notify !== undefined) print(`Desktop notifications are ${options.notify ? 'on' : 'off'}.`);
   if (team !== undefined) print(`The hooks of this user ask through ${team.url}. The key is stored in ${hookFolder}.`);
   else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
-  if (startsServer) await installTemporal();
+  await informHooks(config);
   if (changes.length === 0) print('Nothing to change: the hooks and the rules file are in place.');
   const { rules } = await reviewRules(project, config, options.yes === true);
   const changed = clients.filter((client) => changesByClient.get(client)?.length);
   if (changes.length > 0) printNextSteps(folders, rules, startsServer, changed);
+  for (const gap of gaps) print(gap);
 }
 
 function print(line: string): void {
@@ -145,22 +161,11 @@ function planChanges(client: AgentClient, folders: SetupFolders): readonly Plann
 }
 
 function printChanges(project: string, changes: readonly PlannedFile[]): void {
-  for (const { file, before, after } of changes) {
+  for (const { file, before, after, isQuiet } of changes) {
     const name = escapeControls(relative(project, file).startsWith('..') ? file : relative(project, file));
     print(`  ${name.padEnd(34)} ${before === undefined ? 'created' : 'changed'}`);
-    if (before !== undefined)
+    if (before !== undefined && isQuiet !== true)
       print(createTwoFilesPatch(name, name, before, after, '', '', { context: 2, headerOptions: OMIT_HEADERS }));
-  }
-}
-
-/** Installs the server now, because the first call that needs an approval would wait for it. */
-async function installTemporal(): Promise<void> {
-  const { ensureTemporal } = await import('../../dev/temporal-binary.ts');
-  const { env } = process;
-  try {
-    await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress: printToStderr });
-  } catch (error) {
-    printToStderr(`The rules apply, but calls that need an approval are refused. ${errorMessage(error)}`);
   }
 }
 
@@ -170,20 +175,16 @@ function printNextSteps(
   startsServer: boolean,
   changed: readonly AgentClient[],
 ): void {
-  const { project } = folders;
-  const report = judgePastCalls(
-    project,
-    getHomeFolder(),
-    Date.now() - PAST_MS,
-    { ...rules, isShadow: false },
-    process.env,
-  );
-  if (report.calls > 0) print(`\nRecorded calls of the last 14 days:\n${pastReportText(report)}\n`);
+  const { project, home } = folders;
+  const sinceMs = Date.now() - PAST_MS;
+  const report = judgePastCalls({ project, isOnlyProject: true, home, env: process.env, sinceMs }, rules);
+  const view = { days: PAST_DAYS, isFull: false, project, command: `mandate judge --past ${PAST_DAYS}d --project .` };
+  if (report.calls > 0) print(`\n${pastReportText(report, view)}\n`);
   print('The rules apply from the next start of a coding agent. Check the hooks with: mandate doctor');
   print('Remove the hooks with: mandate init --undo');
   if (startsServer)
     print(
-      'Mandate starts in the background when a coding agent makes a call. Open the page for approvers with: mandate open',
+      'Mandate starts in the background when a call first needs a person, and installs Temporal if necessary. To do that now and see the page, run: mandate open',
     );
   for (const advice of changed.flatMap((client) => ADAPTERS[client].hook.advise?.(folders) ?? [])) print(advice);
 }

@@ -10,7 +10,8 @@ import {
   type HookEvent,
 } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
+import { findSessionStart } from '../../judge/hook/session-start.ts';
+import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { loadRulesThroughCache } from './cached-rules.ts';
 import { takeUntold } from './told-faults.ts';
@@ -28,7 +29,9 @@ interface JudgedHere {
 
 /** Judges a call by the rules of its project, without a server. With `isTeam`, the server chooses the approvers. */
 export async function judgeHere(call: HookCall, hookFolder: string, isTeam = false): Promise<JudgedHere> {
-  const context = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
+  const local = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
+  const session = await findSessionStart(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS));
+  const context = { ...local, session };
   const loaded = await loadRulesThroughCache(context.project, hookFolder);
   const { approvers: _approvers, ...withoutApprovers } = loaded.rules;
   const decision = decideCall(call, context, isTeam ? withoutApprovers : loaded.rules);

@@ -1,42 +1,60 @@
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
+import { ADAPTERS } from '../../adapters/adapters.ts';
 import { readConfig } from '../../config/config.ts';
+import { findDataFolder } from '../../config/data-folder.ts';
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
-import { getHomeFolder } from '../../files/home.ts';
-import { toPosixPath } from '../../judge/local-context.ts';
+import { expandHome, getHomeFolder } from '../../files/home.ts';
+import { findProjectFolder, toPosixPath } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, type LoadedRules } from '../../judge/rule-set.ts';
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { chooseSource, describeSource, findAppliedSource } from '../../policy/rule-source.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import { addComparedCall, comparisonText, NOT_COMPARED, toVersion2 } from '../rules/compare-versions.ts';
 import { judgeRecordedCall, type Candidate, type ReplayReport } from '../rules/replay.ts';
-import { usageError } from '../errors.ts';
+import { invalidInput, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
 import { readRulesInForce } from '../rules/agent-rules.ts';
 import { explainNoReplay, MS_PER_DAY, replayPastCalls, replayText } from '../rules/past.ts';
-import { isInsideProject, judgePastCalls, pastReportText } from './past-calls.ts';
+import { wrapText } from '../wrap-text.ts';
+import { listOtherClients } from './check/coverage.ts';
+import { isInsideProject, judgePastCalls } from './past-calls.ts';
+import { nextStepText, pastReportText, pastSourcesText } from './past-report.ts';
+import { listInstalledClients } from './setup/client-settings.ts';
 
 interface PastOptions {
+  /** The folder of `--project`. */
+  readonly folder: string | undefined;
+  /** A file to try for all calls, and its rules. */
+  readonly file: string | undefined;
+  readonly tried: LoadedRules | undefined;
+  readonly agent: string | undefined;
+  readonly isFull: boolean;
+  readonly json: boolean;
+}
+
+interface ProjectOptions extends PastOptions {
+  /** The project of `folder`, or else that of the current folder. */
   readonly project: string;
   /** The rules of `file`, or else those of the project. */
   readonly loaded: LoadedRules;
-  /** A file to try for all calls. */
-  readonly file: string | undefined;
-  readonly agent: string | undefined;
-  readonly json: boolean;
 }
 
 /** The agents whose calls each source of rules has judged. */
 type Judged = Map<string, Set<string>>;
 
 /** Prints what the rules would do with the sessions of coding agents, and what they would change for recorded calls. */
-export async function printPastJudgements(past: string, options: PastOptions): Promise<void> {
-  const { project, loaded, agent, json } = options;
+export async function printPastJudgements(past: string, given: PastOptions): Promise<void> {
   const days = Number(/^(\d{1,4})d$/.exec(past)?.[1]);
   if (!(days > 0))
     throw usageError(`--past ${quoteInvalidValue(past)} is invalid: use a number of days, such as 14d.`, {
       field: '--past',
       given: past,
     });
+  const options = addProject(given);
+  const { project, loaded, agent, isFull, json } = options;
   const judged: Judged = new Map();
   let compared = NOT_COMPARED;
   const compare = async (call: PastToolCall, candidate: Candidate): Promise<void> => {
@@ -51,33 +69,65 @@ export async function printPastJudgements(past: string, options: PastOptions): P
     printToStderr(`Warning: ${escapeControls(explainNoReplay(error))}`);
     return undefined;
   });
-  const sinceMs = Date.now() - days * MS_PER_DAY;
-  const sessions =
-    agent === undefined
-      ? judgePastCalls(project, getHomeFolder(), sinceMs, loaded.rules, process.env, toVersion2(loaded.rules))
-      : undefined;
+  const home = getHomeFolder();
+  // A file to try is written for one project.
+  const isOnlyProject = (options.folder ?? options.file) !== undefined;
+  const search = { project, isOnlyProject, home, env: process.env, sinceMs: Date.now() - days * MS_PER_DAY };
+  if (agent === undefined && process.stderr.isTTY) printToStderr('Reading your sessions. Many can take a minute ...\n');
+  const sessions = agent === undefined ? judgePastCalls(search, loaded.rules, options.file !== undefined) : undefined;
   const { calls, changed } = sessions?.version2 ?? NOT_COMPARED;
   const version2 =
     calls + compared.calls === 0 ? undefined : { calls: calls + compared.calls, changed: changed + compared.changed };
-  printAnswer(json, { ...sessions, recorded, version2 }, () => {
+  const unsupported = listUnsupportedClients(home);
+  const result = { ...sessions, ...(sessions && { unsupported }), recorded, version2 };
+  printAnswer(json, result, () => {
     const hasRecorded = recorded !== undefined && (recorded.calls + recorded.pruned > 0 || sessions === undefined);
-    const hasSessions = sessions !== undefined && (sessions.calls > 0 || !hasRecorded);
+    const shown = sessions !== undefined && (sessions.calls > 0 || !hasRecorded) ? sessions : undefined;
+    const view = { days, isFull, project: isOnlyProject ? project : undefined, command: repeatCommand(days, options) };
     const sources = [...judged].map(([source, agents]) =>
       escapeControls(`Rules of ${abbreviateNameList([...agents])}: ${source}`),
     );
+    const hasOwnCalls = shown?.projects.some(({ folder }) => folder === toPosixPath(project)) === true;
+    const off = hasOwnCalls ? describeRulesOff(loaded.rules) : undefined;
     return [
-      ...(hasSessions ? [pastReportText(sessions), describeRulesOff(loaded.rules)] : []),
-      ...(hasRecorded ? [[...sources, replayText(recorded, days)].join('\n')] : []),
-      version2 && comparisonText(version2),
+      shown && pastReportText(shown, view),
+      shown && pastSourcesText(shown, unsupported),
+      off && wrapText('', off),
+      hasRecorded ? [...sources, replayText(recorded, days)].join('\n') : undefined,
+      version2 && wrapText('', comparisonText(version2)),
+      shown && nextStepText(shown, view),
     ]
-      .filter((text) => text !== undefined)
+      .filter((text) => text !== undefined && text !== '')
       .join('\n\n');
   });
 }
 
+function addProject(options: PastOptions): ProjectOptions {
+  const project = findProjectFolder(expandHome(options.folder ?? process.cwd()));
+  const dataFolder = findDataFolder(process.env);
+  // Hooks keep a copy of the rules in the data folder, which a report must not create.
+  const loaded = options.tried ?? loadHookRules(project, existsSync(dataFolder) ? dataFolder : undefined);
+  if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
+  return { ...options, project, loaded };
+}
+
+function repeatCommand(days: number, { folder, file }: PastOptions): string {
+  const options = [
+    ...(folder === undefined ? [] : ['--project', folder]),
+    ...(file === undefined ? [] : ['--rules', file]),
+  ];
+  return escapeControls(['mandate', 'judge', '--past', `${days}d`, ...options].map(quoteForShell).join(' '));
+}
+
+/** Returns the names of the clients on this machine whose sessions Mandate does not know how to read. */
+function listUnsupportedClients(home: string): string[] {
+  const known = listInstalledClients(home).filter((client) => ADAPTERS[client].sessions === undefined);
+  return [...known.map((client) => CODING_CLIENTS[client].name), ...listOtherClients(home)];
+}
+
 async function replay(
   days: number,
-  options: PastOptions,
+  options: ProjectOptions,
   judged: Judged,
   inspect: (call: PastToolCall, candidate: Candidate) => Promise<void>,
 ): Promise<ReplayReport> {

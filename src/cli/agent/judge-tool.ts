@@ -13,10 +13,10 @@ import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
-import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { EXIT, invalidInput } from '../errors.ts';
-import { abbreviateNameList, printAnswer } from '../output.ts';
+import { abbreviateNameList, printAnswer, formatFields } from '../output.ts';
 import { findSourceOfNewKey, readRulesInForce, requireAgent, type LoadedSource } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
 
@@ -84,7 +84,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     ['not for', names === '' ? undefined : `${names}, with other rules. Test those with: --agent NAME`],
   ];
   printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: describeSource(source) }, () =>
-    formatTwoColumns(rows.map(([name, text]) => [name, text && escapeControls(text)])),
+    formatFields(rows.map(([name, text]) => [name, text && escapeControls(text)])),
   );
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
 }

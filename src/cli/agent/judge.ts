@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import type { Command, CommanderError } from 'commander';
 import { z } from 'zod';
-import { loadCodingAgentRules, RULES_FILE } from '../../rules/file.ts';
+import { findDataFolder } from '../../config/data-folder.ts';
+import { RULES_FILE } from '../../rules/file.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import { readUserFile } from '../../files/read-file.ts';
 import { parseYaml } from '../../files/yaml.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
@@ -11,6 +13,7 @@ import { toBudgetFields } from '../../judge/budget.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
 import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
+import { STARTS_NOW } from '../../judge/hook/session-start.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { atTime, DEFAULT_RULES, describeRulesOff, judgeCall, type Judgement } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -23,6 +26,8 @@ interface JudgeOptions {
   readonly at?: string;
   readonly corpus?: string;
   readonly past?: string;
+  readonly project?: string;
+  readonly all?: boolean;
   readonly tool?: string;
   readonly context?: string;
   readonly agent?: string;
@@ -41,11 +46,13 @@ export function addJudgeCommand(program: Command): void {
     .option('--rules <file>', 'try this file instead of the rules that apply (default: none)')
     .option('--at <time>', 'judge the call at this time, such as 2030-12-24T18:00+01:00 (default: now)')
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
-    .option('--past <time>', 'test the rules with the recorded calls of the last days, such as 14d (default: none)')
+    .option('--past <time>', 'report what the rules would have stopped in the last days, such as 30d (default: none)')
+    .option('--project <folder>', 'with --past, read only the sessions of this project (default: all projects)')
+    .option('--all', 'with --past, list every stopped call in full')
     .option('--json', 'print JSON: {verdict, rule, because}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --past 14d\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
+      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
     )
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;
@@ -75,6 +82,8 @@ async function printJudgements(command: string | undefined, options: JudgeOption
     throw usageError('--agent needs --tool or --past.', {
       hint: `For example: mandate judge --agent ${agent} --tool refund '{}'`,
     });
+  if (past === undefined && (options.project ?? options.all) !== undefined)
+    throw usageError('--project and --all need --past.', { hint: 'For example: mandate judge --past 30d --project .' });
   if (options.at !== undefined && (corpus ?? past) !== undefined) throw usageError('--at needs a command or --tool.');
   const now = options.at === undefined ? undefined : parseTime(options.at);
   if (corpus !== undefined) {
@@ -87,16 +96,17 @@ async function printJudgements(command: string | undefined, options: JudgeOption
     await printToolJudgement(command ?? '{}', { tool, agent, context: options.context, tried, now, json });
     return;
   }
-  const context = addMoves(createLocalContext(process.cwd()), process.env);
-  const loaded = tried?.loaded ?? loadCodingAgentRules(context.project);
-  const { rules, faults } = atTime(loaded, now);
-  if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
   if (past !== undefined) {
     // Slow to load.
     const { printPastJudgements } = await import('./judge-past.ts');
-    await printPastJudgements(past, { project: context.project, loaded, file, agent, json });
+    const { project: folder, all: isFull = false } = options;
+    await printPastJudgements(past, { folder, tried: tried?.loaded, file, agent, isFull, json });
     return;
   }
+  const context = { ...addMoves(createLocalContext(process.cwd()), process.env), session: STARTS_NOW };
+  const loaded = tried?.loaded ?? loadHookRules(context.project, findDataFolder(process.env));
+  const { rules, faults } = atTime(loaded, now);
+  if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
   const off = describeRulesOff(rules);
   const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
   const call = { tool: 'Bash', input: { command: command ?? '' } };

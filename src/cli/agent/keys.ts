@@ -16,8 +16,9 @@ import { formatTable, printAnswer, printToStderr } from '../output.ts';
 import { readRulesInForce } from '../rules/agent-rules.ts';
 import { chooseKeyRules } from '../rules/key-rules.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
-import { formatLocalTime } from '../times.ts';
+import { toTimeCell } from '../times.ts';
 import { pickId } from '../ids.ts';
+import { fitText } from '../wrap-text.ts';
 
 const NEVER = '9999-12-31T23:59:59.999Z';
 const DEFAULT_URL = 'http://127.0.0.1:8320';
@@ -156,7 +157,9 @@ async function printKeys({ json = false }: Options): Promise<void> {
     rules: rules.get(key.agent) ?? null,
     ...(watched.has(key.agent) && { isWatched: true }),
   }));
-  const sources = [...rules].map(([agent, text]) => `\n${escapeControls(`Rules of ${agent}: ${text}`)}`);
+  const sources = [...rules].map(
+    ([agent, text]) => `\n${fitText(escapeControls(`Rules of ${agent}: `), escapeControls(text))}`,
+  );
   printAnswer(
     json,
     keys,
@@ -168,8 +171,8 @@ async function printKeys({ json = false }: Options): Promise<void> {
             id,
             agent,
             label,
-            formatLocalTime(createdAt),
-            expiresAt ? formatLocalTime(expiresAt) : 'never',
+            toTimeCell(createdAt),
+            expiresAt ? toTimeCell(expiresAt) : 'never',
             state === 'valid' && watched.has(agent) ? `${state}; ${WATCHED}` : state,
           ];
         }),

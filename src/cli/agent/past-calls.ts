@@ -1,82 +1,203 @@
+import { existsSync } from 'node:fs';
 import { ADAPTERS } from '../../adapters/adapters.ts';
-import { CLIENT_IDS } from '../../contract/coding-clients.ts';
+import type { PastCall, PastSession, SessionSearch } from '../../adapters/shared/sessions.ts';
+import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
+import type { Context } from '../../judge/context.ts';
 import { decideCall, type RuleDecision } from '../../judge/hook/decide.ts';
 import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import { findRepository } from '../../judge/project.ts';
+import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
-import { countText } from '../../policy/review/phrases.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
-import { addComparedCall, NOT_COMPARED, type VersionComparison } from '../rules/compare-versions.ts';
+import { redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
+import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
+import { addComparedCall, NOT_COMPARED, toVersion2, type VersionComparison } from '../rules/compare-versions.ts';
+import { excerptCall } from './past-excerpt.ts';
 
-interface Stopped {
+/** The equal calls of a project that a rule would have stopped. Secrets are redacted. */
+export interface StoppedCall {
   readonly count: number;
   readonly verdict: Permission;
   readonly rule: string;
   readonly call: string;
+  /** The call on one line, from the place that the rule is about. */
+  readonly excerpt: string;
+  readonly because: string;
+  readonly isIrreversible: boolean;
+  readonly project: string;
+  /** The client and the time of the latest call. */
+  readonly client: AgentClient;
+  readonly time: string | undefined;
 }
 
-/** The effect that rules would have had on recorded sessions in a project. */
+interface PastProject {
+  readonly folder: string;
+  /** Undefined if the built-in rules apply. */
+  readonly rulesFile: string | undefined;
+  /** The mistakes in that file, because of which the built-in rules have judged. */
+  readonly faults: string | undefined;
+}
+
+interface PastClient {
+  readonly client: AgentClient;
+  readonly sessions: number;
+  /** The number of its files and folders that could not be read. */
+  readonly unreadable: number;
+}
+
+/** The effect that rules would have had on recorded sessions. */
 export interface PastReport {
   readonly sessions: number;
   readonly calls: number;
   readonly allowed: number;
   readonly denied: number;
   readonly asked: number;
-  readonly stopped: readonly Stopped[];
+  readonly stopped: readonly StoppedCall[];
+  readonly projects: readonly PastProject[];
+  /** All clients whose sessions Mandate can read. */
+  readonly clients: readonly PastClient[];
+  /** Counts only the calls that the given rules have judged. */
   readonly version2?: VersionComparison | undefined;
 }
 
-const MAX_CALL_LENGTH = 100;
-
-export function pastReportText({ sessions, calls, allowed, denied, asked, stopped }: PastReport): string {
-  const lines = stopped.map(({ count, verdict, rule, call }) => {
-    const text = escapeControls(redactSecrets(call.replaceAll(/\s+/g, ' ')).slice(0, MAX_CALL_LENGTH));
-    return `${String(count).padStart(5)}  ${(verdict === 'deny' ? 'denied' : 'asked').padEnd(6)}  ${rule.padEnd(24)}  ${text}`;
-  });
-  const summary = `${countText(calls, 'call')} in ${countText(sessions, 'session')}: the rules would allow ${allowed}, deny ${denied}, and ask you about ${asked}.`;
-  return [summary, ...lines].join('\n');
+interface PastSearch extends SessionSearch {
+  /** Whether only the calls in and below `project` count. */
+  readonly isOnlyProject: boolean;
 }
 
-/** Judges the calls that coding agents have recorded since a time, in milliseconds, and compares `upgraded` rules. */
-export function judgePastCalls(
-  project: string,
-  home: string,
-  sinceMs: number,
-  rules: RuleSet,
-  env: NodeJS.ProcessEnv = {},
-  upgraded?: RuleSet,
-): PastReport {
-  const context = createLocalContext(project, true);
+/** Where a call ran, and what judges it there. */
+interface Place {
+  readonly context: Context;
+  readonly project: PastProject;
+  readonly rules: RuleSet;
+}
+
+/**
+ * Judges the calls that coding agents have recorded, each by the rules of its own project. `rules` take the place of the
+ * rules file of `search.project`, and with `isTried` of every other.
+ */
+export function judgePastCalls(search: PastSearch, rules: RuleSet, isTried = false): PastReport {
+  const findPlace = createPlaceFinder(search.project, rules, isTried);
+  const upgraded = toVersion2(rules);
   const counts = { allow: 0, deny: 0, ask: 0 };
-  const stopped = new Map<string, Stopped>();
-  let sessions = 0;
+  const stopped = new Map<string, StoppedCall>();
+  const projects = new Map<string, PastProject>();
   let version2: VersionComparison | undefined;
-  const search = { project, home, env, sinceMs };
-  for (const recorded of CLIENT_IDS.flatMap((client) => ADAPTERS[client].sessions?.(search) ?? [])) {
-    const calls = recorded
-      .map((call) => ({ ...call, folder: toPosixPath(call.folder ?? project) }))
-      .filter(({ folder }) => isInsideProject(folder, toPosixPath(project)));
-    if (calls.length > 0) sessions += 1;
-    for (const { folder, branch = context.branch, tool, input, timeMs: now = Date.now() } of calls) {
-      const decide = (each: RuleSet): RuleDecision =>
-        decideCall({ tool, input }, { ...context, folder, branch }, { ...each, isShadow: false, now });
-      const decision = decide(rules);
-      if (upgraded !== undefined) version2 = addComparedCall(version2 ?? NOT_COMPARED, decision, decide(upgraded));
-      const { verdict, rule } = decision;
-      counts[verdict] += 1;
-      if (verdict === 'allow') continue;
-      const command = input['command'] ?? input['cmd'];
-      const call = typeof command === 'string' ? command : `${tool} ${JSON.stringify(input)}`;
-      const key = `${rule} ${call}`;
-      stopped.set(key, { count: (stopped.get(key)?.count ?? 0) + 1, verdict, rule, call });
+
+  const judge = (client: AgentClient, call: PastCall, start: string): void => {
+    const { tool, input, timeMs: now = Date.now() } = call;
+    const { project, ...place } = findPlace(call.folder ?? start, start);
+    const context = { ...place.context, branch: call.branch ?? place.context.branch };
+    const decide = (each: RuleSet): RuleDecision =>
+      decideCall({ tool, input }, context, { ...each, isShadow: false, now });
+    const decision = decide(place.rules);
+    if (upgraded !== undefined && place.rules === rules)
+      version2 = addComparedCall(version2 ?? NOT_COMPARED, decision, decide(upgraded));
+    counts[decision.verdict] += 1;
+    projects.set(project.folder, project);
+    if (decision.verdict === 'allow') return;
+    const excerpt = excerptCall(call, context, { ...place.rules, now }, decision.rule);
+    addStopped(stopped, { ...describeStop(call, decision), excerpt, project: project.folder, client });
+  };
+
+  const clients = CLIENT_IDS.filter((client) => ADAPTERS[client].sessions !== undefined).map((client) => {
+    const sessions = new Set<unknown>();
+    const isWanted = createCallFilter(search);
+    let unreadable = 0;
+    for (const session of readSessions(client, search)) {
+      if (session === 'unreadable') {
+        unreadable += 1;
+        continue;
+      }
+      const key = session[0]?.session ?? Symbol('session');
+      for (const call of session.filter(isWanted)) {
+        sessions.add(key);
+        judge(client, call, session[0]?.folder ?? search.project);
+      }
     }
+    return { client, sessions: sessions.size, unreadable };
+  });
+  return {
+    sessions: clients.reduce((sum, { sessions }) => sum + sessions, 0),
+    calls: counts.allow + counts.deny + counts.ask,
+    allowed: counts.allow,
+    denied: counts.deny,
+    asked: counts.ask,
+    stopped: [...stopped.values()].sort((one, other) => other.count - one.count),
+    projects: [...projects.values()],
+    clients,
+    version2,
+  };
+}
+
+/** One client's broken records must not hide the sessions of the others. */
+function* readSessions(client: AgentClient, search: SessionSearch): Generator<PastSession> {
+  try {
+    yield* ADAPTERS[client].sessions?.(search) ?? [];
+  } catch {
+    yield 'unreadable';
   }
-  const calls = counts.allow + counts.deny + counts.ask;
-  const found = [...stopped.values()].sort((one, other) => other.count - one.count);
-  return { sessions, calls, allowed: counts.allow, denied: counts.deny, asked: counts.ask, stopped: found, version2 };
+}
+
+function createCallFilter({ project, isOnlyProject, sinceMs }: PastSearch): (call: PastCall) => boolean {
+  const seen = new Set<string>();
+  return ({ id, folder = project, timeMs }) => {
+    if (isOnlyProject && !isInsideProject(toPosixPath(folder), toPosixPath(project))) return false;
+    if (timeMs === undefined) return true;
+    // A resumed session has old calls, and a forked one has copies of them.
+    const key = `${id} ${timeMs}`;
+    const isWanted = timeMs >= sinceMs && !seen.has(key);
+    seen.add(key);
+    return isWanted;
+  };
+}
+
+/** Returns a function that finds the place of a call from its folder, and from the folder where its session started. */
+function createPlaceFinder(own: string, rules: RuleSet, isTried: boolean): (folder: string, start: string) => Place {
+  const ownFile = findRulesFile(own);
+  const places = new Map<string, Place>();
+  const find = (folder: string, start: string): Place => {
+    // Of a deleted checkout, only the session still tells where its top was.
+    const isGone = !existsSync(folder) && isInsideProject(toPosixPath(folder), toPosixPath(start));
+    const context = { ...createLocalContext(isGone ? start : folder, true), folder: toPosixPath(folder) };
+    const rulesFile = findRulesFile(context.project);
+    const isOwn = isTried || (rulesFile === undefined ? context.project === toPosixPath(own) : rulesFile === ownFile);
+    const loaded: LoadedRules = isOwn ? { rules } : loadRulesFile(rulesFile);
+    // People know a worktree by its main checkout.
+    const repository = findRepository(context.project);
+    const main = repository && toPosixPath(repository.root) === context.project ? repository.main : context.project;
+    return { context, rules: loaded.rules, project: { folder: toPosixPath(main), rulesFile, faults: loaded.faults } };
+  };
+  return (folder, start) => {
+    const key = `${folder}\0${start}`;
+    const place = places.get(key) ?? find(folder, start);
+    places.set(key, place);
+    return place;
+  };
+}
+
+function describeStop(
+  { tool, input, timeMs }: PastCall,
+  { verdict, rule, because, isIrreversible }: RuleDecision,
+): Omit<StoppedCall, 'excerpt' | 'project' | 'client'> {
+  const command = input['command'] ?? input['cmd'];
+  return {
+    count: 1,
+    verdict,
+    rule,
+    call: typeof command === 'string' ? redactSecrets(command) : `${tool} ${JSON.stringify(redactSecretsIn(input))}`,
+    because: redactSecrets(because),
+    isIrreversible: isIrreversible === true,
+    time: timeMs === undefined ? undefined : new Date(timeMs).toISOString(),
+  };
+}
+
+function addStopped(stopped: Map<string, StoppedCall>, added: StoppedCall): void {
+  const key = [added.project, added.verdict, added.rule, added.call].join('\0');
+  const earlier = stopped.get(key);
+  const latest = earlier !== undefined && (earlier.time ?? '') > (added.time ?? '') ? earlier : added;
+  stopped.set(key, { ...latest, count: (earlier?.count ?? 0) + 1 });
 }
 
 export function isInsideProject(folder: string, project: string): boolean {
-  return folder === project || folder.startsWith(`${project}/`);
+  return folder === project || folder.startsWith(`${project.replace(/\/$/, '')}/`);
 }

@@ -1,19 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
-import {
-  closeSync,
-  existsSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, existsSync, openSync, rmSync, statSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { findRunningHookServer, STARTING_FILE, STOPPED_FILE } from './hook-server.ts';
+import { markOnDemand } from './on-demand.ts';
 
 /**
  * Name of the file with the path of Mandate's program, in the folder of the hooks. It is missing if people start
@@ -25,7 +16,13 @@ export interface StartFile {
   readonly program: string;
 }
 
-const IDLE_TIMEOUT = '24h';
+/** How long a server in the background runs without use. */
+export const BACKGROUND_IDLE_HOURS = 24;
+
+// Until something else than a hook uses it.
+const ON_DEMAND_IDLE_HOURS = 1;
+const IMPORTING_FILE = 'importing';
+const IMPORT_AGAIN_MS = 60_000;
 const RETRY_AFTER_MS = 10_000;
 // The first start may have to download or build Temporal.
 const LONGEST_START_MS = 15 * 60_000;
@@ -54,9 +51,8 @@ export function mayStartServer(hookFolder: string): boolean {
  * program is gone. `gonePid` is an announced process that turned out not to be the server.
  */
 export function startInBackground(hookFolder: string, gonePid?: number): boolean {
-  if (!mayStartServer(hookFolder)) return false;
-  const { program } = JSON.parse(readFileSync(join(hookFolder, START_FILE), 'utf8')) as StartFile;
-  if (!existsSync(program)) return false;
+  const program = mayStartServer(hookFolder) ? findProgram(hookFolder) : undefined;
+  if (program === undefined) return false;
   if (!claimServerStart(hookFolder)) return true;
   // It may have become ready in the meantime.
   const running = findRunningHookServer(hookFolder);
@@ -64,22 +60,54 @@ export function startInBackground(hookFolder: string, gonePid?: number): boolean
     rmSync(join(hookFolder, STARTING_FILE), { force: true });
     return true;
   }
-  spawnServer(program, hookFolder);
+  markOnDemand(hookFolder, spawnServer(program, hookFolder, {}, ON_DEMAND_IDLE_HOURS).pid ?? 0);
   return true;
 }
 
+/** Has a short command move the calls that hooks have saved into the database. It starts neither Mandate nor Temporal. */
+export function importInBackground(hookFolder: string): void {
+  const program = findProgram(hookFolder);
+  const marker = join(hookFolder, IMPORTING_FILE);
+  if (program === undefined || (existsSync(marker) && Math.abs(readAgeMs(marker)) < IMPORT_AGAIN_MS)) return;
+  writeFileSync(marker, String(process.pid));
+  // Each command that reads the database imports them first.
+  spawnDetached([program, 'runs', '--sessions', '--limit', '1'], dirname(hookFolder), {}, 'ignore');
+}
+
+function findProgram(hookFolder: string): string | undefined {
+  const { program = '' } = JSON.parse(readOptionalText(join(hookFolder, START_FILE)) || '{}') as Partial<StartFile>;
+  return existsSync(program) ? program : undefined;
+}
+
 /** Starts Mandate as a process that outlives this one, with the needed settings and `variables`. */
-export function spawnServer(program: string, hookFolder: string, variables: NodeJS.ProcessEnv = {}): ChildProcess {
+export function spawnServer(
+  program: string,
+  hookFolder: string,
+  variables: NodeJS.ProcessEnv = {},
+  idleHours = BACKGROUND_IDLE_HOURS,
+): ChildProcess {
   const dataFolder = dirname(hookFolder);
   const logFile = getBackgroundLogPath(dataFolder);
   if (existsSync(logFile) && statSync(logFile).size > MAX_LOG_BYTES) truncateSync(logFile);
   const log = openSync(logFile, 'a', 0o600);
   writeSync(log, START_LINE);
+  const child = spawnDetached([program, 'dev', '--idle-timeout', `${idleHours}h`], dataFolder, variables, log);
+  closeSync(log);
+  writeFileSync(join(hookFolder, STARTING_FILE), String(child.pid ?? ''));
+  return child;
+}
+
+function spawnDetached(
+  args: readonly string[],
+  dataFolder: string,
+  variables: NodeJS.ProcessEnv,
+  log: number | 'ignore',
+): ChildProcess {
   const settings = Object.entries(process.env)
     .filter(([name]) => NEEDED_SETTING.test(name))
     .map(([name, value = '']) => [name, PATH_SETTING.test(name) && /^[^~]/.test(value) ? resolve(value) : value]);
   const { spawn } = process.getBuiltinModule('node:child_process');
-  const child = spawn(process.execPath, [program, 'dev', '--idle-timeout', IDLE_TIMEOUT], {
+  const child = spawn(process.execPath, args, {
     cwd: dataFolder,
     env: {
       ...variables,
@@ -93,8 +121,6 @@ export function spawnServer(program: string, hookFolder: string, variables: Node
   });
   child.on('error', () => undefined);
   child.unref();
-  closeSync(log);
-  writeFileSync(join(hookFolder, STARTING_FILE), String(child.pid ?? ''));
   return child;
 }
 

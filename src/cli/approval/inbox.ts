@@ -22,9 +22,9 @@ import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
 import { formatBlocking, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
+import { readWidth } from '../text-width.ts';
 
 const MAX_DIFF_ROWS = 2_000;
-const PIPE_WIDTH = 120;
 
 interface InboxOptions extends Omit<InboxFilters, 'who' | 'limit'> {
   readonly mine?: boolean;
@@ -99,7 +99,10 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
-  const parts = [requestViewText(view, { colors, maxRows, more }), session && requestSessionText(session, requestId)];
+  const parts = [
+    requestViewText(view, { colors, maxRows, more, width: readWidth() }),
+    session && requestSessionText(session, requestId),
+  ];
   return parts.filter(Boolean).join('\n\n');
 }
 
@@ -121,7 +124,7 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   const found = run === filters.run ? exact : await withReader((mandate) => list(mandate, { run }));
   const rows = found.slice(0, limit);
   printAnswer(json, rows, () => {
-    const table = rows.length === 0 ? '' : formatInbox(rows, process.stdout.columns || PIPE_WIDTH);
+    const table = rows.length === 0 ? '' : formatInbox(rows, readWidth());
     return [table, formatBlocking(unknowns)].filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
   });
   if (found.length > limit) {

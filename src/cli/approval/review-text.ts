@@ -19,6 +19,7 @@ import { quoteLines } from '../../policy/review/values-text.ts';
 import type { colors } from '../output.ts';
 import { formatRequest } from '../times.ts';
 import type { RequestDetails } from './request-view.ts';
+import { fitText } from '../wrap-text.ts';
 
 type Colors = typeof colors;
 
@@ -29,6 +30,8 @@ export interface Layout {
   /** Says how to read the rest of a longer diff. */
   readonly more: string;
   readonly link?: string | undefined;
+  /** The columns of the terminal. The lines of a diff do not wrap. */
+  readonly width: number;
 }
 
 /** Formats a whole request: the evidence, the diff, then the action and its terms. */
@@ -36,7 +39,7 @@ export function requestViewText(view: RequestDetails, layout: Layout, place: Pla
   const { item } = view;
   const { diff: _diff, ...payload } = item.action.payload;
   const rest = readInlineDiff(item.action) === undefined ? item : { ...item, action: { ...item.action, payload } };
-  const terms = formatRequest(rest, { ...place, omitsAction: isPlainGate(item) });
+  const terms = formatRequest(rest, { ...place, omitsAction: isPlainGate(item) }, layout.width);
   return [reviewText(view, layout), terms].filter((part) => part !== '').join('\n\n');
 }
 
@@ -49,7 +52,11 @@ function isPlainGate({ action, runId, stage }: InboxItem): boolean {
 }
 
 /** Returns checks, size and cost on one line, or an empty text. */
-export function reviewHeadline({ item, files, hasDiff, problem }: RequestDetails, link?: string): string {
+export function reviewHeadline(
+  { item, files, hasDiff, problem }: RequestDetails,
+  link?: string,
+  beforeLink = ' ',
+): string {
   const stages = item.review?.stages ?? [];
   const checks = stages.flatMap(({ stage, checks: its }) =>
     its.map((check) => `${stages.length > 1 ? `${stage}: ` : ''}${checkText(check)}`),
@@ -58,39 +65,44 @@ export function reviewHeadline({ item, files, hasDiff, problem }: RequestDetails
   const isUnchecked = hasDiff && stages.length > 0 && checks.length === 0;
   const sentences = [isUnchecked ? 'No checks ran' : checks.join(', '), facts.join(', ')].filter(Boolean);
   const read = link === undefined || !hasDiff ? [] : [`Read the diff: ${link}`];
-  return escapeControls([...sentences.map((sentence) => `${sentence}.`), ...read].join(' '));
+  const results = sentences.map((sentence) => `${sentence}.`).join(' ');
+  return [results, ...read].filter(Boolean).map(escapeControls).join(beforeLink);
 }
 
 /** Formats the evidence and the diff of a request. Returns an empty text if it has neither. */
 export function reviewText(view: RequestDetails, layout: Layout): string {
-  const { colors, link } = layout;
+  const { colors, link, width } = layout;
   const { stages = [], leftOut = 0, command } = view.item.review ?? {};
-  const headline = reviewHeadline(view, link);
-  return [
+  const headline = reviewHeadline(view, link, width === Infinity ? ' ' : '\n');
+  const evidence = [
     ...(headline === '' ? [] : [colors.bold(headline)]),
     ...(leftOut === 0 ? [] : [`Not shown: ${countText(leftOut, 'earlier stage')}.`]),
     ...(stages.some(({ isSandboxed }) => isSandboxed === false) ? [colors.red(`Not sandboxed. ${NOT_SANDBOXED}`)] : []),
-    ...stages.flatMap((stage) => evidenceLines(stage, colors)),
+    ...stages.flatMap((stage) => evidenceLines(stage, layout)),
     ...(view.problem === undefined ? [] : [colors.red(view.problem)]),
+  ];
+  return [
+    ...evidence.map((text) => fitText('', text, width)),
     ...diffLines(view.files, layout),
     ...(command === undefined ? [] : ['', `Try it in your checkout: ${escapeControls(command)}`]),
   ].join('\n');
 }
 
-function evidenceLines(evidence: Evidence, colors: Colors): string[] {
-  const { agent, checks, denied, deniedCount, summary, commit, notes = [] } = evidence;
+function evidenceLines(evidence: Evidence, { colors, width }: Layout): string[] {
+  const { agent, checks, denied, deniedCount, summary, commit, notes = [], branchNotes = [] } = evidence;
   const isRepeated = summary !== undefined && commit?.message.includes(summary.trim()) === true;
   const facts = commit === undefined || commit.facts.length === 0 ? '' : ` (${commit.facts.join(', ')})`;
   const earlier = deniedCount - denied.length;
+  const beforeReason = width === Infinity ? '  ' : '\n  ';
   return [
-    ...notes.map((note) => colors.yellow(escapeControls(note))),
+    ...[...notes, ...branchNotes].map((note) => colors.yellow(escapeControls(note))),
     ...checks
       .filter(({ passed }) => !passed)
       .map(({ name, detail }) => colors.red(escapeControls(`${name}: ${detail}`))),
     ...(earlier > 0 ? [colors.yellow(`Denied: ${countText(earlier, 'earlier call')}`)] : []),
     ...denied.map(
       (call) =>
-        `${colors.yellow(`Denied: ${escapeControls(call.title)}`)}  ${colors.dim(escapeControls(denialText(call)))}`,
+        `${colors.yellow(`Denied: ${escapeControls(call.title)}`)}${beforeReason}${colors.dim(escapeControls(denialText(call)))}`,
     ),
     ...(summary === undefined || isRepeated ? [] : [`${escapeControls(agent)} says:`, quoteLines(summary.trim())]),
     ...(commit === undefined ? [] : [escapeControls(`Commit message${facts}:`), quoteLines(commit.message)]),

@@ -2,11 +2,11 @@ import type { Command } from 'commander';
 import { createPersonalToken } from '../../activities/approval/decision-proof.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parsePersonalToken } from '../../policy/approval/token.ts';
-import { quoteInvalidValue, formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
 import type { TokenIssued } from '../../store/approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
-import { printAnswer, printToStderr, formatTable } from '../output.ts';
-import { formatMoment, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
+import { printAnswer, printToStderr, formatTable, formatFields } from '../output.ts';
+import { formatMoment, parsePositiveDurationToMs, toTimeCell } from '../times.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
@@ -66,7 +66,7 @@ async function issueToken(principal: string, options: CreateOptions): Promise<vo
   });
   if (issued !== 'issued') throw createTokenRefusalError(principal, issued);
   printAnswer(json, { token, id, principal, label, expiresAt }, () =>
-    formatTwoColumns([
+    formatFields([
       ['token', token],
       ['id', id],
       ['owner', escapeControls(principal)],
@@ -128,8 +128,8 @@ async function printTokens(principal: string | undefined, { json = false }: { js
         id,
         owner,
         label,
-        formatLocalTime(createdAt),
-        formatLocalTime(expiresAt),
+        toTimeCell(createdAt),
+        toTimeCell(expiresAt),
         state,
       ]),
       'No tokens found. Create a token with: mandate tokens create PERSON',

@@ -1,8 +1,8 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';
-import { escapeControls, formatTwoColumns, toEscapedJson } from '../../policy/plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
 import { shortenId } from '../ids.ts';
-import { colors } from '../output.ts';
+import { colors, formatFields } from '../output.ts';
 
 const OUTCOMES = 'happened|did-not-happen';
 
@@ -44,8 +44,6 @@ function describeAction({ title, kind, target }: DispatchOutcome): string {
 }
 
 function formatBlock(heading: string, rows: readonly (readonly [string, string | undefined])[]): string {
-  const lines = formatTwoColumns(
-    rows.map(([label, text]) => [`  ${escapeControls(label)}`, text && escapeControls(text)]),
-  );
+  const lines = formatFields(rows.map(([label, text]) => [`  ${escapeControls(label)}`, text && escapeControls(text)]));
   return `${colors.bold(escapeControls(heading))}\n${lines}`;
 }

@@ -1,8 +1,9 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
-import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
 import { formatMoment, localizeTimes } from '../times.ts';
+import { formatFields } from '../output.ts';
 
 type Rows = readonly (readonly [string, string | undefined])[];
 
@@ -10,7 +11,7 @@ type Rows = readonly (readonly [string, string | undefined])[];
 export function actionText(action: DispatchOutcome): string {
   const { draftId, kind, target, agent, run, mandate } = action;
   const session = /^session\/(.+)/s.exec(run)?.[1];
-  return formatTwoColumns([
+  return formatFields([
     ['action', escapeControls(draftId)],
     ['kind', escapeControls(kind)],
     ['target', target && valuesText(target)],
@@ -24,7 +25,7 @@ export function actionText(action: DispatchOutcome): string {
 /** Formats what came of a request's action. Returns an empty text if the request already says it. */
 export function actionResultText(action: DispatchOutcome): string {
   const isDecisionOnly = ['pending', 'rejected', 'expired'].includes(action.status);
-  return isDecisionOnly ? '' : formatTwoColumns(resultRows(action));
+  return isDecisionOnly ? '' : formatFields(resultRows(action));
 }
 
 function resultRows({ draftId, status, deferred, error, isInterrupted, receipt = {} }: DispatchOutcome): Rows {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
-import { formatLocalTime } from '../times.ts';
+import { toTimeCell } from '../times.ts';
 import { withStore } from '../access/store.ts';
 
 interface CallsOptions {
@@ -30,7 +30,7 @@ async function printAttempts({ subject, limit, json = false }: CallsOptions): Pr
     formatTable(
       ['started', 'call', 'subject', 'attempt', 'outcome', 'duration', 'error'],
       listed.map(({ time, name, subject: about, number, outcome, elapsedMs, error }) => [
-        formatLocalTime(time),
+        toTimeCell(time),
         name,
         about,
         String(number),

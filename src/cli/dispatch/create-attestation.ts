@@ -14,9 +14,9 @@ import { Digest } from '../../contract/canonical.ts';
 import { AttestationStatement, NonDelegable, type Attestation } from '../../contract/dispatch/non-delegable.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
-import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { CommandError, invalidInput, usageError } from '../errors.ts';
-import { printAnswer, printToStderr } from '../output.ts';
+import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { requireValidFounderName } from '../access/current-user.ts';
 import { withStore } from '../access/store.ts';
 
@@ -48,7 +48,7 @@ export async function createAttestation(options: AttestOptions): Promise<void> {
       ['evidence', escapeControls(evidence)],
       ['until', `${holdsUntil}, for one action`],
     ] as const;
-    return formatTwoColumns(rows);
+    return formatFields(rows);
   });
 }
 

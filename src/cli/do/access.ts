@@ -1,12 +1,13 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
+import { SHELL_VARIABLES, TASK_CLIENTS } from '../../activities/agent/coding/clients.ts';
 import { findRoot, readCopies } from '../../activities/agent/coding/copies.ts';
 import { findPortFault, listDatabaseHosts } from '../../activities/agent/sandbox-ports.ts';
 import { saveShell } from '../../activities/agent/shell.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { isOwnSetting } from '../../contract/agent/agent.ts';
 import { expandHome, getHomeFolder } from '../../files/home.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { ALL_PORTS_RISK, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
@@ -82,11 +83,19 @@ export async function passShell(
   runId: string,
   variables: Record<string, string>,
 ): Promise<void> {
-  await saveShell(path.join(dataFolder, 'workspaces'), runId, { searchPath: process.env['PATH'], variables });
+  const tools = Object.fromEntries(SHELL_VARIABLES.map((name) => [name, process.env[name]]));
+  await saveShell(path.join(dataFolder, 'workspaces'), runId, { searchPath: process.env['PATH'], tools, variables });
 }
 
 /** Returns the sentence about what the agent can read, after a blank, or an empty text. */
 export function describeAccess({ copies, variables }: Task): string {
   const names = [...copies, ...variables];
   return names.length === 0 ? '' : ` The agent can read ${names.join(', ')}.`;
+}
+
+/** Says what the client has in the user's terminal, but not in a task. Another program in its place has none of that. */
+export function printLeftOut({ agent, folder, isSandboxed }: Task): void {
+  if (agent.command !== undefined) return;
+  const parts = TASK_CLIENTS[agent.adapter].listLeftOut(process.env, folder, isSandboxed);
+  printToStderr(escapeControls(`Left out of this task: ${parts.join('; ')}.`));
 }

@@ -8,7 +8,14 @@ export function addDoCommand(program: Command): void {
   program
     .command('do')
     .description('run a coding agent on a task, and push what you approve')
-    .argument('<task>', 'the task in your own words, in quotes')
+    .argument('[task]', 'the task in your own words, in quotes; optional with --pr')
+    .addOption(
+      new Option(
+        '--pr <number>',
+        "answer this pull request's comments, failed checks and conflict (default: none)",
+      ).conflicts(['base', 'branch']),
+    )
+    .addOption(createRepeatableOption('--trust <login>', 'with --pr, also use the comments of this bot or person'))
     .addOption(createRepeatableOption('--check <command>', 'require this shell command to pass'))
     .option('--check-timeout <time>', 'fail a check after this time', '15m')
     .option('--setup <command>', 'run this shell command before the agent and the checks (default: none)')
@@ -47,7 +54,7 @@ export function addDoCommand(program: Command): void {
     .option('--detach', 'print the id of the run, and do not follow it')
     .option('--json', 'print events as JSON Lines, and the report last')
     .addHelpText('after', EXAMPLES)
-    .action((task: string, options: DoOptions, command: Command) =>
+    .action((task: string | undefined, options: DoOptions, command: Command) =>
       startTask(task, options, (name) => command.getOptionValueSource(name) === 'cli'),
     );
 }
@@ -56,7 +63,8 @@ const EXAMPLES = `
 Examples:
   mandate do "round the total" --setup "npm ci" --check "npm test" --copy .env --save
   mandate do "why is the cart test slow?"
-  mandate do "address the review: use cents" --branch mandate/round-total-4f2a
+  mandate do --pr 12
+  mandate do "use cents" --branch mandate/round-total-4f2a
   mandate do "update the README" --agent codex --no-plan --detach
 
 The agent works in a clone of the remote's branch; your checkout is only read.

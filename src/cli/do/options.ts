@@ -20,6 +20,8 @@ export interface DoOptions {
   readonly remote?: string;
   readonly base?: string;
   readonly branch?: string;
+  readonly pr?: string;
+  readonly trust: readonly string[];
   readonly approver: readonly string[];
   readonly signoff?: boolean;
   readonly hooks: boolean;
@@ -40,7 +42,7 @@ export interface DoOptions {
 export const DEFAULT_USD = 5;
 export const DEFAULT_TOKENS = '5M';
 const MAX_USD = 1_000_000;
-const MAX_LENGTH = 10_000;
+export const MAX_TASK_LENGTH = 10_000;
 
 /** Returns the text of an argument or option without surrounding blanks. Throws if it is empty or too long. */
 export function requireText(text: string, field: string): string {
@@ -55,8 +57,8 @@ export function requireText(text: string, field: string): string {
           : `Give ${name} a value, or leave it out.`,
     });
   }
-  if (trimmed.length <= MAX_LENGTH) return trimmed;
-  throw usageError(`${name} has ${trimmed.length} characters; at most ${MAX_LENGTH} are allowed.`, {
+  if (trimmed.length <= MAX_TASK_LENGTH) return trimmed;
+  throw usageError(`${name} has ${trimmed.length} characters; at most ${MAX_TASK_LENGTH} are allowed.`, {
     field,
     hint: 'Push the text as a file of the repository, and refer to that file.',
   });
@@ -101,7 +103,7 @@ export async function chooseAgent(
 }
 
 /** Returns the name for people. A program in place of a client is not that client. */
-export function nameAgent({ id, adapter, command }: Task['agent']): string {
+export function describeTaskAgent({ id, adapter, command }: Task['agent']): string {
   return command === undefined ? TASK_CLIENTS[adapter].name : id;
 }
 

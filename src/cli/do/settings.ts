@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { proposeCommands } from '../../activities/agent/coding/propose.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { expandHome } from '../../files/home.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
@@ -7,7 +8,6 @@ import { opensAllPorts } from '../../policy/sandbox-access.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { isInteractive, type DoOptions } from './options.ts';
-import { proposeCommands } from './propose.ts';
 import { Saved, type SavedValues } from './saved.ts';
 import type { Task } from './task-pipeline.ts';
 
@@ -22,6 +22,7 @@ const SETTINGS = {
   remote: 'text',
   base: 'text',
   approver: 'list',
+  trust: 'list',
   signoff: 'flag',
   hooks: 'flag',
   budget: 'text',

@@ -16,7 +16,7 @@ import { resolveRequester } from '../access/requester.ts';
 import { createDecider } from '../approval/decider.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
-import { checkHosts, describeAccess, passShell, resolveCopies, takeVariables } from './access.ts';
+import { checkHosts, describeAccess, passShell, printLeftOut, resolveCopies, takeVariables } from './access.ts';
 import { requireApprovers } from './approvers.ts';
 import { ensureServer } from './background.ts';
 import { checkMachine, confirmNoSandbox } from './machine.ts';
@@ -24,32 +24,37 @@ import {
   chooseAgent,
   formatBudget,
   isInteractive,
-  nameAgent,
+  describeTaskAgent,
   parseBudget,
   parseCheckSeconds,
   requireText,
   requireValid,
   type DoOptions,
 } from './options.ts';
+import { readPullRequest, warnOfEndedBranch, type PullRequestTask } from './pull-request.ts';
 import { applySettings, type IsGiven } from './settings.ts';
 import { createTaskPipeline, toSlug, type Task } from './task-pipeline.ts';
 
 const SUFFIX_LENGTH = 4;
 
 /** Checks what can be known in advance, starts the task's run, and follows it unless it is detached. */
-export async function startTask(text: string, given: DoOptions, isGiven: IsGiven): Promise<void> {
+export async function startTask(written: string | undefined, given: DoOptions, isGiven: IsGiven): Promise<void> {
   const { detach = false, json = false } = given;
-  requireText(text, 'task');
+  const text = written === undefined && given.pr !== undefined ? undefined : requireText(written ?? '', 'task');
   const { options, save } = await applySettings(given, isGiven);
   const variables = takeVariables(options.env);
   const config = readConfig(process.env);
   const copy = await resolveCopies(options.copy, process.cwd(), config);
-  const { task: wanted, base, warnings } = await readTask(text, { ...options, copy, env: Object.keys(variables) });
+  const source = given.pr === undefined ? text : await readPullRequest(text, options, config.github);
+  if (source === undefined) return;
+  const { task: wanted, base, warnings } = await readTask(source, { ...options, copy, env: Object.keys(variables) });
+  if (given.pr === undefined) warnings.push(...(await warnOfEndedBranch(base, config.github)));
+  const named = given.pr === undefined ? options.branch : base.branch;
   for (const warning of warnings) printToStderr(escapeControls(warning));
   const prefix = `mandate/${toSlug(wanted.objective, 'task')}-`;
   if (options.printPipeline === true) {
     // Each run of the file needs a new branch.
-    const pipeline = createTaskPipeline(wanted, options.branch ?? `${prefix}{{run.id}}`);
+    const pipeline = createTaskPipeline(wanted, named ?? `${prefix}{{run.id}}`);
     await save(wanted);
     printAnswer(json, pipeline, () => stringify(pipeline, { lineWidth: 0 }).trimEnd());
     return;
@@ -58,7 +63,7 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
   // The workers of another server check their own machine, in PREFLIGHT.
   const isLocal = isNoServerConfigured(process.env);
   const runId = newRunId();
-  const branch = options.branch ?? prefix + runId.slice(0, SUFFIX_LENGTH);
+  const branch = named ?? prefix + runId.slice(0, SUFFIX_LENGTH);
   const [sandboxFault] = await Promise.all([
     isLocal ? checkMachine(wanted) : undefined,
     requireApprovers(
@@ -78,6 +83,7 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
     isLocal && ensureServer(config, task.agent, pushRemoteOf(base)),
   ]);
   await save(task);
+  printLeftOut(task);
   if (isLocal) await passShell(config, runId, variables);
   const decider = createDecider(config.token, () => who);
   const order = { request, runId, who, decider, detach, json, headline: describeTask(task, base) };
@@ -85,10 +91,10 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
 }
 
 async function readTask(
-  text: string,
+  source: string | PullRequestTask,
   options: DoOptions,
 ): Promise<{ task: Task; base: FoundBase; warnings: string[] }> {
-  const objective = requireText(text, 'task');
+  const [objective, pull] = typeof source === 'string' ? [source] : [source.objective, source];
   const checks = options.check.map((check) => requireText(check, 'check'));
   const setup = options.setup === undefined ? undefined : requireText(options.setup, 'setup');
   const wanted = options.base === undefined ? undefined : requireText(options.base, 'base');
@@ -97,7 +103,8 @@ async function readTask(
   const model = options.model === undefined ? undefined : requireValid(AgentSpec.shape.model, options.model, 'model');
   const approvers = [...new Set(options.approver)].map((id) => requireValid(KnownId, id, 'approver'));
   const folder = process.cwd();
-  const base = await findBase({ folder, remote: options.remote, base: wanted, branch }, { env: process.env });
+  const base =
+    pull?.base ?? (await findBase({ folder, remote: options.remote, base: wanted, branch }, { env: process.env }));
   const warnings = await listWarnings(folder, base, { env: process.env });
   const agent = await chooseAgent(options.agent, options.program);
   const task: Task = {
@@ -106,7 +113,8 @@ async function readTask(
     model,
     folder,
     remote: base.remoteName,
-    pushRemote: base.pushName,
+    // Git's settings could name another remote than that of the pull request.
+    pushRemote: base.pushName ?? (pull && base.remoteName),
     base: (base.mergesInto ?? base).branch,
     approvers,
     isSignedOff: options.signoff ?? false,
@@ -120,7 +128,9 @@ async function readTask(
     hosts: options.allowHost,
     copies: options.copy,
     variables: options.env,
-    asksAboutBase: isInteractive(options),
+    // A failed check is what the agent of a pull request is there to repair.
+    asksAboutBase: isInteractive(options) && pull === undefined,
+    feedback: pull?.feedback,
   };
   return { task, base, warnings };
 }
@@ -137,7 +147,7 @@ function createRequest(task: Task, branch: string, requester: string, runId: str
 function describeTask(task: Task, base: FoundBase): string {
   const { agent, model, pushRemote, approvers, budget, isSandboxed } = task;
   const facts = [
-    nameAgent(agent) + (model === undefined ? '' : ` (${model})`),
+    describeTaskAgent(agent) + (model === undefined ? '' : ` (${model})`),
     base.mergesInto === undefined
       ? `from ${nameStart(base)}${pushRemote === undefined ? '' : ` to ${pushRemote}`}`
       : `adds a commit to ${nameStart(base)}`,

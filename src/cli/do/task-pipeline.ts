@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import type { CodingAdapter, Pipeline } from '../../contract/run/pipeline.ts';
+import type { CodingAdapter, Pipeline, PullRequestFeedback } from '../../contract/run/pipeline.ts';
 import { truncate, toValidTitle } from '../../contract/text.ts';
 
 export type TaskBudget = { readonly maxUsd: number } | { readonly maxTokens: number };
@@ -33,6 +33,8 @@ export interface Task {
   readonly variables: readonly string[];
   /** Whether a check that fails on the base makes the run ask. */
   readonly asksAboutBase: boolean;
+  /** Set if the task answers a pull request. */
+  readonly feedback?: PullRequestFeedback | undefined;
 }
 
 const DAY_SECONDS = 86_400;
@@ -60,7 +62,7 @@ export function toSlug(text: string, fallback: string): string {
 
 /** Returns the pipeline of a task, whose requester decides about it. `branch` is a template. */
 export function createTaskPipeline(task: Task, branch: string): z.input<typeof Pipeline> {
-  const { agent, setup, checks, approvers, copies, variables } = task;
+  const { agent, setup, checks, approvers, copies, variables, feedback } = task;
   const approval = {
     approvers: [{ id: '{{run.requester}}' }],
     rule: { requesterMayDecide: true },
@@ -91,6 +93,7 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
       onBaseFailure: task.asksAboutBase ? ('ask' as const) : ('continue' as const),
       ...(task.isSignedOff && { signoff: true }),
       ...(!task.runsHooks && { hooks: false }),
+      ...(feedback !== undefined && { feedback: escapeFeedback(feedback) }),
     },
     ...(task.hasPlan && { plan: { agent: true as const, approval } }),
     verify: nameChecks(checks).map(([name, text]) => ({
@@ -102,7 +105,8 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
     // The approval of the push also covers the pull request.
     actions: [
       { kind: 'git_push', approval: review, ttlSeconds: DECISION_SECONDS + DAY_SECONDS, timeoutSeconds: PUSH_SECONDS },
-      { kind: 'github_pull_request', approval: 'none' as const },
+      // An answer opens no pull request, even if its own is closed in the meantime.
+      ...(feedback === undefined ? [{ kind: 'github_pull_request', approval: 'none' as const }] : []),
     ],
   };
   return {
@@ -115,6 +119,13 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
 /** Templates have no escape character, but inserted values are not filled in again. */
 function escapeTemplate(text: string): string {
   return text.replaceAll('{{', BRACES);
+}
+
+function escapeFeedback({ url, files }: PullRequestFeedback): PullRequestFeedback {
+  return {
+    url: escapeTemplate(url),
+    files: files.map(({ name, title, text }) => ({ name, title: escapeTemplate(title), text: escapeTemplate(text) })),
+  };
 }
 
 function toShellCommand(text: string): string[] {

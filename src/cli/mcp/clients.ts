@@ -16,10 +16,6 @@ export const CLIENT_FORMATS: readonly ClientFormat[] = [
   ...MCP_EDITORS.map((editor) => ({ ...editor, ...editorMcp })),
 ];
 
-// These fields say how to reach the server. Others, such as time limits and lists of tools, stay with the client.
-const LAUNCH_FIELD =
-  /^(?:type|command|args|env|envFile|environment|env_vars|cwd|url|httpUrl|headers|http_headers|env_http_headers|bearer_token(?:_env_var)?|o?auth)$/;
-
 /** Returns the entry that starts the gateway in place of a server. */
 export function wrapEntry(
   format: ClientFormat,
@@ -27,8 +23,9 @@ export function wrapEntry(
   launch: Launch,
   wrapper: Omit<Wrapper, 'variables'>,
 ): McpEntry {
-  const kept = Object.entries(entry).filter(([field]) => !LAUNCH_FIELD.test(field));
-  return { ...format.write({ ...wrapper, variables: listReferences(launch) }, entry), ...Object.fromEntries(kept) };
+  const kept = Object.entries(entry).filter(([field]) => format.kept.includes(field));
+  const needs = { variables: listReferences(launch), isRemote: 'url' in launch };
+  return { ...format.write({ ...wrapper, ...needs }, entry), ...Object.fromEntries(kept) };
 }
 
 /** Returns whether a client starts the server of an entry itself. */

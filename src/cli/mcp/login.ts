@@ -4,52 +4,62 @@ import type { AddressInfo } from 'node:net';
 import { createInterface } from 'node:readline';
 import { findDataFolder, prepareDataFolder } from '../../config/data-folder.ts';
 import { saveJson } from '../../config/mcp/files.ts';
-import { getLoginFile, lockLogin } from '../../config/mcp/logins.ts';
+import { getLoginFile, lockLogin, readMcpLogin } from '../../config/mcp/logins.ts';
 import type { McpServer } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
-import { obtainLogin } from '../../mcp/oauth/flows.ts';
-import { MCP_LOGIN_COMMAND, maySignIn } from '../../mcp/oauth/stored-auth.ts';
+import { obtainLogin, SignInImpossible } from '../../mcp/oauth/flows.ts';
+import { explainNoSignIn, MCP_LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
-import { print } from './report.ts';
-import { findTarget } from './target.ts';
+import { HOOKS_INSTEAD, print } from './report.ts';
+import { findTarget, listWrappingClients } from './target.ts';
 
 const WAIT_MINUTES = 5;
 
 export interface LoginOptions {
   readonly url?: string;
   readonly client?: string;
+  readonly scope?: string;
 }
 
-export async function logInToServer(name: string, { url, client }: LoginOptions): Promise<void> {
+export async function logInToServer(name: string, { url, client, scope }: LoginOptions): Promise<void> {
   const dataFolder = findDataFolder(process.env);
   if (url !== undefined && !/^https?:\/\//i.test(url))
     throw usageError('--url must begin with https:// or http://', { field: 'url' });
-  const options = { for: url ?? name, name, env: [], header: [], ...(client !== undefined && { client }) };
-  const server = findTarget(options, dataFolder, process.env);
-  if (url === undefined && server.isUnwrapped === true)
+  const wrapping = client === undefined ? listWrappingClients(name, dataFolder) : [client];
+  const options = { for: url ?? name, name, env: [], header: [] };
+  const servers = (url === undefined ? wrapping : [undefined]).map((each) =>
+    findTarget({ ...options, ...(each !== undefined && { client: each }) }, dataFolder, process.env),
+  );
+  if (servers.length === 0)
     throw usageError(`No MCP server ${quoteInvalidValue(name)} is wrapped in this project.`, {
       hint: `Run mandate mcp wrap, or name its address: ${MCP_LOGIN_COMMAND} NAME --url URL`,
     });
   await prepareDataFolder(dataFolder, () => undefined);
-  await signInToServer(server, dataFolder);
+  // The clients of a project may each have their own settings for a server, and so their own login.
+  const possible = servers.filter((server) => explainNoSignIn(server, scope) === undefined);
+  const byLogin = new Map(
+    (possible.length > 0 ? possible : servers).map((each) => [getLoginFile(dataFolder, each), each]),
+  );
+  for (const server of byLogin.values()) await signInToServer(server, dataFolder, scope);
 }
 
 /** Lets a person sign in with a browser on any machine, and stores the tokens. */
-export async function signInToServer(server: McpServer, dataFolder: string): Promise<void> {
-  const { id, name, launch } = server;
-  if (!('url' in launch) || !maySignIn(server))
-    throw usageError(
-      `${name} has no sign-in: ${'url' in launch ? 'its settings have the header Authorization' : 'it is a local program'}.`,
-    );
+export async function signInToServer(server: McpServer, dataFolder: string, furtherScope?: string): Promise<void> {
+  const { name, launch } = server;
+  const obstacle = explainNoSignIn(server, furtherScope);
+  if (obstacle !== undefined || !('url' in launch))
+    throw usageError(`Mandate does not sign in to ${name}: ${obstacle}.`);
+  const file = getLoginFile(dataFolder, server);
   const listener = createServer();
   try {
-    const redirect = new URL(launch.oauth?.redirectUrl ?? 'http://127.0.0.1:0/callback');
+    const redirect = new URL((launch.oauth || {}).redirectUrl ?? 'http://127.0.0.1:0/callback');
     await once(listener.listen(Number(redirect.port), '127.0.0.1'), 'listening');
     redirect.port = String((listener.address() as AddressInfo).port);
     const login = await obtainLogin(launch, {
       redirectUrl: redirect.href,
+      furtherScopes: furtherScope === undefined ? [] : [readMcpLogin(file, launch.url)?.scope ?? '', furtherScope],
       ask(link, state) {
         print(`Sign in to ${name} at:`);
         print(`  ${link.href}`);
@@ -58,13 +68,16 @@ export async function signInToServer(server: McpServer, dataFolder: string): Pro
         return waitForRedirect(listener, state);
       },
     });
-    const file = getLoginFile(dataFolder, id);
     await lockLogin(file, () => saveJson(file, login));
     print(`Signed in to ${name}.`);
   } catch (error) {
     const cause = createRedactor(launch)(errorMessage(error)).replaceAll(/\s+/g, ' ').slice(0, 300).replace(/\.$/, '');
-    throw new CommandError('SignInFailed', `The sign-in to ${name} has failed: ${cause}.`, {
-      hint: 'Try again. If the server accepts only certain clients, put a token into the header Authorization of its settings.',
+    const next =
+      error instanceof SignInImpossible
+        ? 'Give its settings the header Authorization, or an OAuth client that you have registered there.'
+        : 'Try again.';
+    throw new CommandError('SignInFailed', `The sign-in to ${name} has failed: ${cause}. ${next}`, {
+      hint: HOOKS_INSTEAD,
       cause: error,
     });
   } finally {

@@ -1,11 +1,12 @@
 import { statSync } from 'node:fs';
-import { InvalidArgumentError, type Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { MCP_SETTINGS } from '../../contract/mcp-settings.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import type { LoginOptions } from './login.ts';
 import { relayStdio } from './pipe.ts';
+import { RENEW_OPTION, runRenewal } from './renew.ts';
 import { findTarget, type TargetOptions } from './target.ts';
 import type { WrapOptions } from './wrap.ts';
 
@@ -16,6 +17,7 @@ interface McpOptions extends Omit<TargetOptions, 'for'> {
   readonly timeout?: number;
   readonly project?: string;
   readonly start: boolean;
+  readonly renewLogin?: true;
 }
 
 export function addMcpCommands(program: Command): void {
@@ -34,16 +36,17 @@ export function addMcpCommands(program: Command): void {
     .option('--client <name>', 'use the wrapped server from the settings of this client')
     .option('--project <folder>', 'work in this folder (default: the current one)')
     .option('--no-start', 'do not start Mandate in the background')
+    .addOption(new Option(RENEW_OPTION).hideHelp())
     .addHelpText(
       'after',
       "\nSpeaks MCP on standard input and output: put it into the settings of a client. Without --for, it offers the tools request_approval and check_request.\n\nExamples:\n  mandate mcp --name files --for 'npx -y @modelcontextprotocol/server-filesystem .'\n  mandate mcp wrap",
     )
-    .action(runPipe);
+    .action((options: McpOptions) => (options.renewLogin ? runRenewal() : runPipe(options)));
   mcp
     .command('wrap')
     .description("govern the MCP servers in this project's settings")
     .option('--yes', 'start the servers and change the settings without asking')
-    .option('--undo', 'restore the settings')
+    .option('--undo', 'restore the settings, and delete the logins')
     .addHelpText(
       'after',
       `\nChanges these files:\n  ${MCP_SETTINGS.join('\n  ')}\n\nExamples:\n  mandate mcp wrap\n  mandate mcp wrap --undo`,
@@ -54,6 +57,7 @@ export function addMcpCommands(program: Command): void {
     .description('sign in to a remote MCP server')
     .argument('<name>', 'the name of the server')
     .option('--url <url>', 'sign in to this address (default: that of the wrapped server)')
+    .option('--scope <scopes>', 'also ask for these scopes (default: none)')
     .addHelpText(
       'after',
       '\nPrints a link, which also works in a browser on another machine.\n\nExample:\n  mandate mcp login linear',

@@ -4,6 +4,7 @@ import { admitPacket, onEachLine, type Packet } from '../../mcp/message.ts';
 import { Relay } from '../../mcp/relay.ts';
 import { createAnnouncer } from './announce.ts';
 import type { ReachOptions } from './reach.ts';
+import { renewInOwnProcess } from './renew.ts';
 import { SocketGate } from './socket-gate.ts';
 
 /** Relays between standard input and output and a server. Resolves when the client has left and the server has ended. */
@@ -15,7 +16,16 @@ export async function relayStdio(server: McpServer | undefined, options: ReachOp
   const deliver = ({ text }: Packet): void => void process.stdout.write(`${text}\n`);
   const onOutput = (text: string): void => void process.stderr.write(text);
   const onTools = createAnnouncer(server?.name ?? '', folder, dataFolder);
-  const relay = new Relay({ server, folder, dataFolder, gate, deliver, onOutput, onTools });
+  const relay = new Relay({
+    server,
+    folder,
+    dataFolder,
+    gate,
+    deliver,
+    onOutput,
+    onTools,
+    renewLogin: renewInOwnProcess,
+  });
   onEachLine(process.stdin, (line) => {
     const packet = admitPacket(line);
     if ('refusal' in packet) deliver(packet.refusal);

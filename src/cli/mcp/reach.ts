@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import { readAddress } from '../../config/mcp/files.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
+import { endOnDemand } from '../agent/on-demand.ts';
 import {
   claimServerStart,
   findStartingServerPid,
@@ -42,7 +43,10 @@ export async function reachMandate({ dataFolder, mayStart }: ReachOptions, wasCo
   for (;;) {
     const address = readAddress(dataFolder);
     const socket = address && (await tryConnect(address.socket));
-    if (socket !== undefined) return socket;
+    if (socket !== undefined) {
+      endOnDemand(dataFolder);
+      return socket;
+    }
     const isStopped = existsSync(join(hookFolder, STOPPED_FILE));
     const starts = mayStart && !isManual && !isStopped && address?.isRestartable !== false;
     if (starts) {

@@ -1,16 +1,17 @@
-import { z } from 'zod';
-import { summarizeIssues } from '../../contract/issues.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 
+export const HOOKS_INSTEAD =
+  "Hooks govern the calls of a server that is not wrapped, with the client's own login. Add them with: mandate init";
+
 /** Reports a failure and continues, so that one file or server does not hold back the others. */
-export function attempt<Result>(what: string, work: () => Result, input?: unknown): Result | undefined {
+export function attempt<Result>(what: string, work: () => Result): Result | undefined {
   try {
     return work();
   } catch (error) {
-    printFailure(`${what}: ${error instanceof z.ZodError ? summarizeIssues(error, input) : errorMessage(error)}.`);
+    printFailure(`${what}: ${errorMessage(error)}.`);
     return undefined;
   }
 }

@@ -2,36 +2,73 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
+import type { WrappedServer } from '../../config/mcp/wrapped.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findRulesFile, RULES_FILE } from '../../judge/project.ts';
 import { loadCodingAgentRules, loadRulesText } from '../../rules/file.ts';
 import { namesTool } from '../../judge/rule-line.ts';
 import { createDefaultRulesText } from '../agent/setup/default-rules.ts';
 import { askLine } from '../confirm.ts';
+import { listReadyLines } from './ready-lines.ts';
 import { attempt, print, printFailure } from './report.ts';
 
 // A server chooses its names, and other signs have a meaning in a line.
 const PLAIN_NAME = /^[\w.-]+$/;
+const SQL_TOOL = /sql|^query$/i;
+
+interface AllowLine {
+  readonly tool: string;
+  readonly irreversible: boolean;
+}
+
+/** Shows the ready-made lines for the changing tools of a server. If it may ask, writes those that a person accepts. */
+export async function offerReadyLines(
+  { name, launch }: WrappedServer,
+  changing: readonly string[],
+  { project, mayAsk }: { readonly project: string; readonly mayAsk: boolean },
+): Promise<void> {
+  for (const { purpose, tools } of listReadyLines(launch, listAsking(name, changing, project))) {
+    print(`This line under allow in ${RULES_FILE} lets agents ${purpose}:`);
+    print(`  - ${formatLine(toLine(name, tools))}`);
+    if (mayAsk && /^y(?:es)?$/i.test(await askLine('Add it? [y/N]'))) allowTools(name, tools, project);
+  }
+}
 
 /** Asks which changing tools of a server may run without a question, and writes their line. */
 export async function offerReversible(server: string, changing: readonly string[], project: string): Promise<void> {
-  const { rules, faults } = loadCodingAgentRules(project);
+  const { faults } = loadCodingAgentRules(project);
   if (faults !== undefined) return printFailure(`No tool of ${server} can be allowed: ${faults}`);
-  // The new line must not take a tool from one that a person has written.
-  const open = changing.filter(
-    (name) => PLAIN_NAME.test(name) && !rules.lines.some((line) => namesTool(line, `${server}/${name}`)),
-  );
+  const open = listAsking(server, changing, project);
   if (open.length === 0) return;
   print(`These tools of ${server} ask before each call: ${open.join(', ')}`);
+  if (open.some((name) => SQL_TOOL.test(name)))
+    print('A SELECT asks too, because it can call a function that writes. Allow queries if the login can only read.');
   const chosen = await chooseTools(open);
-  if (chosen.length === 0) return;
+  if (chosen.length > 0) allowTools(server, chosen, project);
+}
+
+/** A new line must not take a tool from one that a person has written. */
+function listAsking(server: string, changing: readonly string[], project: string): string[] {
+  const { rules, faults } = loadCodingAgentRules(project);
+  const isOpen = (name: string): boolean => !rules.lines.some((line) => namesTool(line, `${server}/${name}`));
+  return faults === undefined ? changing.filter((name) => PLAIN_NAME.test(name) && isOpen(name)) : [];
+}
+
+function allowTools(server: string, tools: readonly string[], project: string): void {
   const file = findRulesFile(project) ?? join(project, RULES_FILE);
-  const line = { tool: chosen.map((name) => `${server}/${name}`).join('|'), irreversible: false };
   attempt(`${relative(project, file)} was not changed`, () => {
     const text = existsSync(file) ? readRegularFile(file).toString() : createDefaultRulesText(false);
-    writeFileSync(file, addAllowLine(text, line));
-    print(`${relative(project, file)} allows ${chosen.length} tools of ${server}`.replace(/ 1 tools/, ' 1 tool'));
+    writeFileSync(file, addAllowLine(text, toLine(server, tools)));
+    print(`${relative(project, file)} allows ${tools.length} tools of ${server}`.replace(/ 1 tools/, ' 1 tool'));
   });
+}
+
+function toLine(server: string, tools: readonly string[]): AllowLine {
+  return { tool: tools.map((name) => `${server}/${name}`).join('|'), irreversible: false };
+}
+
+function formatLine({ tool, irreversible }: AllowLine): string {
+  return `{ tool: '${tool}', irreversible: ${irreversible} }`;
 }
 
 async function chooseTools(open: readonly string[]): Promise<readonly string[]> {
@@ -49,8 +86,8 @@ async function chooseTools(open: readonly string[]): Promise<readonly string[]> 
 }
 
 /** Returns the text of a rules file with a further first line under `allow`. All else keeps its form. */
-export function addAllowLine(text: string, line: { readonly tool: string; readonly irreversible: boolean }): string {
-  const item = `{ tool: '${line.tool}', irreversible: ${line.irreversible} }`;
+export function addAllowLine(text: string, line: AllowLine): string {
+  const item = formatLine(line);
   const changed = insertItem(text, item);
   const read = (each: string): { allow?: unknown } | null => parseDocument(each).toJS() as object | null;
   const before = read(text);

@@ -19,8 +19,22 @@ export function readEntries({ file, field, parents = [] }: ServersPlace, text: s
   const servers = file.endsWith('.toml')
     ? (getStaticTOMLValue(parseToml(settings)) as McpEntry)[field]
     : readJsonField(settings, [...parents, field]);
-  const entries = isTable(servers) ? Object.entries(servers) : [];
-  return new Map(entries.filter((each): each is [string, McpEntry] => isTable(each[1])));
+  const tables = (value: unknown): [string, McpEntry][] =>
+    Object.entries(isTable(value) ? value : {}).filter((each): each is [string, McpEntry] => isTable(each[1]));
+  if (!hasNestedServers(field, servers)) return new Map(tables(servers));
+  const { servers: nested, timeout: _, ...others } = servers;
+  return new Map([...tables(others), ...tables(nested)]);
+}
+
+/** opencode 2 has its servers in `mcp.servers`, beside `mcp.timeout`. It also reads those of version 1, in `mcp`. */
+function hasNestedServers(field: string, value: unknown): value is McpEntry & { readonly servers: McpEntry } {
+  return field === 'mcp' && isTable(value) && isTable(value['servers']) && typeof value['servers']['type'] !== 'string';
+}
+
+function findJsonPath(text: string, field: string, name: string): string[] {
+  const value = readJsonField(text, [field]);
+  const isNested = hasNestedServers(field, value) && (name in value.servers || !(name in value));
+  return isNested ? [field, 'servers', name] : [field, name];
 }
 
 /** Returns the text with another entry for a server, or without one. Everything else keeps its form. */
@@ -35,7 +49,7 @@ export function writeEntry(
     mark +
     (file.endsWith('.toml')
       ? writeTomlEntry(settings, [field, name], entry)
-      : setValue(spread(settings), [field, name], entry))
+      : setValue(spread(settings), findJsonPath(settings, field, name), entry))
   );
 }
 

@@ -46,13 +46,26 @@ export function findTarget(options: TargetOptions, dataFolder: string, env: Node
   };
 }
 
+/** Returns the clients in whose settings this project has wrapped a server. */
+export function listWrappingClients(name: string, dataFolder: string): string[] {
+  const folders = listProjectFolders(findProjectFolder(process.cwd()));
+  return followWrappedFiles(dataFolder, folders)
+    .filter(({ project, servers }) => folders.includes(project) && servers.some((each) => each.name === name))
+    .map(({ client }) => client);
+}
+
+/** A worktree also uses the servers of its repository. */
+function listProjectFolders(project: string): string[] {
+  return [project, findRepository(project)?.main ?? project];
+}
+
 /** Other projects do not count: their servers have other credentials and other rules. */
 function findWrapped(
   { for: name, client }: TargetOptions,
   dataFolder: string,
   project: string,
 ): (WrappedServer & { project: string }) | undefined {
-  const folders = [project, findRepository(project)?.main ?? project];
+  const folders = listProjectFolders(project);
   const files = followWrappedFiles(dataFolder, folders);
   const all = files
     .filter((each) => client === undefined || each.client === client)

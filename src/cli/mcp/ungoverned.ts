@@ -3,7 +3,7 @@ import { getClientFolder } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, isUngoverned } from './clients.ts';
-import { print } from './report.ts';
+import { HOOKS_INSTEAD, print } from './report.ts';
 import { readEntries, type ServersPlace } from './settings-file.ts';
 
 /** Names the servers that clients still start themselves in a project. */
@@ -21,6 +21,7 @@ export function printUngoverned(project: string): void {
   print(
     "To govern one, move it to the project's settings and wrap again, or start it with: mandate mcp --for 'COMMAND'",
   );
+  print(HOOKS_INSTEAD);
 }
 
 function listNames(place: ServersPlace): string[] {

@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import type { McpEntry } from '../../adapters/shared/mcp.ts';
-import { removeWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
+import { removeLogins } from '../../config/mcp/logins.ts';
+import { identifyServer, listWrappedFiles, removeWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, startsMandate } from './clients.ts';
 import { attempt, print } from './report.ts';
@@ -19,9 +20,17 @@ export function unwrapFiles(files: readonly WrappedFile[], dataFolder: string, p
       // A deleted file comes back, because Mandate has the only copy of its credentials.
       writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
       removeWrappedFile(dataFolder, wrapped);
+      signOut(wrapped, dataFolder);
       print(`${name} restored`);
     });
   }
+}
+
+/** Deletes the tokens of a file's servers, unless the file of another client still needs them. */
+function signOut(restored: WrappedFile, dataFolder: string): void {
+  const listIds = ({ servers, project }: WrappedFile): string[] => servers.map((each) => identifyServer(each, project));
+  const needed = listWrappedFiles(dataFolder).flatMap(listIds);
+  for (const id of listIds(restored)) if (!needed.includes(id)) removeLogins(dataFolder, id);
 }
 
 /** Returns the original bytes. If the file was edited since, restores only the entries that still start Mandate. */

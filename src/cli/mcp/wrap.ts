@@ -1,38 +1,33 @@
 import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join, relative, resolve } from 'node:path';
-import { EDITOR_VALUE } from '../../adapters/shared/editor-mcp.ts';
 import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { omitOwnSecrets } from '../../config/mcp/environment.ts';
+import { readKnownServer } from '../../config/mcp/files.ts';
 import { followWrappedFiles, listLookalikes, moveWrappedFile } from '../../config/mcp/moved.ts';
 import {
   identifyFolder,
-  listReferences,
+  identifyServer,
   listWrappedFiles,
-  resolveServer,
   saveWrappedFile,
   type WrappedFile,
   type WrappedServer,
 } from '../../config/mcp/wrapped.ts';
-import { SERVER_NAME, type McpServer } from '../../contract/mcp.ts';
-import { errorMessage } from '../../contract/text.ts';
+import { SERVER_NAME } from '../../contract/mcp.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
-import { MCP_LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
-import { probeServer } from '../../mcp/probe.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
-import { abbreviateNameList } from '../output.ts';
 import { CLIENT_FORMATS, isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
-import { signInToServer } from './login.ts';
+import { describeOutdated } from './outdated.ts';
+import { probeAll } from './probe-all.ts';
 import { PROGRAM } from './reach.ts';
 import { attempt, print, printFailure } from './report.ts';
-import { offerReversible } from './reversible.ts';
+import { offerReadyLines, offerReversible } from './reversible.ts';
 import { readEntries, writeEntry, type ServersPlace } from './settings-file.ts';
 import { printUngoverned } from './ungoverned.ts';
 import { unwrap, unwrapFiles } from './unwrap.ts';
@@ -66,8 +61,10 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
     if (wrapped.length === 0) print('Nothing to undo: no MCP server is wrapped in this project.');
     return;
   }
+  for (const text of wrapped.flatMap(describeOutdated)) printFailure(text);
   const plans = CLIENT_FORMATS.flatMap((format) => format.files.flatMap((name) => planFile(format, name, project)));
   if (plans.length === 0) {
+    await offerLines(listChanging(wrapped, folders), project, !yes && process.stdin.isTTY);
     printUngoverned(project);
     if (process.exitCode !== undefined) return;
     if (wrapped.length > 0) return print('Nothing to change: the MCP servers of this project are behind Mandate.');
@@ -99,6 +96,7 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
       isChanged = true;
     });
   }
+  if (isChanged) await offerLines(changing, project, !yes);
   if (isChanged && !yes) {
     for (const name of new Set([...changing.keys()].map((server) => server.name))) {
       const tools = [...changing].flatMap(([server, names]) => (server.name === name ? names : []));
@@ -114,6 +112,26 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
     `From the next start of a client, calls that change something wait for your approval, unless a line allows them. Allow or deny tools in ${RULES_FILE}.`,
   );
   print('Restore the settings with: mandate mcp wrap --undo');
+}
+
+/** Offers the ready-made lines once for each name, because the clients of a project share its rules. */
+async function offerLines(
+  changing: ReadonlyMap<WrappedServer, readonly string[]>,
+  project: string,
+  mayAsk: boolean,
+): Promise<void> {
+  const started = [...changing].filter(([, tools]) => tools.length > 0);
+  for (const [server, tools] of new Map(started.map((each) => [each[0].name, each])).values())
+    await offerReadyLines(server, tools, { project, mayAsk });
+}
+
+/** Returns the changing tools of servers that are already wrapped. */
+function listChanging(files: readonly WrappedFile[], { project, dataFolder }: Folders): Map<WrappedServer, string[]> {
+  const list = (server: WrappedServer): string[] =>
+    (readKnownServer(dataFolder, identifyServer(server, project))?.pinned ?? []).flatMap((tool) =>
+      isReadingTool(tool) ? [] : tool.name,
+    );
+  return new Map(files.flatMap(({ servers }) => servers.map((server) => [server, list(server)])));
 }
 
 /** Returns the wrapped files of a project. Only a person can say that a folder on another disk is the same project. */
@@ -142,63 +160,13 @@ function planFile(format: ClientFormat, name: string, project: string): Plan[] {
     attempt(`${name} was not changed`, () => readEntries(place, readRegularFile(place.file).toString())) ?? [];
   const servers = [...entries].flatMap(([server, entry]) => {
     if (!isUngoverned(entry)) return [];
-    const launch = attempt(
-      `${name}: ${server} was not wrapped`,
-      () => {
-        if (!SERVER_NAME.test(server)) throw new Error('its name must be 1 to 64 letters, digits or _ . -');
-        return format.read(entry);
-      },
-      entry,
-    );
+    const launch = attempt(`${name}: ${server} was not wrapped`, () => {
+      if (!SERVER_NAME.test(server)) throw new Error('its name must be 1 to 64 letters, digits or _ . -');
+      return format.read(entry);
+    });
     return launch === undefined ? [] : [{ name: server, launch, entry }];
   });
   return servers.length === 0 ? [] : [{ ...place, format, servers }];
-}
-
-/** Starts each server once, and pins its tools. Returns the changing tools of those that work behind Mandate. */
-async function probeAll(
-  servers: readonly WrappedServer[],
-  { project, dataFolder }: Folders,
-): Promise<Map<WrappedServer, readonly string[]>> {
-  const baseEnv = omitOwnSecrets(process.env, dataFolder);
-  // A person signs in to one server at a time.
-  let signedIn: Promise<unknown> = Promise.resolve();
-  const probe = async (server: McpServer): Promise<readonly string[]> => {
-    const tools = await probeServer(server, project, dataFolder).catch(async (error: unknown) => {
-      if (!errorMessage(error).includes(MCP_LOGIN_COMMAND)) throw error;
-      const signIn = (): Promise<void> => signInToServer(server, dataFolder);
-      await (signedIn = signedIn.then(signIn, signIn));
-      return probeServer(server, project, dataFolder);
-    });
-    const changing = tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
-    print(
-      `${server.name}: ${tools.length - changing.length} of ${tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
-    );
-    return changing;
-  };
-  const probed = new Map<string, Promise<readonly string[]>>();
-  const probeOnce = (wrapped: WrappedServer): Promise<readonly string[]> | [] => {
-    if (listReferences(wrapped.launch).some((name) => name.startsWith(EDITOR_VALUE))) {
-      print(`${wrapped.name} was not started, because its editor supplies a value. Its first session reads its tools.`);
-      return [];
-    }
-    const server = { ...resolveServer(wrapped, project, process.env), baseEnv };
-    const key = JSON.stringify(server);
-    const tools = probed.get(key) ?? probe(server);
-    probed.set(key, tools);
-    return tools;
-  };
-  const working = await Promise.all(
-    servers.map(async (wrapped) => {
-      try {
-        return [[wrapped, await probeOnce(wrapped)] as const];
-      } catch (error) {
-        printFailure(`${wrapped.name} was not wrapped. ${errorMessage(error)}`);
-        return [];
-      }
-    }),
-  );
-  return new Map(working.flat());
 }
 
 function changeFile(plan: Plan, earlier: WrappedFile | undefined, { project, dataFolder }: Folders): void {

@@ -3,12 +3,11 @@ import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
-import { formatTwoColumns } from '../../policy/plain-text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { currentUser } from '../access/current-user.ts';
-import { findMissingStorePath } from '../access/store.ts';
+import { createStoreForHooks, findMissingStorePath } from '../access/store.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
-import { printAnswer, printToStderr } from '../output.ts';
+import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { formatBytes } from './bytes.ts';
 import type { Manifest } from './manifest.ts';
 import type { Restored } from './restore-backup.ts';
@@ -28,6 +27,8 @@ export function addBackupCommand(program: Command): void {
     )
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const [config, folder] = [readLocalConfig(), resolveFolder(given)];
+      // The calls that hooks have saved are copied with the data folder.
+      await createStoreForHooks(config);
       const missing = findMissingStorePath(config);
       if (missing !== undefined)
         throw new CommandError('NothingHere', `No database found at ${missing}.`, {
@@ -36,7 +37,7 @@ export function addBackupCommand(program: Command): void {
       const manifest = await (await import('./create-backup.ts')).createBackup(config, folder);
       const { database, temporal, ledger, files } = manifest;
       printAnswer(json, manifest, () =>
-        formatTwoColumns([
+        formatFields([
           ['backup', folder],
           ['database', database],
           ['temporal', temporal ? 'included' : 'not included; back up its database separately'],
@@ -63,7 +64,7 @@ export function addRestoreCommand(program: Command): void {
       const restored = await restoreBackup(readLocalConfig(), resolveFolder(given), currentUser(undefined));
       const { createdAt, ledger, held, gap, kept } = restored;
       printAnswer(json, restored, () =>
-        formatTwoColumns([
+        formatFields([
           ['restored', `the backup of ${createdAt}`],
           ['ledger', describeLedger(ledger)],
           ['open runs', String(held.runs)],

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { formatAddress, parseAddress } from '../../config/address.ts';
-import { formatTwoColumns, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
-import { printAnswer } from '../output.ts';
+import { printAnswer, formatFields } from '../output.ts';
 import { fetchReadiness } from './fetch-readiness.ts';
 
 const PAGE = 'http://127.0.0.1:8320';
@@ -18,7 +18,7 @@ export function addHealthCommand(program: Command): void {
       const readiness = await fetchReadiness(toBaseUrl(given ?? (process.env['MANDATE_HEALTH'] || PAGE)));
       const rows = Object.entries(readiness.checks).map(([name, isOk]) => [name, isOk ? 'ok' : 'failed'] as const);
       const stop = readiness.stoppedItself && 'by Mandate itself. See why with: mandate paused';
-      printAnswer(json, readiness, () => formatTwoColumns([...rows, ['stopped', stop]]));
+      printAnswer(json, readiness, () => formatFields([...rows, ['stopped', stop]]));
       process.exitCode = readiness.ready ? EXIT.ok : EXIT.failed;
     });
 }

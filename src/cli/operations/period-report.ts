@@ -8,6 +8,7 @@ import { withStore } from '../access/store.ts';
 import { usageError } from '../errors.ts';
 import { formatTable, printAnswer } from '../output.ts';
 import { formatAge, formatDuration, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
+import { toIdCell } from '../ids.ts';
 
 export interface PeriodOptions {
   readonly since: string;
@@ -74,7 +75,8 @@ export function toCsv({ people, kinds, open }: PeriodReport): string {
 }
 
 function toText({ since, until, people, kinds, open }: PeriodReport): string {
-  const head = ['approved', 'rejected', 'median time', 'longest'];
+  const head = ['approved', 'rejected', { text: 'median time', short: 'median' }, 'longest'];
+  const byTimeout = { text: 'approved by timeout', short: 'by timeout' };
   const cells = ({ approved, rejected, medianSeconds, longestSeconds }: DecisionCounts): string[] => [
     String(approved),
     String(rejected),
@@ -84,7 +86,7 @@ function toText({ since, until, people, kinds, open }: PeriodReport): string {
   const byKind = kinds.map((row) => [row.kind, ...cells(row), String(row.expired), String(row.approvedByTimeout)]);
   const items = open.map(({ type, id, kind, title, since: began, detail }) => [
     type,
-    id,
+    toIdCell(id),
     kind,
     formatAge(began),
     title,
@@ -93,7 +95,7 @@ function toText({ since, until, people, kinds, open }: PeriodReport): string {
   return [
     `From ${formatLocalTime(since)} to ${formatLocalTime(until)}`,
     `Decisions by person\n${formatTable(['person', 'kind', ...head], byPerson, 'None.')}`,
-    `Decisions and expiries by kind\n${formatTable(['kind', ...head, 'expired', 'approved by timeout'], byKind, 'None.')}`,
+    `Decisions and expiries by kind\n${formatTable(['kind', ...head, 'expired', byTimeout], byKind, 'None.')}`,
     `Open now\n${formatTable(['type', 'id', 'kind', 'age', 'title', 'detail'], items, 'Nothing.')}`,
   ].join('\n\n');
 }

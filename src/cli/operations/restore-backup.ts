@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestFile } from '../../activities/artifact-store.ts';
-import { isTemporalConfigured, type Config } from '../../config/config.ts';
+import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -11,9 +11,10 @@ import { withFileLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';
 import { migrate } from '../../store/database/migrate.ts';
 import { readGap } from '../../store/gaps.ts';
-import { openDatabase } from '../../store/open.ts';
+import { openDatabase, openStore } from '../../store/open.ts';
 import { holdOpenWork } from '../../store/operations/hold-open-work.ts';
 import { findLoadObstacle, loadSnapshot, withSnapshot } from '../../store/operations/snapshot.ts';
+import { errorMessage } from '../../contract/text.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
@@ -56,7 +57,13 @@ export async function restoreBackup(config: Config, folder: string, by: string):
       await rm(staging, { recursive: true, force: true });
       const created: string[] = [];
       try {
-        return await install({ folder, manifest, staging, dataFolder, target, by, created });
+        const restored = await install({ folder, manifest, staging, dataFolder, target, by, created });
+        await stopHooks(config).catch((error: unknown) =>
+          printToStderr(
+            `The hooks do not know that everything is stopped until Mandate starts: ${errorMessage(error)}`,
+          ),
+        );
+        return restored;
       } catch (cause) {
         // The restore of another backup would keep these files.
         for (const file of created) await rm(file, { force: true });
@@ -72,6 +79,16 @@ export async function restoreBackup(config: Config, folder: string, by: string):
     });
   } finally {
     await target?.close();
+  }
+}
+
+/** The hooks' copy of the stops is that of the backup, or of the lost database. */
+async function stopHooks(config: Config): Promise<void> {
+  const store = await openStore(getStoreLocation(config));
+  try {
+    await store.hookCopy.takeOver();
+  } finally {
+    await store.close();
   }
 }
 

@@ -50,6 +50,21 @@ export async function listApprovalRules(config: Config): Promise<KindRule[]> {
 
 /** Formats the rules, with one entry for all kinds that have the same requirements. */
 export function formatApprovalRules(rules: readonly KindRule[], { approvalRules }: Config): string {
+  return [
+    formatKinds(rules),
+    '',
+    wrapText('', Object.keys(approvalRules).length === 0 ? `${NO_RULES} ${WHO}` : WHO),
+    ...(Object.keys(approvalRules).some(isToolSubject) ? [wrapText('', HOOKS)] : []),
+  ].join('\n');
+}
+
+/** Formats only the rules that the operator has set. Returns an empty text without any. */
+export function formatConfiguredRules(rules: readonly KindRule[]): string {
+  const configured = rules.filter(({ where }) => where.some((place) => !place.endsWith('(default)')));
+  return configured.length === 0 ? '' : formatKinds(configured);
+}
+
+function formatKinds(rules: readonly KindRule[]): string {
   const kindsByText = new Map<string, string[]>();
   for (const rule of rules) {
     const text = listRequirements(rule).join('; ');
@@ -62,9 +77,6 @@ export function formatApprovalRules(rules: readonly KindRule[], { approvalRules 
       wrapList('  ', kinds.map(escapeControls)),
       wrapText('      ', escapeControls(text)),
     ]),
-    '',
-    wrapText('', Object.keys(approvalRules).length === 0 ? `${NO_RULES} ${WHO}` : WHO),
-    ...(Object.keys(approvalRules).some(isToolSubject) ? [wrapText('', HOOKS)] : []),
   ].join('\n');
 }
 

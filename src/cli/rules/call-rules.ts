@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
-import type { HookRules } from '../../judge/hook/faults.ts';
+import { explainGoneFile, type HookRules } from '../../judge/hook/faults.ts';
 import { describeMeaning } from '../../judge/line-conflicts.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { describeBudget, listBudgets } from '../../judge/budget.ts';
@@ -15,9 +15,10 @@ import { escapeControls } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { abbreviateNameList, colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
-import { wrapList, wrapText } from '../wrap-text.ts';
+import { wrapList, wrapText, fitText } from '../wrap-text.ts';
 import { findSourceOfNewKey, readRulesInForce, type LoadedSource } from './agent-rules.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
+import { countText } from '../../policy/review/phrases.ts';
 
 /** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key. */
 type Scope = 'project' | 'tools';
@@ -56,14 +57,21 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
     source?.kind !== 'applied' && (source?.file ?? undefined) === file;
   const describe = (appliesTo: readonly Scope[], source: LoadedSource | undefined): CallRules => {
     const isProject = appliesTo.includes('project');
-    const loaded = isProject ? loadHookRules(project, config.dataFolder) : (source?.loaded ?? { rules: DEFAULT_RULES });
+    const loaded: HookRules = isProject
+      ? loadHookRules(project, config.dataFolder)
+      : (source?.loaded ?? { rules: DEFAULT_RULES });
+    const gone = loaded.goneFile === undefined ? undefined : explainGoneFile(loaded.goneFile);
     const name = isProject ? file : (source?.file ?? undefined);
     const agents = inForce.agents.filter((each) => (isProject ? isProjects(each.source) : isSame(each.source, source)));
     return {
       ...toCallRules(appliesTo, name, loaded),
       source: isProject ? undefined : describeSource(source),
       agents: agents.map(({ agent }) => agent),
-      warnings: [...(isProject && misnamed ? [misnamed] : []), ...listFindings(basename(name ?? RULES_FILE), loaded)],
+      warnings: [
+        ...(gone ? [`${gone.detail}; ${gone.todo}`] : []),
+        ...(isProject && misnamed ? [misnamed] : []),
+        ...listFindings(basename(name ?? RULES_FILE), loaded),
+      ],
     };
   };
   const sources = [findSourceOfNewKey(inForce), ...inForce.agents.map(({ source }) => source)];
@@ -116,8 +124,19 @@ function isOverridden(line: RuleLine, lines: readonly RuleLine[]): boolean {
 
 /** Formats the rules in the order of the file. Without `isDetailed`, built-in rules are only named. */
 export function formatCallRules(files: readonly CallRules[], isDetailed: boolean): string {
-  const hint = `Test a call with: mandate judge 'COMMAND'${isDetailed ? '' : '\nExplain the built-in rules with: mandate rules --calls'}`;
-  return [...files.map((each) => formatFile(each, isDetailed)), hint].join('\n\n');
+  return files.map((each) => formatFile(each, isDetailed)).join('\n\n');
+}
+
+/** Names the agents that follow other rules than this project's, and says whether those need attention. */
+export function summarizeOtherRules(files: readonly CallRules[]): string[] {
+  const agents = files.flatMap((each) => each.agents);
+  const problems = files.flatMap(({ mistakes, warnings }) => [...mistakes, ...warnings]).length;
+  const ofNewKey = files.find((each) => each.agents.length === 0 && each.file !== null)?.source;
+  return [
+    agents.length > 0 && `Agents with other rules: ${abbreviateNameList(agents)}.`,
+    ofNewKey !== undefined && `Rules for a new key: ${ofNewKey}.`,
+    problems > 0 && `The other rules have ${countText(problems, 'problem')}.`,
+  ].flatMap((text) => (text === false ? [] : [wrapText('', escapeControls(text))]));
 }
 
 const TITLES = { project: 'calls of coding agents and MCP servers', tools: 'tools of your own agents' } as const;
@@ -153,9 +172,9 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
     note,
   ];
   return [
-    `${colors.bold(`Rules for ${title}`)}: ${source}`,
-    ...mistakes.map((text) => `  ${colors.red('mistake')}  ${escapeControls(text)}`),
-    ...warnings.map((text) => `  ${colors.yellow('warning')}  ${escapeControls(text)}`),
+    fitText('', `${colors.bold(`Rules for ${title}`)}: ${source}`),
+    ...mistakes.map((text) => fitText(`  ${colors.red('mistake')}  `, escapeControls(text))),
+    ...warnings.map((text) => fitText(`  ${colors.yellow('warning')}  `, escapeControls(text))),
     ...own.flatMap(formatLine),
     ...(builtIn.length === 0 ? [] : ['Built-in rules']),
     ...(isDetailed ? builtIn.flatMap(formatLine) : listNames(builtIn)),
@@ -179,7 +198,7 @@ function formatLine(line: RuleLine): string[] {
     because ?? (kind === 'rule' && verdict !== 'allow' && RULES[text as RuleName].because),
   ].filter((detail) => typeof detail === 'string');
   return [
-    `${formatLabel(verdict)}${kind === 'rule' ? '' : `${kind}: `}${escapeControls(describeLine(line))}`,
+    fitText(`${formatLabel(verdict)}${kind === 'rule' ? '' : `${kind}: `}`, escapeControls(describeLine(line))),
     ...(details.length === 0 ? [] : [colors.dim(wrapText(' '.repeat(11), escapeControls(details.join('; '))))]),
   ];
 }

@@ -9,6 +9,7 @@ import { createReplay, type Candidate, type ReplayReport } from './replay.ts';
 import { readPastCalls } from '../../rules/view.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withOptionalStore } from '../access/store.ts';
+import { fitText } from '../wrap-text.ts';
 
 interface ReplayOptions {
   readonly days: number;
@@ -101,11 +102,14 @@ export function replayText(report: RecordedReport, days: number): string {
         : []),
       ...(failedLookUps > 0 ? formatGroup(failedLookUps, 'failed: the look-up of the context has failed') : []),
     );
-  return lines.map(escapeControls).join('\n');
+  return lines.join('\n');
 }
 
 function formatGroup(count: number, text: string, example?: string): string[] {
-  return [`${String(count).padStart(5)} ${text}`, ...(example === undefined ? [] : [`      such as ${example}`])];
+  return [
+    fitText(`${String(count).padStart(5)} `, escapeControls(text)),
+    ...(example === undefined ? [] : [fitText('      such as ', escapeControls(example))]),
+  ];
 }
 
 function nameRule(rule: string): string {

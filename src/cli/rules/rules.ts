@@ -2,10 +2,11 @@ import type { Command } from 'commander';
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
 import { printAnswer } from '../output.ts';
-import { formatApprovalRules, listApprovalRules } from './approval-rules.ts';
-import { formatCallRules, listCallRules } from './call-rules.ts';
+import { formatApprovalRules, listApprovalRules, formatConfiguredRules } from './approval-rules.ts';
+import { formatCallRules, listCallRules, summarizeOtherRules } from './call-rules.ts';
 
 interface RulesOptions {
+  readonly all?: boolean;
   readonly calls?: boolean;
   readonly json?: boolean;
 }
@@ -13,7 +14,8 @@ interface RulesOptions {
 export function addRulesCommand(program: Command): void {
   program
     .command('rules')
-    .description('show all rules that apply in this folder')
+    .description('show the rules that apply in this folder')
+    .option('--all', "also show other agents' rules and the default approval rules, as in a pipe")
     .option('--calls', 'show only the rules for calls, and explain each built-in rule')
     .option('--json', 'print the approval rules as one JSON document; with --calls, the rules for calls')
     .addHelpText(
@@ -25,18 +27,39 @@ action. They are in the file that MANDATE_CONFIG names.
 
 Examples:
   mandate rules
+  mandate rules --all
   mandate rules --calls --json
   MANDATE_CONFIG=mandate.yaml mandate rules`,
     )
     .action(printRules);
 }
 
-async function printRules({ calls = false, json = false }: RulesOptions): Promise<void> {
+const TEST_HINT = "Test a call with: mandate judge 'COMMAND'";
+const CALLS_HINT = 'Explain the built-in rules with: mandate rules --calls';
+
+async function printRules({ all = false, calls = false, json = false }: RulesOptions): Promise<void> {
   const config = readConfig(process.env);
   const callRules = await listCallRules(config);
-  if (calls) return printAnswer(json, callRules, () => formatCallRules(callRules, true));
+  const isBrief = !all && process.stdout.isTTY;
+  const shown = isBrief ? callRules.slice(0, 1) : callRules;
+  const others = summarizeOtherRules(callRules.slice(shown.length));
+  if (calls) {
+    const rest = others.length === 0 ? [] : [...others, 'Show all rules for calls with: mandate rules --calls --all'];
+    return printAnswer(json, callRules, () => joinParts([formatCallRules(shown, true)], [TEST_HINT, ...rest]));
+  }
   const approvalRules = await listApprovalRules(config);
-  return printAnswer(json, approvalRules, () =>
-    [formatCallRules(callRules, false), formatApprovalRules(approvalRules, config)].join('\n\n'),
-  );
+  return printAnswer(json, approvalRules, () => {
+    const files = formatCallRules(shown, false);
+    if (!isBrief) return joinParts([files], [TEST_HINT, CALLS_HINT], [formatApprovalRules(approvalRules, config)]);
+    const allHint = `Show ${others.length === 0 ? '' : 'the other rules and '}all approval rules with: mandate rules --all`;
+    return joinParts([files], [formatConfiguredRules(approvalRules)], [...others, allHint, CALLS_HINT, TEST_HINT]);
+  });
+}
+
+/** Joins paragraphs, each of which is a list of lines. */
+function joinParts(...parts: readonly (readonly string[])[]): string {
+  return parts
+    .map((lines) => lines.join('\n'))
+    .filter((text) => text !== '')
+    .join('\n\n');
 }

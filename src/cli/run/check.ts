@@ -38,7 +38,9 @@ export function addCheckPipelineCommand(program: Command): void {
               'To ask people then, add to the agent in the pipeline: budget: { overseer: { approvers: [{ id: PERSON }] } }',
           );
         }
-        if (stage.kind !== 'agent' || stage.agent.repeatable || !stage.actions.some(needsApproval)) continue;
+        // A coding agent continues its session after a crash.
+        if (stage.kind !== 'agent' || stage.agent.adapter !== 'command') continue;
+        if (stage.agent.repeatable || !stage.actions.some(needsApproval)) continue;
         printToStderr(
           `${escapeControls(stage.name)}: the program of agent ${escapeControls(stage.agent.id)} never starts twice, not even if it dies while waiting for decisions. ` +
             'If the program can safely repeat its work, add to the agent in the pipeline: repeatable: true',

@@ -9,6 +9,8 @@ import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatMoment, formatDuration, localizeTimes } from '../times.ts';
 import type { LiveRun } from './live-run.ts';
+import { readWidth } from '../text-width.ts';
+import { fitText } from '../wrap-text.ts';
 
 /**
  * Formats an event on one line, after the age of the run. Returns undefined for events that only programs need. A brief
@@ -20,7 +22,7 @@ export function eventText(event: RunEvent, run: LiveRun, isBrief = false): strin
   const text = described && localizeTimes(described);
   if (text === undefined || isBrief) return text;
   const age = formatDuration(Date.parse(event.time) - Date.parse(run.startedAt || event.time));
-  return `${colors.dim(age.padStart(8))}  ${text}`;
+  return fitText(`${colors.dim(age.padStart(8))}  `, text, readWidth(process.stderr));
 }
 
 /** Returns whether the result of the run, or the review, repeats an event. */

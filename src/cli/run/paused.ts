@@ -4,7 +4,7 @@ import { describePausedScope } from '../../policy/pause.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { formatLocalTime } from '../times.ts';
+import { toTimeCell } from '../times.ts';
 
 export function addPausedCommand(program: Command): void {
   program
@@ -25,7 +25,7 @@ function pausesText(pauses: readonly PauseView[]): string {
   const rows = pauses.map((pause) => [
     describePausedScope(pause),
     pause.by,
-    formatLocalTime(pause.since),
+    toTimeCell(pause.since),
     pause.reason,
     pause.resume,
   ]);

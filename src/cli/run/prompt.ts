@@ -9,9 +9,10 @@ import type { RequestDetails } from '../approval/request-view.ts';
 import { diffLines, fitsInto, requestViewText, reviewText, type Layout } from '../approval/review-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { HOW_TO_DECIDE, readAfterWord, readTypedDecision, type DecisionOrProblem } from './typed-lines.ts';
+import { readWidth } from '../text-width.ts';
 
 // The evidence above a longer diff would scroll out of sight.
-const LAYOUT: Layout = { colors, maxRows: 60, more: 'Type "diff" to print it.' };
+const LAYOUT: Layout = { colors, maxRows: 60, more: 'Type "diff" to print it.', width: Infinity };
 
 interface PromptOptions {
   readonly isBrief: boolean;
@@ -22,7 +23,7 @@ interface PromptOptions {
 /** Formats a request with the answers that the user can type. The usual requests of a task have a brief form. */
 export function promptText(view: RequestDetails, { isBrief, link, place }: PromptOptions): string {
   const { item } = view;
-  const layout = { ...LAYOUT, link };
+  const layout = { ...LAYOUT, link, width: readWidth(process.stderr) };
   const brief = isBrief && item.context['nonDelegable'] === undefined ? briefText(view, layout) : undefined;
   if (brief !== undefined) return brief;
   return [
@@ -59,8 +60,9 @@ function pushQuestion({ action: { target, payload } }: InboxItem): string {
   const title = (payload['pullRequest'] as JsonObject | undefined)?.['title'];
   const pull = payload['pullRequest'] === undefined ? '' : `, and open the pull request ${JSON.stringify(title ?? '')}`;
   const { branch, remote } = target as Readonly<Record<string, string>>;
+  const commit = payload['merges'] === undefined ? 'commit' : 'merge commit';
   if (payload['isFollowUp'] === true)
-    return escapeControls(`Add a commit to ${branch} of ${remote}${pull && `${pull} if it has none`}?`);
+    return escapeControls(`Add a ${commit} to ${branch} of ${remote}${pull && `${pull} if it has none`}?`);
   return escapeControls(`Push ${branch} to ${remote}${pull}?`);
 }
 

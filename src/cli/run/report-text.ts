@@ -8,16 +8,19 @@ import { isInsideStage } from '../../policy/run/stage-paths.ts';
 import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { abbreviateNameList, colors, formatTable } from '../output.ts';
 import { formatDuration, formatLocalTime } from '../times.ts';
+import { fitText } from '../wrap-text.ts';
 
 /** Formats the whole report. */
 export function reportText(report: RunReport): string {
   const runId = escapeControls(report.runId);
   return [
-    headline(report),
+    fitText('', headline(report)),
     ...createReportTables(report, formatLocalTime).map(tableText),
-    ...omittedEntriesHint(report),
-    ...failedStageLogsHint(report),
-    `Hash of the run's last ledger entry: ${report.ledgerHead}\nPrint the report as Markdown: mandate report ${runId} --format markdown\nVerify the run's ledger entries: mandate ledger verify --run ${runId}`,
+    ...[...omittedEntriesHint(report), ...failedStageLogsHint(report)].map((hint) => fitText('', hint)),
+    fitText(
+      '',
+      `Hash of the run's last ledger entry: ${report.ledgerHead}\nPrint the report as Markdown: mandate report ${runId} --format markdown\nVerify the run's ledger entries: mandate ledger verify --run ${runId}`,
+    ),
   ].join('\n\n');
 }
 

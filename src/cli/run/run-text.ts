@@ -1,8 +1,8 @@
 import type { RunView } from '../../client.ts';
-import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { actionStatusText } from '../../policy/dispatch/status-text.ts';
-import { formatTable } from '../output.ts';
+import { formatTable, formatFields } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
 import { activityText } from './activity-text.ts';
 
@@ -11,7 +11,7 @@ export function runText(run: RunView): string {
   const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects } = run;
   const isWaiting = run.isWaiting === true && status === 'running';
   const isIdle = isWaiting && stages.filter((stage) => stage.status === 'running').length === 1;
-  const summary = formatTwoColumns([
+  const summary = formatFields([
     ['run', escapeControls(runId)],
     ['pipeline', escapeControls(pipeline)],
     ['status', isWaiting ? 'waiting for people' : phase === undefined ? status : `${status} (${phase})`],

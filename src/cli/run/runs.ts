@@ -2,11 +2,13 @@ import { Option, type Command } from 'commander';
 import type { RunReport } from '../../client.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';
-import { resolveId } from '../ids.ts';
+import { resolveId, toIdCell } from '../ids.ts';
 import { sessionsTable } from './sessions.ts';
-import { formatDuration, formatLocalTime } from '../times.ts';
+import { formatDuration, toTimeCell } from '../times.ts';
 import { reportMarkdown, reportText } from './report-text.ts';
 import { usageError } from '../errors.ts';
+import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
+import { readConfig } from '../../config/config.ts';
 
 interface RunsOptions {
   readonly limit: number;
@@ -32,22 +34,31 @@ export function addRunsCommand(program: Command): void {
         // Programs that read the JSON expect only runs.
         sessions: json ? [] : await mandate.agentSessions({ limit }),
       }));
+      const tasks = json ? undefined : await readTaskNames(runs.map(({ runId }) => runId));
       const rows = runs.map(({ runId, pipeline, status, isWaiting, phase = '', startedAt, endedAt }) => [
-        runId,
-        pipeline,
+        toIdCell(runId),
+        tasks?.get(runId) ?? pipeline,
         ...(isWaiting === true && status === 'running' ? ['waiting', ''] : [status, phase]),
-        formatLocalTime(startedAt),
+        toTimeCell(startedAt),
         formatDuration((endedAt === undefined ? Date.now() : Date.parse(endedAt)) - Date.parse(startedAt)),
       ]);
       printAnswer(json, runs, () => {
         const runsTable = formatTable(
-          ['run', 'pipeline', 'status', 'phase', 'started', 'duration'],
+          ['run', tasks?.size ? 'task or pipeline' : 'pipeline', 'status', 'phase', 'started', 'duration'],
           rows,
           'No runs. Start one with: mandate run PIPELINE',
         );
         return sessions.length === 0 ? runsTable : `${runsTable}\n\n${sessionsTable(sessions)}`;
       });
     });
+}
+
+/** Returns the project and the first line of each task by its run, for a terminal on the machine of the database. */
+async function readTaskNames(runIds: readonly string[]): Promise<ReadonlyMap<string, string> | undefined> {
+  if (!process.stdout.isTTY || !hasAccessToWorkersStore(readConfig(process.env))) return undefined;
+  const names = await withStore((store) => store.runs.readNames(runIds));
+  const tasks = [...names].filter(([, { isTask }]) => isTask);
+  return new Map(tasks.map(([id, { project, title }]) => [id, project === undefined ? title : `${project}: ${title}`]));
 }
 
 const FORMATS = {

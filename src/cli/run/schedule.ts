@@ -1,9 +1,9 @@
 import { Option, type Command } from 'commander';
 import type { Schedule, ScheduleView, WhenBusy } from '../../client.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
-import { printAnswer, formatTable } from '../output.ts';
+import { printAnswer, formatTable, formatFields } from '../output.ts';
 import { connectToRunningServer, withMandate } from '../access/connect.ts';
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
@@ -174,7 +174,7 @@ async function printSchedule(name: string, { json = false }: Shown): Promise<voi
 
 function scheduleText(schedule: ScheduleView): string {
   const { name, pipeline, cron, timeZone, nextRuns, paused, whenBusy, running, skipped, lastRun } = schedule;
-  return formatTwoColumns([
+  return formatFields([
     ['schedule', escapeControls(name)],
     ['pipeline', escapeControls(pipeline)],
     ['cron', `${escapeControls(cron)}, ${escapeControls(timeZone)}`],

@@ -1,5 +1,8 @@
+import { readWidth } from '../text-width.ts';
+import { shortenLine } from '../wrap-text.ts';
+
 const CLEAR_BELOW = '\r\u001b[J';
-// The terminal cuts long lines, because only it knows the width of characters.
+// A line that wraps, such as while the window shrinks, would not be erased.
 const [NO_WRAP, WRAP] = ['\u001b[?7l', '\u001b[?7h'];
 // Durations are shown in seconds.
 const REDRAW_MS = 1_000;
@@ -77,7 +80,8 @@ export class Screen {
   private paint(): void {
     if (!this.isTerminal) return;
     this.drawn = this.picture();
-    if (this.drawn.length > 0) process.stderr.write(`${NO_WRAP}${this.drawn.join('\n')}\n${WRAP}`);
+    const lines = this.drawn.map((line) => shortenLine(line, readWidth(process.stderr)));
+    if (lines.length > 0) process.stderr.write(`${NO_WRAP}${lines.join('\n')}\n${WRAP}`);
     this.prompt().redrawPrompt();
   }
 }

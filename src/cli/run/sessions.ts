@@ -1,17 +1,19 @@
+import { basename } from 'node:path';
 import type { AgentSession, AgentSessionCall, AgentSessionView } from '../../contract/agent/session.ts';
-import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import { displayNameOfAgent, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
 import { callResultText, quoteSession } from '../../policy/approval/agent-call-text.ts';
-import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
-import { formatTable } from '../output.ts';
-import { formatAge, formatLocalTime } from '../times.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { formatTable, formatFields, type Cell } from '../output.ts';
+import { formatAge, formatLocalTime, toTimeCell } from '../times.ts';
+import { shortenId } from '../ids.ts';
 
 export function sessionsTable(sessions: readonly AgentSession[]): string {
   return formatTable(
     ['session', 'folder', 'last call', 'allowed', 'denied', 'asked', 'status'],
     sessions.map(({ sessionId, folder, lastCallAt, allowed, denied, asked, endedAt }) => [
-      sessionId,
-      folder,
-      formatLocalTime(lastCallAt),
+      toSessionCell(sessionId),
+      { text: folder, short: basename(folder) },
+      toTimeCell(lastCallAt),
       String(allowed),
       String(denied),
       String(asked),
@@ -21,11 +23,17 @@ export function sessionsTable(sessions: readonly AgentSession[]): string {
   );
 }
 
+function toSessionCell(sessionId: string): Cell {
+  const short = formatShortSessionId(sessionId);
+  // A name that a program has chosen must be typed whole.
+  return { text: sessionId, short: /^\S+ \S{8}$/.test(short) && short.length < sessionId.length ? short : sessionId };
+}
+
 /** Formats a session with its calls and their results. */
 export function sessionText(session: AgentSessionView): string {
   const { sessionId, client, folder, startedAt, endedAt, lastCallAt, allowed, denied, asked, approved, calls } =
     session;
-  const summary = formatTwoColumns([
+  const summary = formatFields([
     ['session', escapeControls(sessionId)],
     ['agent', escapeControls(displayNameOfAgent(client))],
     ['folder', folder === '' ? undefined : escapeControls(folder)],
@@ -56,7 +64,7 @@ function callsTable(calls: readonly AgentSessionCall[]): string {
   return formatTable(
     ['time', 'result', 'rule', 'call', ...(hasOutput ? ['output'] : [])],
     calls.map((call) => [
-      formatLocalTime(call.time),
+      toTimeCell(call.time),
       resultCell(call),
       call.rule,
       call.call,
@@ -66,6 +74,8 @@ function callsTable(calls: readonly AgentSessionCall[]): string {
   );
 }
 
-function resultCell(call: AgentSessionCall): string {
-  return call.status === 'pending' ? `mandate approve ${call.requestId ?? ''}` : callResultText(call).toLowerCase();
+function resultCell(call: AgentSessionCall): Cell {
+  if (call.status !== 'pending') return callResultText(call).toLowerCase();
+  const { requestId = '' } = call;
+  return { text: `mandate approve ${requestId}`, short: `mandate approve ${shortenId(requestId)}` };
 }

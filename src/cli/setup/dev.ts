@@ -9,20 +9,21 @@ import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer, type DevServer } from '../../dev/environment.ts';
 import { readSharingState } from '../../dev/sharing.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
-import { quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 import { warnAboutStop } from '../access/reader.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { endOnDemand } from '../agent/on-demand.ts';
 import { releaseServerStart } from '../agent/start-in-background.ts';
 import { CommandError, usageError } from '../errors.ts';
-import { printAnswer, printToStderr } from '../output.ts';
+import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
 import { createPageLink, startApproverPage, type RunningPage } from './serve.ts';
 import { chooseSharing, DEFAULT_LISTEN, requireSharing, TLS_ADVICE } from './share.ts';
 import { startDetached } from './start-detached.ts';
-import { waitUntilIdle } from './wait-until-idle.ts';
+import { createUsageWatch } from './wait-until-idle.ts';
 
 interface DevOptions {
   readonly idleTimeout?: string;
@@ -100,7 +101,8 @@ async function runDevServer(options: DevOptions): Promise<void> {
     exitWhenNpmEnds();
     const signals = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
     const { page: port } = await reserveStablePorts(config.dataFolder, ['page']);
-    const page = await startApproverPage(environment, config, `127.0.0.1:${port}`);
+    const usage = createUsageWatch(config);
+    const page = await startApproverPage(environment, config, `127.0.0.1:${port}`, usage.onServed);
     try {
       await printAddresses({ ...environment, pid: process.pid }, page.shown, config, options);
       const { createMandate } = await import('../../client.ts');
@@ -109,7 +111,7 @@ async function runDevServer(options: DevOptions): Promise<void> {
       printToStderr(
         'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
       );
-      const idle = idleMs === undefined ? [] : [waitUntilIdle(mandate, config, idleMs)];
+      const idle = idleMs === undefined ? [] : [usage.waitUntilIdle(mandate, idleMs)];
       await Promise.race([...signals, ...idle, environment.keepRunning?.()]);
       printToStderr('Completing running actions ...');
     } finally {
@@ -123,6 +125,8 @@ async function runDevServer(options: DevOptions): Promise<void> {
 async function detachServer(config: Config, options: DevOptions): Promise<void> {
   // The server runs in the data folder. Keys of format 3 take the rules file of this folder at their first call.
   await startDetached(config, { ...process.env, MANDATE_STARTED_IN: process.cwd() });
+  // A hook may have been starting it at the same time.
+  endOnDemand(config.dataFolder);
   await printRunningAddresses(config, options);
   printToStderr('Mandate runs in the background. Open the page with "mandate open". Stop it with: mandate dev --stop');
 }
@@ -140,6 +144,7 @@ function parseIdleTimeoutMs(text: string): number {
 async function reportRunningServer(config: Config, options: DevOptions): Promise<boolean> {
   if (!(await printRunningAddresses(config, options))) return false;
   releaseServerStart(join(config.dataFolder, HOOK_FOLDER));
+  if (options.idleTimeout === undefined) endOnDemand(config.dataFolder);
   if (options.listen !== undefined) return true;
   printToStderr(
     'Mandate is already running. To apply changed settings, stop it with "mandate dev --stop" and start it again.',
@@ -181,7 +186,7 @@ async function printAddresses(
     ['data folder', dataFolder],
   ] as const;
   const shown = { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn, shared }) };
-  printAnswer(json, shown, () => formatTwoColumns(detach ? rows : [...rows, ...details]));
+  printAnswer(json, shown, () => formatFields(detach ? rows : [...rows, ...details]));
   if (error !== undefined) printToStderr(error);
   if (listen === false) printToStderr('Other machines cannot reach the page.');
   if (shared === undefined) return;

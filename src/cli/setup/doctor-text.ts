@@ -1,6 +1,6 @@
 import { escapeControls } from '../../policy/plain-text.ts';
 import { colors } from '../output.ts';
-import { wrapList } from '../wrap-text.ts';
+import { wrapList, fitText } from '../wrap-text.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
 // Every installation has these checks. The others confirm something that the user has set up, so they keep their line.
@@ -51,8 +51,8 @@ function summarize(failures: number, warnings: number): string {
 
 function formatFinding({ check, status, detail, todo }: Diagnosis): string {
   const mark = { ok: colors.green('ok  '), warn: colors.yellow('warn'), fail: colors.red('fail') }[status];
-  const fix = todo === undefined ? '' : `\n      fix: ${escapeControls(todo)}`;
-  return `${mark}  ${check.padEnd(18)}  ${escapeControls(detail)}${fix}`;
+  const fix = todo === undefined ? '' : `\n${fitText('      fix: ', escapeControls(todo))}`;
+  return fitText(`${mark}  ${check.padEnd(18)}  `, escapeControls(detail)) + fix;
 }
 
 function listNames(label: string, findings: readonly Diagnosis[]): string[] {

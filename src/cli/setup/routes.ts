@@ -3,7 +3,7 @@ import { listChannelNames, type ChannelSettings } from '../../activities/notific
 import { readConfig } from '../../config/config.ts';
 import { isForApprovers, NotificationClass, RouteName } from '../../contract/notification.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';
-import { formatLocalTime } from '../times.ts';
+import { toTimeCell } from '../times.ts';
 import { withStore } from '../access/store.ts';
 
 interface RouteLine {
@@ -42,7 +42,7 @@ async function printNotificationRoutes(json: boolean): Promise<void> {
         route,
         channels.join(', ') || 'none',
         version > 0 ? String(version) : configured[route] === undefined ? 'default' : 'file',
-        changedAt === undefined ? '' : formatLocalTime(changedAt),
+        changedAt === undefined ? '' : toTimeCell(changedAt),
         changedBy ?? '',
       ]),
       'No routes.',

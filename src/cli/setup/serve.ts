@@ -11,13 +11,16 @@ import { INVITATION } from '../../contract/approval/principal.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findEnvironment, type TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
-import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import type { AgentRules } from '../../rules/agent-rules.ts';
 import { isInvitationAlive } from '../../policy/approval/default-approvers.ts';
+import type { ServedRequest } from '../../server/routes.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
+import { followLocalCalls } from '../agent/import-calls.ts';
+import { saveServerSettings } from '../agent/server-settings.ts';
 import { CommandError, usageError } from '../errors.ts';
-import { printAnswer, printToStderr } from '../output.ts';
+import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
@@ -57,7 +60,7 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
   }
   const page = await startApproverPage(environment, config, listen);
   try {
-    printAnswer(json, page.shown, () => formatTwoColumns(Object.entries(page.shown)));
+    printAnswer(json, page.shown, () => formatFields(Object.entries(page.shown)));
     exitWhenNpmEnds();
     await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   } finally {
@@ -77,6 +80,7 @@ export async function startApproverPage(
   environment: TemporalEnvironment,
   config: Config,
   listen: string,
+  onServed?: (request: ServedRequest) => void,
 ): Promise<RunningPage> {
   const { client, source } = environment;
   const { createMandate } = await import('../../client.ts');
@@ -118,7 +122,6 @@ export async function startApproverPage(
     const hookSecret = sharedSecret ?? randomUUID();
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
     const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
-    const { importLocalCalls } = await import('../agent/local-calls.ts');
     const metrics =
       config.metrics &&
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
@@ -151,6 +154,8 @@ export async function startApproverPage(
     const recheck = async (): Promise<void> => {
       invited = await readInvited(store);
       await calls.recheck();
+      // With PostgreSQL, other machines change stops too.
+      await store.hookCopy.refresh();
     };
     const rechecking = runInBackground(recheck, () => undefined, RECHECK_EVERY_MS);
     cleanUps.push(() => rechecking.stop());
@@ -159,7 +164,10 @@ export async function startApproverPage(
     const mcp = createMcpEntrance({ store, calls, limits, log, dataFolder: config.dataFolder, env: process.env });
     const options = {
       temporal: environment,
-      onServed: metrics?.onServed,
+      onServed(request: ServedRequest) {
+        metrics?.onServed(request);
+        onServed?.(request);
+      },
       traces: (await loadExtensions(config)).traces,
       loadRules: rules.load,
       calls,
@@ -201,10 +209,10 @@ export async function startApproverPage(
     // At its own address, this server has answered for one that was killed.
     if (sharedSecret !== undefined && (announced === undefined || announced.page === new URL(url).origin)) {
       await mcp.listen(source === 'embedded' && config.databaseUrl === undefined);
-      cleanUps.push(
-        importLocalCalls(hookFolder, store.agentSessions),
-        announceServerToHooks(config.dataFolder, url, hookSecret),
-      );
+      saveServerSettings(hookFolder, config);
+      await store.hookCopy.takeOver();
+      cleanUps.push(await followLocalCalls(config.dataFolder, store.agentSessions));
+      cleanUps.push(announceServerToHooks(config.dataFolder, url, hookSecret));
     }
     return { shown: await createPageLink(page, config, store), close };
   } catch (error) {

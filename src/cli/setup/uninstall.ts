@@ -9,7 +9,7 @@ import { saveSharing } from '../../dev/sharing.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
-import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { RULES_FILE } from '../../rules/file.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
 import { hasTeamHook, listHookFiles, readSettings, type SetupFolders } from '../agent/setup/client-settings.ts';
@@ -19,6 +19,7 @@ import { findStartingServerPid } from '../agent/start-in-background.ts';
 import { confirmChanges } from '../confirm.ts';
 import { unwrapFiles } from '../mcp/unwrap.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
+import { formatFields } from '../output.ts';
 
 export function addUninstallCommand(program: Command): void {
   program
@@ -101,7 +102,7 @@ function printRemains(dataFolder: string, projects: readonly SetupFolders[], los
 }
 
 function printRows(rows: readonly (readonly [string, string])[]): void {
-  const lines = formatTwoColumns(rows.map(([label, text]) => [`  ${label}`, escapeControls(text)]));
+  const lines = formatFields(rows.map(([label, text]) => [`  ${label}`, escapeControls(text)]));
   process.stdout.write(`${lines}\n`);
 }
 

@@ -8,10 +8,10 @@ import { BuiltInKind } from '../../contract/dispatch/kinds.ts';
 import type { StandingApproval } from '../../contract/standing-approval.ts';
 import { MAX_STANDING_DAYS } from '../../policy/standing-approval/admission.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
-import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { resolveId } from '../ids.ts';
-import { printAnswer } from '../output.ts';
+import { printAnswer, formatFields } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { formatMoment, parsePositiveDurationToMs } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
@@ -131,7 +131,7 @@ function printRequestState(
       expiresAt: standingApproval.expiresAt,
     },
     () =>
-      formatTwoColumns([
+      formatFields([
         ['id', mandateId],
         ['allows', escapeControls(standingApprovalText(standingApproval))],
         ['uses', String(standingApproval.maxUses)],

@@ -16,7 +16,7 @@ import { withReader } from '../access/reader.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
-import { formatMoment, formatLocalTime } from '../times.ts';
+import { formatMoment, formatLocalTime, toTimeCell } from '../times.ts';
 import { withStore } from '../access/store.ts';
 import { resolveId } from '../ids.ts';
 
@@ -77,7 +77,7 @@ async function printStandingApprovals({ all = false, json = false }: { all?: boo
         standingApproval.id,
         standingApprovalText(standingApproval),
         `${standingApproval.uses} of ${standingApproval.maxUses}`,
-        formatMoment(standingApproval.expiresAt),
+        { ...toTimeCell(standingApproval.expiresAt), text: formatMoment(standingApproval.expiresAt) },
         standingApproval.grantedBy.join(', '),
         approvalStateText(standingApproval, standingApproval.state),
       ]),

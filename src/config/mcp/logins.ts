@@ -1,7 +1,9 @@
-import { mkdirSync, rmSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OAuthClientInformationMixed, OAuthDiscoveryState } from '@modelcontextprotocol/client';
+import type { McpServer } from '../../contract/mcp.ts';
 import { getMcpPath, readJson } from './files.ts';
 
 /** Longer than a renewal may take. An older lock is that of a killed process. */
@@ -15,14 +17,27 @@ export interface McpLogin {
   readonly discovery: OAuthDiscoveryState;
   readonly client: OAuthClientInformationMixed;
   readonly resource?: string | undefined;
+  /** The scopes that Mandate has asked for. */
+  readonly scope?: string | undefined;
   readonly accessToken?: string | undefined;
   readonly refreshToken?: string | undefined;
   /** A little before the access token expires. */
   readonly renewAtMs?: number | undefined;
 }
 
-export function getLoginFile(dataFolder: string, serverId: string): string {
-  return getMcpPath(dataFolder, 'logins', `${serverId}.json`);
+/** Clients share the login of a server, unless they differ in what it permits: one may be limited to reading. */
+export function getLoginFile(dataFolder: string, { id, launch }: Pick<McpServer, 'id' | 'launch'>): string {
+  const { clientId, scope, resource } = ('url' in launch && launch.oauth) || {};
+  const terms = [clientId, scope, resource];
+  const digest = createHash('sha256').update(JSON.stringify(terms)).digest('hex').slice(0, 12);
+  return getMcpPath(dataFolder, 'logins', terms.some(Boolean) ? `${id}-${digest}.json` : `${id}.json`);
+}
+
+/** Deletes the tokens of a server, whatever their scopes. */
+export function removeLogins(dataFolder: string, serverId: string): void {
+  const folder = getMcpPath(dataFolder, 'logins');
+  for (const name of existsSync(folder) ? readdirSync(folder) : [])
+    if (name.startsWith(serverId) && name.endsWith('.json')) rmSync(join(folder, name), { force: true });
 }
 
 export function readMcpLogin(file: string, url: string): McpLogin | undefined {

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { mapTexts, type Launch, type McpServer } from '../../contract/mcp.ts';
-import { PROJECT_NAME, PROJECT_PATH } from '../../contract/mcp-settings.ts';
+import { DOLLAR_SIGN, PROJECT_NAME, PROJECT_PATH } from '../../contract/mcp-settings.ts';
 import { describeReadError, readRegularFile } from '../../files/read-file.ts';
 import { BadConfiguration } from '../configuration-errors.ts';
 import { getMcpPath, readJson, saveJson } from './files.ts';
@@ -88,7 +88,8 @@ export function resolveServer(wrapped: WrappedServer, project: string, env: Node
       .replaceAll(
         REFERENCE,
         (reference, variable: string, fallback?: string) => env[variable] || (fallback ?? env[variable] ?? reference),
-      );
+      )
+      .replaceAll(DOLLAR_SIGN, () => '$');
   const expanded = addEnvFile(mapTexts(launch, expand), project);
   const base = Object.entries(env).filter(([variable]) => BASE_VARIABLE.test(variable));
   return {

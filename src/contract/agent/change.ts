@@ -29,6 +29,18 @@ export interface Conventions {
   readonly subjects: readonly string[];
 }
 
+/** What an agent is told about the existing branch to which it adds a commit. */
+export interface FollowUp {
+  /** The files in which the branch conflicts with the one that it goes into. */
+  readonly conflicts: readonly string[];
+  /** The task that created the branch. */
+  readonly firstTask?: string;
+}
+
+/** The second parent of a merge commit, and the files that git could not merge by itself. */
+const Merge = z.object({ branch: z.string(), commit: CommitId, conflicts: z.array(z.string()) });
+export type Merge = z.infer<typeof Merge>;
+
 /** The one commit that Mandate makes of an agent's work. */
 export const Change = z.object({
   base: Base,
@@ -48,5 +60,9 @@ export const Change = z.object({
   hooks: z.object({ passed: z.array(z.string()), skipped: z.array(z.string()) }).exactOptional(),
   /** The repository's template for pull requests. */
   template: z.string().exactOptional(),
+  /** Set for a merge commit, whose diff and counts compare it with git's own merge. */
+  merge: Merge.exactOptional(),
+  /** The files in which a follow-up still conflicts with the branch that it goes into. */
+  conflicts: z.array(z.string()).exactOptional(),
 });
 export type Change = z.infer<typeof Change>;

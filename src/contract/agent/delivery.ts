@@ -41,6 +41,8 @@ export const PushPayload = z.strictObject({
   diff: Digest,
   /** Set if the branch exists, and `base` is its tip. */
   isFollowUp: z.literal(true).optional(),
+  /** The second parent of a merge commit: the tip of the branch that a follow-up goes into, when its agent started. */
+  merges: CommitId.optional(),
   pullRequest: PullRequest.optional(),
 });
 export type PushPayload = z.infer<typeof PushPayload>;

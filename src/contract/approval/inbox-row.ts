@@ -57,7 +57,9 @@ export function findProject({ context, action: { target } }: InboxItem): string 
     .find((each) => typeof each === 'string')
     ?.split(/[/:]/)
     .findLast((part) => part !== '');
-  return name && truncate(name.replace(/\.git$/, ''), MAX_NAME);
+  // These name a remote of many projects.
+  if (name === undefined || /^(?:origin|upstream)(?:\.git)?$/.test(name)) return undefined;
+  return truncate(name.replace(/\.git$/, ''), MAX_NAME);
 }
 
 function findWarning({ concern, found, nonDelegable }: InboxItem['context']): string | undefined {

@@ -39,6 +39,8 @@ export const ToolCall = z.strictObject({
   alias: Line.min(1).max(200).optional(),
   /** The model's arguments, always without edits. */
   input: JsonObject,
+  /** How an earlier version of the program described this call. If an action exists for that, it answers the call. */
+  formerly: z.strictObject({ tool: Line.min(1).max(200), input: JsonObject.optional() }).optional(),
   /** Facts from the program, for rules and approvers. They are no part of the identity, and no model reads them. */
   context: CallContext.optional(),
   /** The approvers' changes that were applied to `input` for the look-up of `context`. */

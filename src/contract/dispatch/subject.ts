@@ -1,25 +1,17 @@
 import { TOOL_CALL } from '../call/call.ts';
 import { exceedsGlobLimits } from '../glob.ts';
 import type { JsonObject } from '../json.ts';
-import { matchesTool, splitNames, toServerName } from '../tool-name.ts';
+import { splitNames } from '../tool-name.ts';
 import { isKnownKind } from './kinds.ts';
+import { isSpelledOut, isToolSubject, listMatchingNames, TOOL_PREFIX, toToolSubject } from './tool-subject.ts';
 
 // Limits, pauses and approval rules apply to a subject: a kind of action, or `tool:NAME` for the calls of one tool.
-const PREFIX = 'tool:';
+export { isSpelledOut, isToolSubject, listMatchingNames, toToolSubject };
 
 /** An action, as far as its subject depends on it. */
 export interface Aimed {
   readonly kind: string;
   readonly target?: JsonObject | undefined;
-}
-
-/** Returns the subject of a tool. A tool of an MCP server has one subject behind the gateway and behind a hook. */
-export function toToolSubject(tool: string): string {
-  return `${PREFIX}${toServerName(tool)}`;
-}
-
-export function isToolSubject(subject: string): boolean {
-  return subject.startsWith(PREFIX);
 }
 
 export function subjectOf({ kind, target }: Aimed): string {
@@ -37,25 +29,14 @@ export function isToolPattern(name: string): boolean {
   return /^tool:(?=[^\s\p{C}])\P{C}{1,201}$/u.test(name) && !splitNames(name).some(exceedsGlobLimits);
 }
 
-/** Returns the names that an operator has written for this tool. */
-export function listMatchingNames(names: readonly string[], subject: string): string[] {
-  if (!isToolSubject(subject)) return [];
-  const tool = subject.slice(PREFIX.length);
-  return names.filter(
-    (name) => isToolSubject(name) && (isSpelledOut(name, subject) || matchesTool(name.slice(PREFIX.length), tool)),
-  );
+/** Returns the pattern for a name in an order. The API and the library pass tools on without `tool:`. */
+export function toSubjectPattern(name: string): string {
+  return isToolSubject(name) || isKnownKind(name) ? name : `${TOOL_PREFIX}${name}`;
 }
 
-/** Returns whether a name is the tool's full name, or the start of it and a star. Only such a name relaxes a limit. */
-export function isSpelledOut(name: string, subject: string): boolean {
-  const full = toToolSubject(name.slice(PREFIX.length));
-  return full.endsWith('*') ? subject.startsWith(full.slice(0, -1)) : full === subject;
-}
-
-/** Returns whether a name in an order stands for a subject. The API and the library pass tools on without `tool:`. */
+/** Returns whether a name in an order stands for a subject. */
 export function namesSubject(name: string, subject: string): boolean {
-  const pattern = isToolSubject(name) || isKnownKind(name) ? name : `${PREFIX}${name}`;
-  return name === subject || listMatchingNames([pattern], subject).length > 0;
+  return name === subject || listMatchingNames([toSubjectPattern(name)], subject).length > 0;
 }
 
 /** Returns whether a list of names has one for this subject. The kind `tool_call` stands for all tools. */

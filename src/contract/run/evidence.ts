@@ -43,6 +43,8 @@ export const Evidence = z.object({
   commit: z.object({ message: z.string(), facts: z.array(z.string()).readonly() }).exactOptional(),
   /** What its sandbox was opened for, as sentences. */
   notes: z.array(z.string()).readonly().exactOptional(),
+  /** Which feedback it was given, what it merged and what still conflicts, as sentences. */
+  branchNotes: z.array(z.string()).readonly().exactOptional(),
 });
 export type Evidence = Readonly<z.infer<typeof Evidence>>;
 

@@ -139,6 +139,15 @@ const PlanSettings = z.strictObject({
 
 const GitName = z.string().min(1).max(1_000);
 
+/** What reviewers and CI say about a pull request. */
+const PullRequestFeedback = z.strictObject({
+  /** The page of the pull request. */
+  url: z.string().min(1).max(2_000),
+  /** Files for the agent to read. The review lists their titles. */
+  files: z.array(z.strictObject({ name: Name, title: z.string().min(1), text: z.string() })).max(20),
+});
+export type PullRequestFeedback = z.infer<typeof PullRequestFeedback>;
+
 /** The repository that a coding agent works on, in a clone of its own. */
 export const AgentRepository = z
   .strictObject({
@@ -162,6 +171,8 @@ export const AgentRepository = z
     signoff: z.boolean().optional(),
     /** Whether the checkout's hook `commit-msg` must accept the message. Default: true. */
     hooks: z.boolean().optional(),
+    /** Makes the stage answer a pull request: the agent gets these files, and must resolve a conflict of `branch`. */
+    feedback: PullRequestFeedback.optional(),
   })
   .meta({ id: 'Repository' });
 export type AgentRepository = z.infer<typeof AgentRepository>;

@@ -7,12 +7,18 @@ const NAMESPACES = 'namespace|namespaces|ns|ns/*|namespace/*|project';
 export const DESTRUCTION: readonly Entry[] = [
   {
     rule: 'discard-uncommitted-work',
+    // A stash saves none of this.
+    advice: {
+      because: 'the call deletes history, changes or settings that have no other copy',
+      instead: 'tell the person who runs you what you need, and continue with other work.',
+    },
     commands: [
       'crontab -r',
       'git reflog expire|delete',
       'git gc --prune=now|--prune=all',
       'git filter-branch',
       'git filter-repo ! --analyze',
+      'git-filter-repo|git-filter-repo.py|git_filter_repo|git-filter-branch|bfg ! --analyze',
       'hg purge ! -p|--print',
       'hg update|up --clean|-C',
       'svn revert -R|--recursive',

@@ -19,13 +19,30 @@ function readCopy(args: readonly string[]): { sources: readonly string[]; target
   return { sources: paths.slice(0, -1), target: paths.at(-1) };
 }
 
+/** Returns each source of `cp`, `mv` or a similar program, with the path that it gets. */
+export function listCopies(
+  args: readonly string[],
+  isFolder: (path: string) => boolean,
+): readonly { readonly from: string; readonly to: string }[] {
+  const { sources, target = '' } = readCopy(args);
+  const isInto = !hasOption(args, '-T') && (sources.length > 1 || namesFolder(target) || isFolder(target));
+  return sources.map((from) => ({ from, to: isInto ? joinInside(target, from) : target }));
+}
+
+function namesFolder(path: string): boolean {
+  return /(?:^|\/)\.{0,2}$/.test(path);
+}
+
+function joinInside(folder: string, source: string): string {
+  return `${folder.replace(/\/$/, '')}/${source.replace(/\/$/, '').split('/').at(-1) ?? ''}`;
+}
+
 /** Returns the paths that a copy writes: the target, or the files in the target folder. */
 const readCopyTargetAsOverwrite: FileChangeReader = (args, isFolder) => {
   const { sources, target } = readCopy(args);
   if (target === undefined || sources.length === 0) return [];
-  const folder = target.replace(/\/$/, '');
-  const inside = sources.map((source) => `${folder}/${source.replace(/\/$/, '').split('/').at(-1) ?? ''}`);
-  const isInto = /(?:^|\/)\.{0,2}$/.test(target) || isFolder?.(target) === true;
+  const inside = sources.map((source) => joinInside(target, source));
+  const isInto = namesFolder(target) || isFolder?.(target) === true;
   // What looks like a second source may be the value of an unknown option.
   const paths = isInto ? inside : [target, ...(sources.length > 1 ? inside : [])];
   return paths.map((path) => ({ path, how: 'overwrite' }));
@@ -73,6 +90,19 @@ const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>
   },
 };
 
+/** Returns the folder that a generator of projects empties first, as in `npm create vite . -- --overwrite`. */
+function listEmptiedFolders(name: string, args: readonly string[]): readonly FileChange[] {
+  const isManager = /^(?:npm|pnpm|yarn|bun)$/.test(name) && /^(?:create|init)$/.test(args[0] ?? '');
+  if (!isManager && !name.startsWith('create-')) return [];
+  const operands = listOperands(
+    args.filter((arg) => arg !== '--'),
+    '-t --template',
+  );
+  const [generator = '', path] = isManager ? operands.slice(1) : [name, ...operands];
+  const empties = hasOption(args, '--overwrite') || (/\bvue(?:@|$)/.test(generator) && hasOption(args, '--force'));
+  return empties && path !== undefined ? [{ path, how: 'delete' }] : [];
+}
+
 /** Returns the files that a command changes or deletes, judged by its arguments. */
 export function listFilesChangedByCommand(
   [program = '', ...args]: readonly string[],
@@ -80,7 +110,9 @@ export function listFilesChangedByCommand(
 ): readonly FileChange[] {
   const name = getProgramName(program);
   if (args.includes('--help')) return [];
-  return Object.hasOwn(FILE_CHANGE_READERS, name) ? (FILE_CHANGE_READERS[name]?.(args, isFolder) ?? []) : [];
+  return Object.hasOwn(FILE_CHANGE_READERS, name)
+    ? (FILE_CHANGE_READERS[name]?.(args, isFolder) ?? [])
+    : listEmptiedFolders(name, args);
 }
 
 /** Returns the files in a patch of the form that OpenAI's models write. */

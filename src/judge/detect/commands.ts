@@ -13,10 +13,10 @@ import { classifyDatabase, classifyTarget } from './target.ts';
 export function findCatalogueCommands({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
-  return matchCatalogue('rule', name, args).flatMap(({ rule }) =>
+  return matchCatalogue('rule', name, args).flatMap(({ rule, advice }) =>
     rule === undefined || isHarmlessTarget(rule, name, args, scope, context)
       ? []
-      : [ruleMatch(rule, formatPlaceholders(words.join(' ')).slice(0, 100))],
+      : [{ ...ruleMatch(rule, formatPlaceholders(words.join(' ')).slice(0, 100)), ...(advice && { advice }) }],
   );
 }
 

@@ -19,7 +19,7 @@ const FILES: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-const STARTS_GATEWAY = /"mcp",\s*"--(?:for|name)"/;
+export const STARTS_GATEWAY = /"mcp",\s*"--(?:for|name)"/;
 
 /** Returns a match for a file that limits agents, such as hook settings. */
 export function findGuardrailFile(path: string, context: Context): RuleMatch | undefined {

@@ -28,6 +28,8 @@ export interface GitCommand {
   readonly name: string;
   /** Each option with its value, which is empty for a flag. `-am"Fix"` is `-a` and `-m`. */
   readonly options: ReadonlyMap<string, string>;
+  /** The patterns after each `-e` or `--exclude`. */
+  readonly excluded: readonly string[];
   readonly operands: readonly string[];
   /** The arguments after `--`, if there is one. */
   readonly paths: readonly string[] | undefined;
@@ -38,6 +40,11 @@ export function parseGitCommand(args: readonly string[]): GitCommand {
   const at = countArgumentsBeforeOperands(args, GLOBAL_OPTIONS);
   const name = args[at] ?? '';
   const options = new Map<string, string>();
+  const excluded: string[] = [];
+  const addOption = (option: string, value: string): void => {
+    options.set(option, value);
+    if (option === '-e' || option === '--exclude') excluded.push(value);
+  };
   const operands: string[] = [];
   let paths: readonly string[] | undefined;
   for (let index = at + 1; index < args.length && paths === undefined; index += 1) {
@@ -46,19 +53,19 @@ export function parseGitCommand(args: readonly string[]): GitCommand {
     if (arg === '--') paths = args.slice(index + 1);
     else if (arg.startsWith('--')) {
       const [option = '', value] = arg.split(/=(.*)/s);
-      options.set(option, value ?? (LONG_WITH_VALUE.test(option) ? takeNext() : ''));
+      addOption(option, value ?? (LONG_WITH_VALUE.test(option) ? takeNext() : ''));
     } else if (/^-./.test(arg)) {
       for (let place = 1; place < arg.length; place += 1) {
         const letter = arg.charAt(place);
         const needsValue = SHORT_WITH_VALUE.get(name)?.includes(letter) === true;
         // The value of `-uno` and `-Skey` is optional, and so only ever attached.
         const hasValue = needsValue || (name === 'commit' && 'uS'.includes(letter));
-        options.set(`-${letter}`, hasValue ? arg.slice(place + 1) || (needsValue ? takeNext() : '') : '');
+        addOption(`-${letter}`, hasValue ? arg.slice(place + 1) || (needsValue ? takeNext() : '') : '');
         if (hasValue) break;
       }
     } else operands.push(arg);
   }
   const has = (...names: readonly string[]): boolean =>
     names.some((each) => options.has(each) && !(each.startsWith('--') && options.get(each) === 'false'));
-  return { settings: args.slice(0, at), name, options, operands, paths, has };
+  return { settings: args.slice(0, at), name, options, excluded, operands, paths, has };
 }

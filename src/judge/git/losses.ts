@@ -1,9 +1,10 @@
 import type { Context } from '../context.ts';
-import { ruleMatch, type RuleMatch } from '../rules.ts';
+import { ruleMatch, RULES, type RuleMatch } from '../rules.ts';
 import { formatPlaceholders } from '../shell/marks.ts';
 import { resolvePath, type Scope } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
 import { findCheckout, listFilesAtRisk, losesWork, type Loss } from './checkout.ts';
+import { findLostInstallation, findNamedInstallation } from './installed.ts';
 
 // `2.x` and `release/v1.2` are branches.
 const LOOKS_LIKE_PATH = /^(?:\.|:\/|.*\/)$|\*|^\.{1,2}\/|(?:^|[^\d])\.[a-z]\w*$|\d\.(?!x$)[a-z]{1,5}$/i;
@@ -13,7 +14,7 @@ export const WORKTREE_ADVICE = {
   instead: 'save it with "git -C PATH stash push --include-untracked", then run "git worktree remove PATH".',
 };
 
-/** Finds commands that discard uncommitted work. */
+/** Finds commands that discard uncommitted work, or remove what Mandate has installed. */
 export function findLostWork(
   command: GitCommand,
   folder: string,
@@ -23,18 +24,26 @@ export function findLostWork(
   const { name, operands, options } = command;
   const isForced = command.has('-f', '--force', '--discard-changes');
   const paths = [...operands, ...(command.paths ?? [])];
-  const findLoss = (what: string, loss: Loss, where = folder): readonly RuleMatch[] =>
-    losesWork(loss, where, scope, context) ? [ruleMatch('discard-uncommitted-work', what)] : [];
+  const findLoss = (what: string, loss: Loss): readonly RuleMatch[] => {
+    const installed = findLostInstallation(name, loss, folder, scope, context);
+    if (!losesWork(loss, folder, scope, context)) return installed;
+    // A denial cites only one of the two findings, so this one tells of both.
+    const both = [what, ...installed.map((finding) => finding.what)].join(', and ');
+    const instead = installed[0]?.advice?.instead ?? findAdvice(loss, folder, scope, context);
+    return [...installed, { ...ruleMatch('discard-uncommitted-work', both), ...(instead && { advice: { instead } }) }];
+  };
   const findReplaced = (
     replaced: readonly string[],
     source: string | undefined,
     withIndex: boolean,
-  ): readonly RuleMatch[] =>
-    findLoss(formatPlaceholders(`git ${name} replaces ${replaced.join(' ')}`).slice(0, 200), {
+  ): readonly RuleMatch[] => [
+    ...findLoss(formatPlaceholders(`git ${name} replaces ${replaced.join(' ')}`).slice(0, 200), {
       paths: replaced,
       of: withIndex ? 'changed' : 'unstaged',
       source,
-    });
+    }),
+    ...(source === undefined || source === 'HEAD' ? [] : findNamedInstallation(replaced, folder, scope, context)),
+  ];
   if (/^(?:checkout|restore)$/.test(name) && command.has('-p', '--patch', '--ours', '--theirs', '--merge', '-m'))
     return [];
   switch (name) {
@@ -60,10 +69,15 @@ export function findLostWork(
         ? findLoss('git clean deletes files that git does not know', {
             paths: paths.length === 0 ? ['.'] : paths,
             of: command.has('-x', '-X') ? 'ignored' : 'new',
+            excluded: command.has('-X') ? [] : command.excluded,
           })
         : [];
+    case 'mv':
+      return command.has('-n', '--dry-run') ? [] : findNamedInstallation(paths.slice(0, -1), folder, scope, context);
     case 'rm': {
-      if (!isForced || command.has('--cached', '-n', '--dry-run')) return [];
+      if (command.has('--cached', '-n', '--dry-run')) return [];
+      const installed = findNamedInstallation(paths, folder, scope, context);
+      if (!isForced || installed.length > 0) return installed;
       const loss = { paths, of: 'changed' } as const;
       if (/^(?:\.|\*)$/.test(paths[0] ?? ''))
         return losesWork(loss, folder, scope, context) ? [ruleMatch('delete-project', 'git rm deletes all files')] : [];
@@ -75,14 +89,17 @@ export function findLostWork(
     case 'worktree': {
       if (operands[0] !== 'remove' || !isForced) return [];
       const worktree = findWorktree(operands[1] ?? '', folder, context);
-      return findLoss(
-        `git deletes the worktree ${formatPlaceholders(operands[1] ?? '')}`,
-        { paths: [], of: 'any' },
-        worktree,
-      ).map((finding) => ({ ...finding, advice: WORKTREE_ADVICE }));
+      const what = `git deletes the worktree ${formatPlaceholders(operands[1] ?? '')}`;
+      return losesWork({ paths: [], of: 'any' }, worktree, scope, context)
+        ? [{ ...ruleMatch('discard-uncommitted-work', what), advice: WORKTREE_ADVICE }]
+        : [];
     }
-    case 'stash':
-      return findDroppedStash(command, folder, scope, context);
+    case 'stash': {
+      if (!/^(?:push|save)$/.test(operands[0] ?? 'push')) return findDroppedStash(command, folder, scope, context);
+      if (command.has('-p', '--patch', '-S', '--staged')) return [];
+      const of = command.has('-a', '--all') ? 'all' : command.has('-u', '--include-untracked') ? 'any' : 'changed';
+      return findLostInstallation(name, { paths: listStashedPaths(command), of }, folder, scope, context);
+    }
     case 'read-tree':
       return command.has('-u') && command.has('--reset')
         ? findLoss('git read-tree --reset -u discards changes', { paths: [], of: 'changed' })
@@ -96,6 +113,17 @@ export function findLostWork(
     default:
       return [];
   }
+}
+
+/** Returns other advice than the usual stash, if that would not save the files, or would remove a hook. */
+function findAdvice(loss: Loss, folder: string, scope: Scope, context: Context): string | undefined {
+  if (loss.of === 'ignored') return RULES['delete-project'].instead;
+  return findLostInstallation('stash', { paths: [], of: 'any' }, folder, scope, context)[0]?.advice?.instead;
+}
+
+/** Returns the paths that `git stash` is limited to. The operands of `save` are a message. */
+export function listStashedPaths({ operands: [action = 'push', ...rest], paths = [] }: GitCommand): readonly string[] {
+  return [...(action === 'push' ? rest : []), ...paths];
 }
 
 /** Returns the folder of a worktree, which git also finds by the end of its path. */

@@ -3,7 +3,7 @@ import { classifyPath } from '../detect/place.ts';
 import { resolvePath, type Scope, type Checkout } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
 import { createCheckout, findCheckout } from './checkout.ts';
-import { listCheckoutPaths } from './losses.ts';
+import { listCheckoutPaths, listStashedPaths } from './losses.ts';
 
 /** Records what a command means for later ones of the call: the current branch, saved work and new checkouts. */
 export function trackGitCommand(command: GitCommand, folder: string, scope: Scope, context: Context): void {
@@ -59,9 +59,11 @@ export function trackGitCommand(command: GitCommand, folder: string, scope: Scop
 }
 
 function trackStash(command: GitCommand, folder: string, checkout: Checkout, scope: Scope): void {
-  const [action = 'push', ...rest] = command.operands;
-  // The operands of `save` are a message.
-  const paths = [...(action === 'push' ? rest : []), ...(command.paths ?? [])].map((path) => resolvePath(folder, path));
+  const [action = 'push'] = command.operands;
+  const specs = listStashedPaths(command).map((spec) => readPathspec(spec, folder, checkout.root));
+  const [paths = [], spared = []] = [false, true].map((isExcluded) =>
+    specs.filter((spec) => spec.isExcluded === isExcluded).map(({ path }) => path),
+  );
   if (action === 'pop') unsave(checkout);
   if (action === 'apply' && checkout.saved !== 'nothing') checkout.spareStashes += 1;
   if (action === 'drop' && checkout.spareStashes > 0) {
@@ -71,11 +73,20 @@ function trackStash(command: GitCommand, folder: string, checkout: Checkout, sco
   if (action === 'pop') scope.effects.copied.clear();
   if (!/^(?:push|save)$/.test(action) || command.has('-p', '--patch', '-S', '--staged', '--pathspec-from-file')) return;
   if (paths.length === 0 || paths.includes(checkout.root))
-    save(checkout, command.has('-u', '-a', '--include-untracked', '--all'));
-  else for (const path of paths) scope.effects.copied.add(path);
+    save(checkout, command.has('-u', '-a', '--include-untracked', '--all'), spared);
+  else if (spared.length === 0) for (const path of paths) scope.effects.copied.add(path);
 }
 
-function save(checkout: Checkout, withNewFiles: boolean): void {
+/** Reads the forms `:/PATH`, `:!PATH` and `:(top,exclude)PATH`. A wildcard stands for its whole folder. */
+function readPathspec(spec: string, folder: string, root: string): { path: string; isExcluded: boolean } {
+  const [, magic = '', rest = spec] = /^:(\([^)]*\)|[/!^]*)(.*)$/s.exec(spec) ?? [];
+  const isExcluded = /exclude|[!^]/.test(magic);
+  const path = isExcluded ? rest.replace(/[^/]*[*?[].*$/s, '') : rest;
+  return { path: resolvePath(/top|\//.test(magic) ? root : folder, path), isExcluded };
+}
+
+function save(checkout: Checkout, withNewFiles: boolean, spared: readonly string[] = []): void {
+  checkout.spared = spared;
   checkout.saved = withNewFiles || checkout.saved === 'all' ? 'all' : 'tracked';
   checkout.hasUnseenChanges = false;
 }

@@ -1,5 +1,6 @@
 import { CODING_CLIENTS, type AgentClient } from '../../contract/coding-clients.ts';
 import { isKnownTool, type ClientToolCall } from '../tools.ts';
+import { readTruncatedInput, unwrapMcpCall } from './grok-call.ts';
 
 export type { AgentClient };
 
@@ -44,14 +45,21 @@ type Message = Readonly<Record<string, unknown>>;
 export function readHookMessage(hookClient: AgentClient, text: string): HookCall | HookEvent {
   const message = parseMessage(text);
   const { hook_event_name: name, tool_name: tool } = message;
-  // Cursor also runs the hooks of Claude Code.
-  const client = 'cursor_version' in message || 'workspace_roots' in message ? 'cursor' : hookClient;
+  const client = findSender(message) ?? hookClient;
   const session = findText(message['conversation_id'], message['session_id']) ?? '';
-  const event = EVENTS.get(name);
+  // Grok Build reports one more end of a turn after the end of the session.
+  const isAfterEnd = client === 'grok' && name === 'Stop' && (message['reason'] ?? 'end_turn') !== 'end_turn';
+  const event = isAfterEnd ? 'other' : EVENTS.get(name);
   // Newer clients may rename the event before a call, so a tool name is enough.
   if (event === undefined && (tool !== undefined || CALL_EVENTS.includes(name)))
     return { client, session, ...readCall(client, message) };
   return { client, session, event: event ?? 'other', folder: findFolder(message) };
+}
+
+/** Recognizes the clients that also run the hooks of others. */
+function findSender(message: Message): AgentClient | undefined {
+  if ('cursor_version' in message || 'workspace_roots' in message) return 'cursor';
+  return 'workspaceRoot' in message && 'hookEventName' in message ? 'grok' : undefined;
 }
 
 /** Reads a message that must be a call. */
@@ -71,10 +79,13 @@ function parseMessage(text: string): Message {
 function readCall(client: AgentClient, message: Message): Omit<HookCall, keyof HookSession> {
   const { tool_name: tool, tool_input: given = {}, cwd } = message;
   if (typeof tool !== 'string' || tool === '') throw faultOf('the hook message has no tool_name');
-  const input = typeof given === 'string' ? readTextInput(given) : given;
+  const readText =
+    message['toolInputTruncated'] === true ? (text: string) => readTruncatedInput(tool, text) : readTextInput;
+  const input = typeof given === 'string' ? readText(given) : given;
   if (!isRecord(input)) throw faultOf('the tool_input of the hook message is not a JSON object');
   const folder = findFolder(message);
   if (folder === undefined) throw faultOf('the hook message has no cwd, the folder of the session');
+  if (client === 'grok') return { ...unwrapMcpCall({ tool, input }), folder };
   const workdir = findText(cwd) ?? folder;
   return {
     tool: client === 'opencode' ? nameOpencodeTool(tool, message['mcp_servers']) : tool,

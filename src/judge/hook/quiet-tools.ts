@@ -13,6 +13,9 @@ export const QUIET_TOOLS: readonly string[] = [
 /** The folder, within that of the hooks, with a copy of each rules file that restricts none of these tools. */
 export const QUIET_RULES_FOLDER = 'quiet-rules';
 
+/** The folder, within that of the hooks, with a mark for each rules file that restricts one. It outlasts the file. */
+export const READ_MARKS_FOLDER = 'read-marks';
+
 export function restrictsQuietTools({ lines }: RuleSet): boolean {
   return lines.some(
     (line) =>

@@ -12,6 +12,8 @@ export interface Checkout {
   branch: string | undefined;
   /** Work that the call has stashed or committed: `all` includes new files. */
   saved: 'nothing' | 'tracked' | 'all';
+  /** The paths that a stash has left out, so that they are not saved. */
+  spared: readonly string[];
   /** Whether the call has staged all changes for the next commit. */
   isStaged: boolean;
   /** Whether the call has made changes that git cannot see yet, as `git stash pop` does. */
@@ -35,6 +37,10 @@ interface Effects {
   readonly copied: Set<string>;
   /** Files whose existence the call has tested. */
   readonly tested: Set<string>;
+  /** Files whose content a program of the call has read. */
+  readonly read: Set<string>;
+  /** The first path of each file or folder that the call has moved, by its new path. */
+  readonly moved: Map<string, string>;
   readonly checkouts: Map<string, Checkout>;
   /** New checkouts that share the hooks and stashes of an existing repository. */
   readonly worktrees: Set<string>;
@@ -53,6 +59,8 @@ export class Scope {
     created: new Set(),
     copied: new Set(),
     tested: new Set(),
+    read: new Set(),
+    moved: new Map(),
     checkouts: new Map(),
     worktrees: new Set(),
   };

@@ -116,7 +116,10 @@ function readScriptFile(
 }
 
 function joinForCmd(args: readonly string[]): string {
-  return args.map((arg) => (args.length > 1 && /\s/.test(arg) ? `"${arg}"` : arg)).join(' ');
+  // cmd drops the quotes around its first argument, unless that is the path of a program.
+  const isQuoted = (arg: string, index: number): boolean =>
+    args.length > 1 && /\s/.test(arg) && !(index === 0 && /^\w+ /.test(arg));
+  return args.map((arg, index) => (isQuoted(arg, index) ? `"${arg}"` : arg)).join(' ');
 }
 
 function readWindowsShellCode(

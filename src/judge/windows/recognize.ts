@@ -6,8 +6,11 @@ const ALIAS =
 const COMMAND = new RegExp(String.raw`(?:^|[;|({\n]|&&)[ \t]*(?:${CMDLET.source}|${ALIAS.source})`.toLowerCase());
 const VARIABLE = /(?:^|[;\n])[ \t]*\$[\w:]+ += |\$[eE]nv:[A-Z]\w/;
 
+// Git Bash needs `cmd //c`, and WSL `cmd.exe`, so these quotes reach PowerShell, which has no escape with a backslash.
+const CMD_WITH_ESCAPES = /^\s*cmd \/c "[^"]*\\"/i;
+
 /** Returns whether a command is PowerShell, judged by what stands outside of quotes and here-documents. */
 export function isPowerShellScript(command: string): boolean {
   const code = command.replace(/<<[^]*/, '').replaceAll(/\\\n|'[^']*'|"(\$env:\w+)?[^"]*"/g, ' $1');
-  return COMMAND.test(code.toLowerCase()) || VARIABLE.test(code);
+  return COMMAND.test(code.toLowerCase()) || VARIABLE.test(code) || CMD_WITH_ESCAPES.test(command);
 }

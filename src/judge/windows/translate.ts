@@ -69,6 +69,8 @@ class Translator {
   }
 
   #readWord(): string {
+    // PowerShell ends a word that starts with a quote at the next one, even after a backslash.
+    if (!this.#isCmd && this.#take(/"(?=[^"`$]*\\"[^\s"])/y) !== undefined) return this.#readQuoted(/"/y);
     let word = this.#take(/["']?~(?=[\\/\s"';]|$)/y)?.[0] ?? '';
     const isQuoted = word.length > 1;
     if (isQuoted)

@@ -2,8 +2,10 @@ import { randomUUID } from 'node:crypto';
 import {
   auth,
   extractWWWAuthenticateParams,
+  IssuerMismatchError,
   OAuthError,
   refreshAuthorization,
+  RegistrationRejectedError,
   type FetchLike,
   type OAuthClientProvider,
   type OAuthTokens,
@@ -24,13 +26,19 @@ type RemoteLaunch = Extract<Launch, { url: string }>;
 /** The person's part of a sign-in. */
 export interface Consent {
   readonly redirectUrl: string;
+  /** Scopes beyond those that the server asks for at first. The scopes in its settings are never exceeded. */
+  readonly furtherScopes: readonly string[];
   /** Shows the link, and returns the parameters of the redirect that has this state. */
   ask(link: URL, state: string): Promise<URLSearchParams>;
 }
 
+/** Thrown if another attempt would end in the same way. */
+export class SignInImpossible extends Error {}
+
 /** Registers Mandate at the authorization server of an MCP server, and exchanges a person's consent for tokens. */
 export async function obtainLogin(launch: RemoteLaunch, consent: Consent): Promise<McpLogin> {
-  const { url, oauth: { clientId, clientSecret, scope: ownScope } = {} } = launch;
+  const { url } = launch;
+  const { clientId, clientSecret, scope: ownScope, resource: ownResource } = launch.oauth || {};
   const state = randomUUID();
   const kept: { -readonly [Key in keyof McpLogin]?: McpLogin[Key] } & { link?: URL; verifier?: string } = {};
   if (clientId !== undefined)
@@ -54,18 +62,24 @@ export async function obtainLogin(launch: RemoteLaunch, consent: Consent): Promi
     codeVerifier: () => kept.verifier ?? '',
     saveCodeVerifier: (verifier) => void (kept.verifier = verifier),
     redirectToAuthorization: (link) => void (kept.link = link),
+    // The SDK also takes a text. A URL would add a slash to `https://api.example`, and so name another audience.
+    ...(ownResource !== undefined && { validateResourceURL: async () => ownResource as unknown as URL }),
     tokens: () => undefined,
     saveTokens: (tokens) => void Object.assign(kept, readTokens(tokens)),
   };
   const { resourceMetadataUrl, scope: askedScope } = await readChallenge(launch);
-  const scope = ownScope ?? askedScope;
+  const scope =
+    ownScope ?? [...new Set([askedScope, ...consent.furtherScopes].join(' ').trim().split(/\s+/))].join(' ');
   const options = {
     serverUrl: url,
     fetchFn: fetchWithProxy,
     ...(resourceMetadataUrl && { resourceMetadataUrl }),
     ...(scope && { scope }),
   };
-  await auth(provider, options);
+  await auth(provider, options).catch((error: unknown) => {
+    const obstacle = describeObstacle(error, kept);
+    throw obstacle === undefined ? error : new SignInImpossible(obstacle, { cause: error });
+  });
   if (kept.link === undefined || !/^https?:$/.test(kept.link.protocol))
     throw new Error('the server names no web page for the sign-in');
   const answer = await consent.ask(kept.link, state);
@@ -75,7 +89,24 @@ export async function obtainLogin(launch: RemoteLaunch, consent: Consent): Promi
   await auth(provider, { ...options, authorizationCode, ...(iss !== null && { iss }) });
   const { discovery, client, resource, accessToken, refreshToken, renewAtMs } = kept;
   if (discovery === undefined || client === undefined) throw new Error('the server has not registered Mandate');
-  return { url, discovery, client, resource, accessToken, refreshToken, renewAtMs };
+  const asked = kept.link.searchParams.get('scope') ?? undefined;
+  return { url, discovery, client, resource, scope: asked, accessToken, refreshToken, renewAtMs };
+}
+
+/** Returns why a server does not let Mandate begin a sign-in, unless that is a passing fault. */
+function describeObstacle(
+  error: unknown,
+  { discovery, client }: Partial<Pick<McpLogin, 'discovery' | 'client'>>,
+): string | undefined {
+  if (error instanceof IssuerMismatchError)
+    return `its metadata names the issuer ${error.received} instead of ${error.expected}, so Mandate cannot tell who would receive the sign-in`;
+  if (error instanceof RegistrationRejectedError && error.status < 500 && error.status !== 429)
+    return `it registers only certain clients, and has refused Mandate with HTTP status ${error.status}`;
+  const metadata = discovery?.authorizationServerMetadata;
+  if (client !== undefined || metadata === undefined || metadata.registration_endpoint !== undefined) return undefined;
+  return metadata.client_id_metadata_document_supported === true
+    ? 'it accepts only clients that publish a metadata document on the web, and Mandate has none'
+    : 'it does not let clients register';
 }
 
 /** Returns the login with new tokens, or with none if the server has ended it. Rejects if a later try may work. */

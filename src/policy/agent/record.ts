@@ -1,5 +1,5 @@
 import type { AgentRunInput, AgentStatus, Revocation, StoredArtifact } from '../../contract/agent/agent.ts';
-import type { Base, Conventions } from '../../contract/agent/change.ts';
+import type { Base, Conventions, FollowUp } from '../../contract/agent/change.ts';
 import type { Plan } from '../../contract/agent/plan.ts';
 import type { Usage } from '../../contract/agent/usage.ts';
 import type { Artifact } from '../../contract/run/run.ts';
@@ -89,6 +89,8 @@ export interface CodingState {
   readonly base: Base;
   /** Undefined in records of earlier releases. */
   readonly conventions?: Conventions;
+  /** Set if the agent adds a commit to an existing branch. */
+  readonly followUp?: FollowUp;
   /** The folder of the clone. */
   readonly tree: string;
   /** The digest of the clone's files after the set-up. */

@@ -26,7 +26,7 @@ export interface CodingAgentCallRequest {
   readonly why: string;
   /** The agent's reason for requesting a call that a rule denies. */
   readonly reason?: string;
-  /** Why people decide despite the rules, such as a changed definition of the tool. */
+  /** Why people decide despite the rules, such as a changed definition of the tool, or else what they should know. */
   readonly concern?: string;
   /** Whether an approver has allowed the same call, or for MCP the tool, until the session ends. */
   readonly isForSession: boolean;
@@ -54,7 +54,7 @@ export function readCodingAgentCall({
       session,
       folder: asText(action.target['folder']),
       reason: asText(context['reason']),
-      concern: asText(context['concern']),
+      concern: asText(context['concern'] ?? context['found']),
     }),
   };
 }

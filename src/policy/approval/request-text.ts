@@ -26,7 +26,12 @@ export interface PlaceInRun {
  * Formats a request with the exact action, the requester and the effect of the deadline. Untrusted text cannot start a
  * line. `timeText` formats times for the reader.
  */
-export function requestText(item: InboxItem, timeText: (iso: string) => string, placeInRun: PlaceInRun = {}): string {
+export function requestText(
+  item: InboxItem,
+  timeText: (iso: string) => string,
+  placeInRun: PlaceInRun = {},
+  formatRows = formatTwoColumns,
+): string {
   const { barred, groups } = item;
   const { nonDelegable } = item.context;
   const call = readCodingAgentCall(item);
@@ -36,7 +41,7 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
     .filter((id) => !barred.includes(id))
     .map(escapeControls)
     .join(', ');
-  return formatTwoColumns([
+  return formatRows([
     ...(call === undefined ? actionRequestRows(item, placeInRun) : codingAgentCallRequestRows(item, call)),
     ['digest', item.digest],
     ['risk', escapeOptional(item.risk)],

@@ -21,6 +21,8 @@ export interface LoggedCall {
   readonly line?: number | undefined;
   readonly rulesVersion?: string | undefined;
   readonly isWatched: boolean;
+  /** The key that the calls of its tool share for one customer, or else in one session. Lists omit it. */
+  readonly series?: string;
 }
 
 /** The facts by which an action was judged. They stay out of its state, of which Temporal gets a copy. */

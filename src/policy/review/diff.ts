@@ -11,9 +11,12 @@ export interface DiffLine {
   readonly number?: number;
 }
 
+export type FileStatus = 'new' | 'changed' | 'renamed' | 'deleted';
+
 export interface DiffFile {
   /** Empty if the diff names no file. */
   readonly path: string;
+  readonly status: FileStatus;
   /** What changes besides its lines, such as `renamed from a.ts`. */
   readonly notes: readonly string[];
   readonly flags: readonly FileFlag[];
@@ -67,7 +70,8 @@ function parseSection(section: string): DiffFile[] {
     const rest = index === patches.length - 1 ? readNotes() : [];
     const [oldPath, path] = readPaths(patch);
     const notes = describeChange({ ...patch, isBinary: isBinary || patch.isBinary === true }, oldPath, path, type);
-    return createFile(path, oldPath, notes, [...shown, ...rest]);
+    const status = readStatus(patch, oldPath !== path);
+    return createFile({ path, status, notes }, oldPath, [...shown, ...rest]);
   });
 }
 
@@ -95,7 +99,7 @@ function unparsedFile(lines: readonly string[]): DiffFile {
     const kind = isName ? undefined : KINDS[line.charAt(0)];
     return kind === undefined ? { kind: 'note', text: line } : { kind, text: line.slice(1) };
   });
-  return createFile('', '', [], shown);
+  return createFile({ path: '', status: 'changed', notes: [] }, '', shown);
 }
 
 function numberLines({ oldStart, newStart, lines }: StructuredPatchHunk): DiffLine[] {
@@ -116,6 +120,12 @@ function readPaths({ oldFileName = '', newFileName = '' }: StructuredPatch): [st
   return [before === '/dev/null' ? after : before, after === '/dev/null' ? before : after];
 }
 
+function readStatus(patch: StructuredPatch, hasNewPath: boolean): FileStatus {
+  if (patch.isCreate === true || patch.isCopy === true || patch.oldFileName === '/dev/null') return 'new';
+  if (patch.isDelete === true || patch.newFileName === '/dev/null') return 'deleted';
+  return hasNewPath ? 'renamed' : 'changed';
+}
+
 function describeChange(patch: StructuredPatch, oldPath: string, path: string, unchangedType?: string): string[] {
   const { oldFileName, newFileName, oldMode, newMode, isCreate, isDelete, isCopy, isBinary } = patch;
   return [
@@ -128,7 +138,11 @@ function describeChange(patch: StructuredPatch, oldPath: string, path: string, u
   ].filter((note) => typeof note === 'string');
 }
 
-function createFile(path: string, oldPath: string, notes: readonly string[], all: readonly DiffLine[]): DiffFile {
+function createFile(
+  { path, status, notes }: Pick<DiffFile, 'path' | 'status' | 'notes'>,
+  oldPath: string,
+  all: readonly DiffLine[],
+): DiffFile {
   // The line breaks of Windows are shown only if they change.
   const isWindowsText =
     all.some(({ text }) => text.endsWith('\r')) &&
@@ -138,6 +152,7 @@ function createFile(path: string, oldPath: string, notes: readonly string[], all
   const hides = [path, ...added.map(({ text }) => text)].some((text) => revealHidden(text) !== text);
   return {
     path,
+    status,
     notes: isWindowsText ? [...notes, 'CRLF'] : notes,
     flags: [
       ...new Set([...flagsOfPath(path), ...flagsOfPath(oldPath)]),

@@ -8,7 +8,7 @@ import { Title } from '../../contract/text.ts';
 import { minimumRuleFor, findRuleViolation, type MinimumApprovalRules } from '../approval/approval-rules.ts';
 import { mayBeSamePerson } from '../../contract/github-login.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';
-import type { RunName } from './inputs.ts';
+import type { RunIdentity } from './inputs.ts';
 import { createTemplateContext, type TemplateContext } from './template-context.ts';
 import { createSampleRun } from './validate-pipeline.ts';
 import { listAllStages, toPipelineSegments, type PlacedStage } from './stage-paths.ts';
@@ -33,7 +33,7 @@ interface DeclaredApproval {
 export function validateDeclaredApprovals(
   pipeline: Pipeline,
   inputsAndVariables: Parameters<typeof createSampleRun>[1],
-  run: RunName,
+  run: RunIdentity,
 ): Fault[] {
   const trial = createSampleRun(pipeline, inputsAndVariables, run);
   return listAllStages(pipeline, 1)
@@ -86,7 +86,7 @@ const KNOWN_LATER = /\{\{\s*(?!(?:inputs|variables|run)\.)/;
 export function listPossibleApprovals(
   pipeline: Pipeline,
   inputsAndVariables: Parameters<typeof createSampleRun>[1],
-  run: RunName,
+  run: RunIdentity,
 ): PossibleApproval[] {
   const trial = createSampleRun(pipeline, inputsAndVariables, run);
   return listAllStages(pipeline, 1)

@@ -6,11 +6,12 @@ import {
   type ASTNode,
   type ObjectSchema,
 } from '@marcbachmann/cel-js';
+import { cacheByText } from '../../contract/cache-by-text.ts';
 import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
 import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
-import { checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
+import { checkTimeValue, checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
 
 // Conditions use a subset of CEL, the Common Expression Language, whose cost is limited by the size of the text and the
 // data. Excluded are regular expressions and functions that create new texts or lists inside loops.
@@ -62,38 +63,55 @@ export function evaluateExpression(
   names: TemplateContext,
   { isStrict = false, now }: { readonly isStrict?: boolean; readonly now?: number } = {},
 ): EvaluationResult {
-  let unknown: string | undefined;
   let evaluated = text;
   try {
-    const reading = analyzeCondition(text, names, now !== undefined);
-    const { fault, named, looksAmongOthers } = reading;
-    unknown = reading.unknown;
+    const { fault, named, looksAmongOthers } = (now === undefined ? analyzeOnce : analyzeOnceWithTime)(text);
     if (fault !== undefined) return { ok: false, message: fault };
     const values = countValues([...named].map((name) => readValueByName(names, name) ?? null));
     const most = looksAmongOthers ? MOST_VALUES_AMONG_OTHERS : MOST_VALUES;
     if (values > most) return { ok: false, message: `would read ${values} values; at most ${most} are allowed` };
-    if (isStrict) evaluated = toStrictText(reading.root);
+    if (isStrict) evaluated = toStrictOnce(text);
     const given = Object.fromEntries(Object.entries(names).map(([name, value]) => [name, toCelValue(value)]));
     if (now !== undefined) given[NOW] = new Date(now);
-    return { ok: true, value: toJson(getEnvironment(Object.keys(given), isStrict).evaluate(evaluated, given)) };
+    return { ok: true, value: toJson(getCompiler(Object.keys(given), isStrict)(evaluated)(given)) };
   } catch (error) {
     // Missing outputs of a failed stage matter only if the expression needs them.
-    return { ok: false, message: unknown ?? describeExpressionError(error, evaluated) };
+    return {
+      ok: false,
+      message: findUnknownName(text, names, now !== undefined) ?? describeExpressionError(error, evaluated),
+    };
   }
 }
 
-// A rules file has thousands of conditions on the same names.
-const ENVIRONMENTS = new Map<string, Environment>();
-const MAX_ENVIRONMENTS = 100;
+function findUnknownName(text: string, names: TemplateContext, hasTime: boolean): string | undefined {
+  try {
+    return analyzeCondition(text, names, hasTime).unknown;
+  } catch {
+    // The text cannot be parsed.
+    return undefined;
+  }
+}
 
-function getEnvironment(names: readonly string[], isStrict: boolean): Environment {
+// A rules file has thousands of conditions on the same names, and each call evaluates them again.
+const parseOnce = cacheByText((text) => language.parse(text).ast);
+const analyzeOnce = cacheByText((text) => analyzeCondition(text, undefined, false));
+const analyzeOnceWithTime = cacheByText((text) => analyzeCondition(text, undefined, true));
+const toStrictOnce = cacheByText((text) => toStrictText(parseOnce(text)));
+
+type Compile = (text: string) => (given: Record<string, unknown>) => unknown;
+
+const COMPILERS = new Map<string, Compile>();
+const MAX_COMPILERS = 100;
+
+function getCompiler(names: readonly string[], isStrict: boolean): Compile {
   const key = JSON.stringify([isStrict, names]);
-  const known = ENVIRONMENTS.get(key);
+  const known = COMPILERS.get(key);
   if (known !== undefined) return known;
   const environment = isStrict ? withStrictComparisons(language) : language.clone();
   for (const name of names) environment.registerVariable(name, 'dyn');
-  if (ENVIRONMENTS.size < MAX_ENVIRONMENTS) ENVIRONMENTS.set(key, environment);
-  return environment;
+  const compile: Compile = cacheByText((text) => environment.parse(text));
+  if (COMPILERS.size < MAX_COMPILERS) COMPILERS.set(key, compile);
+  return compile;
 }
 
 /** Returns why an expression is invalid for the known names, or undefined if it has the wanted type. */
@@ -143,11 +161,12 @@ export function listPaths(text: string, variable: string): string[][] {
     const [first, ...path] = readNamePath(node) ?? [];
     return first === variable ? [path] : listChildNodes(node.args).flatMap(collect);
   };
-  return collect(language.parse(text).ast);
+  return collect(parseOnce(text));
 }
 
 interface ExpressionAnalysis {
-  readonly names: TemplateContext;
+  /** Without them, no name is unknown. */
+  readonly names: TemplateContext | undefined;
   /** Whether it may read `now`. A workflow's conditions may not, because they must give the same result again. */
   readonly hasTime: boolean;
   /** The names that it refers to, limited to two segments. */
@@ -160,13 +179,12 @@ interface ExpressionAnalysis {
 
 function analyzeCondition(
   text: string,
-  names: TemplateContext,
+  names: TemplateContext | undefined,
   hasTime: boolean,
-): ExpressionAnalysis & { readonly root: ASTNode; readonly fault: string | undefined } {
+): ExpressionAnalysis & { readonly fault: string | undefined } {
   const reading: ExpressionAnalysis = { names, hasTime, named: new Set(), looksAmongOthers: false };
-  const root = language.parse(text).ast;
-  const fault = inspectNode(root, [], reading);
-  return { ...reading, root, fault };
+  const fault = inspectNode(parseOnce(text), [], reading);
+  return { ...reading, fault };
 }
 
 /**
@@ -177,15 +195,18 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
   const path = readNamePath(node);
   if (path !== undefined) {
     const [first = ''] = path;
-    if (loops.includes(first) || (first === NOW && reading.hasTime)) return undefined;
+    if (loops.includes(first)) return undefined;
+    if (first === NOW && reading.hasTime)
+      return path.length > 1 ? `now has no fields; call a function, such as now.getHours('Europe/Berlin')` : undefined;
     reading.named.add(path.slice(0, 2).join('.'));
-    if (!canNameExist(reading.names, path)) {
+    if (reading.names !== undefined && !canNameExist(reading.names, path)) {
       reading.unknown ??= describeUnknownName(reading.names, path.join('.'));
     }
     return undefined;
   }
   if (node.op === 'in' && loops.length > 0) reading.looksAmongOthers = true;
-  if (node.op !== 'call' && node.op !== 'rcall') return inspectNodes(listChildNodes(node.args), loops, reading);
+  if (node.op !== 'call' && node.op !== 'rcall')
+    return checkTimeComparison(node) ?? inspectNodes(listChildNodes(node.args), loops, reading);
   const [name] = node.args;
   // `has` tests whether a member exists.
   if (name === 'has')
@@ -222,6 +243,16 @@ function checkTimeConstant(node: ASTNode & { readonly op: 'call' | 'rcall' }): s
   return node.args[0] !== 'timestamp' || isTime
     ? undefined
     : `${JSON.stringify(argument.args)} is no time; write one such as 2030-12-24T18:00:00+01:00`;
+}
+
+/** Finds a comparison such as `now.getMonth() == 12`, which is meant for December. */
+function checkTimeComparison(node: ASTNode): string | undefined {
+  if (node.op !== '==' && node.op !== '!=' && node.op !== '>=' && node.op !== 'in') return undefined;
+  const [part, other] = node.args;
+  if (part.op !== 'rcall') return undefined;
+  return (other.op === 'list' ? other.args : [other])
+    .map((each) => (each.op === 'value' ? checkTimeValue(part.args[0], Number(each.args)) : undefined))
+    .find((fault) => fault !== undefined);
 }
 
 function inspectNodes(
@@ -270,6 +301,7 @@ function toCelValue(value: Json): unknown {
 
 /** Converts CEL values to JSON, which has neither BigInt nor NaN. */
 function toJson(value: unknown): Json {
+  if (typeof value === 'boolean') return value;
   const text = JSON.stringify(value, (_, each: unknown) => {
     if (typeof each === 'number' && !Number.isFinite(each)) throw new Error(`returns ${each}, which is not a number`);
     if (each instanceof Map) return Object.fromEntries(each) as unknown;
@@ -307,6 +339,8 @@ function getCelType(value: Json): string {
 function describeExpressionError(error: unknown, text: string): string {
   if (error instanceof EvaluationError || error instanceof ParseError || error instanceof TypeError) {
     if (error.summary === 'Unexpected character: =') return `${error.summary}; to compare, use ==, <= or >=`;
+    if (/^Unexpected character: [\s\p{Cf}]/u.test(error.summary))
+      return 'it has a no-break space or an invisible character; type it again';
     const part = text.slice(error.range?.start, error.range?.end).trim();
     return part === '' || part === text ? error.summary : `${error.summary}, in: ${part}`;
   }

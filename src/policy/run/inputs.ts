@@ -5,7 +5,7 @@ import { truncate } from '../../contract/text.ts';
 import { matchesGlob } from '../standing-approval/target-pattern.ts';
 import { renderTemplate } from './template.ts';
 
-export type RunName = { readonly id: string; readonly requester: string };
+export type RunIdentity = { readonly id: string; readonly requester: string };
 
 export type InputValidationResult =
   | { readonly ok: true; readonly inputs: { [name: string]: Json } }
@@ -18,7 +18,7 @@ export type InputValidationResult =
 export function resolveInputs(
   pipeline: Pipeline,
   givenInputs: { readonly [name: string]: Json },
-  run: RunName,
+  run: RunIdentity,
 ): InputValidationResult {
   const declared = pipeline.inputs;
   const inputs: { [name: string]: Json } = {};

@@ -74,8 +74,9 @@ function rejectNonObject(value: unknown): false {
   throw new Error(`has() needs an object, given ${nameType(value)}`);
 }
 
-// Such as `500`, `-1,200.00`, `1e3`, `$5` and `12 EUR`, but no date such as `2026-01-05`.
-const NUMERIC = /^\s*[-+]?\p{Sc}? ?[-+]?[.,]?\d[\d.,_' ]{0,99}(?:e[-+]?\d+)? ?(?:\p{Sc}|%|[a-z]{3})?\s*$/iu;
+// Such as `500`, `-1,200.00`, `1e3`, `US$5`, `EUR 12` and `12 EUR`, but no date such as `2026-01-05`.
+const NUMERIC =
+  /^\s*[-+]?(?:[a-z]{0,2}\p{Sc}|[a-z]{3}\s)?\s?[-+]?[.,]?\d[\d.,_'’\s]{0,99}(?:e[-+]?\d+)?\s?(?:\p{Sc}|%|[a-z]{3})?\s*$/iu;
 
 function compare(a: unknown, b: unknown): bigint {
   const type = nameType(a);

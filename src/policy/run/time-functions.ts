@@ -11,6 +11,18 @@ export const TIME_FUNCTIONS: readonly string[] = [
   'getMinutes',
 ];
 
+/** CEL counts these parts from 0, so a condition with the last number that people count would never hold. */
+const COUNTED_FROM_ZERO = new Map<string, readonly [beyond: number, meaning: string]>([
+  ['getDayOfWeek', [7, 'Sunday is 0, and Saturday 6']],
+  ['getMonth', [12, 'January is 0, and December 11']],
+]);
+
+/** Returns why a part of a time never has a value. */
+export function checkTimeValue(name: string, value: number): string | undefined {
+  const [beyond = Infinity, meaning] = COUNTED_FROM_ZERO.get(name) ?? [];
+  return value >= beyond ? `${name} is never ${value}; ${meaning}` : undefined;
+}
+
 const FORMATS = new Map<string, Intl.DateTimeFormat>();
 const MAX_FORMATS = 100;
 

@@ -12,7 +12,7 @@ import {
   type Votes,
 } from '../../contract/run/pipeline.ts';
 import { validateExpression } from './condition.ts';
-import type { RunName } from './inputs.ts';
+import type { RunIdentity } from './inputs.ts';
 import { listAllStages, toPipelineSegments, type PlacedStage } from './stage-paths.ts';
 import { createRunRecord, createStageRecord, type Admitted, type RunRecord } from './record.ts';
 import { VOTE } from './gate.ts';
@@ -59,7 +59,11 @@ export function findPipelineMistakes(pipeline: Pipeline): Fault[] {
  * Creates a run in which every list has one entry and every stage has its declared outputs. It shows which names each
  * stage can use.
  */
-export function createSampleRun(pipeline: Pipeline, inputsAndVariables: Given, { id, requester }: RunName): RunRecord {
+export function createSampleRun(
+  pipeline: Pipeline,
+  inputsAndVariables: Given,
+  { id, requester }: RunIdentity,
+): RunRecord {
   const request = { pipeline, inputs: inputsAndVariables.inputs, requester };
   const run = createRunRecord({ runId: id, workflowId: '', execution: '' }, { request, ...inputsAndVariables }, '');
   const stages = listAllStages(pipeline, 1).map((placed) => {

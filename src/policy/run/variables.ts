@@ -3,7 +3,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { MAX_DATA_CHARACTERS } from '../../contract/run/bounds.ts';
 import type { Pipeline, Variable } from '../../contract/run/pipeline.ts';
 import { evaluateExpression, inferExpressionType } from './condition.ts';
-import type { RunName } from './inputs.ts';
+import type { RunIdentity } from './inputs.ts';
 import { ANYTHING, type TemplateContext } from './template-context.ts';
 import { areInsertedValuesLongerThan, renderTextsInData, UnknownPlaceholder } from './template.ts';
 
@@ -14,7 +14,7 @@ interface EvaluatedVariables {
 }
 
 /** Evaluates a run's variables in order. Each can use the inputs, the run and earlier variables. */
-export function evaluateVariables(pipeline: Pipeline, inputs: JsonObject, run: RunName): EvaluatedVariables {
+export function evaluateVariables(pipeline: Pipeline, inputs: JsonObject, run: RunIdentity): EvaluatedVariables {
   return evaluateVariablesInOrder(pipeline, inputs, run, ({ cel }, names) => evaluateExpression(cel, names));
 }
 
@@ -39,7 +39,7 @@ type Expression = Extract<Variable, { readonly cel: string }>;
 function evaluateVariablesInOrder(
   pipeline: Pipeline,
   inputs: JsonObject,
-  run: RunName,
+  run: RunIdentity,
   workOut: (expression: Expression, names: TemplateContext, name: string) => Worked,
 ): EvaluatedVariables {
   const variables: JsonObject = {};

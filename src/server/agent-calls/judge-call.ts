@@ -1,12 +1,15 @@
+import { join } from 'node:path';
 import { gitBytes } from '../../git/git.ts';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
 import type { AskGit, Context } from '../../judge/context.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
-import { explainFaults } from '../../judge/hook/faults.ts';
+import { explainFaults, type HookRules } from '../../judge/hook/faults.ts';
+import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
+import { findSessionStart, STARTS_NOW } from '../../judge/hook/session-start.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
 import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
 import type { AgentCallSettings } from '../routes.ts';
@@ -25,7 +28,7 @@ export interface JudgedCall {
 
 /** Judges a call by the current rules, and later again if they have changed or read the time. */
 export async function followRules(
-  load: () => LoadedRules | Promise<LoadedRules>,
+  load: () => HookRules | Promise<HookRules>,
   judge: (loaded: LoadedRules) => HookDecision | Promise<HookDecision>,
 ): Promise<JudgedCall> {
   let loaded = await load();
@@ -37,7 +40,8 @@ export async function followRules(
   const judgeAgain = async (): Promise<HookDecision> => {
     const before = loaded;
     loaded = await load();
-    const isChanged = loaded.version !== before.version || loaded.faults !== before.faults;
+    const isChanged =
+      loaded.version !== before.version || loaded.faults !== before.faults || loaded.goneFile !== before.goneFile;
     if (isChanged || readsTime(loaded.rules)) decision = await decide();
     return decision;
   };
@@ -45,12 +49,19 @@ export async function followRules(
 }
 
 /** Judges a call by the rules of its project. */
-export function judgeCallInProject(
+export async function judgeCallInProject(
   call: HookCall,
   { dataFolder, env = {} }: Pick<AgentCallSettings, 'dataFolder' | 'env'>,
   variables: Env = {},
 ): Promise<JudgedCall> {
-  const context = addMoves(createLocalContext(call.folder, true), variables, { MANDATE_DATA: dataFolder });
+  const local = addMoves(createLocalContext(call.folder, true), variables, { MANDATE_DATA: dataFolder });
+  const session =
+    dataFolder === undefined
+      ? STARTS_NOW
+      : await findSessionStart(call, local, join(dataFolder, HOOK_FOLDER), (folder, args) =>
+          runGit(folder, args, env, MAX_GIT_MS),
+        );
+  const context = { ...local, session };
   return followRules(
     () => loadHookRules(context.project, dataFolder),
     async (loaded) => ({

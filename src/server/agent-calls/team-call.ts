@@ -54,6 +54,7 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
   return {
     ...(own === undefined || own.verdict === 'allow' ? hook : pickStricter(hook, { ...own, source })),
     terms: combineTerms([own?.terms, hook.terms], rules.approvers ?? call.approvers),
+    ...((hook.isIrreversible ?? own?.isIrreversible) && { isIrreversible: true }),
   };
 }
 

@@ -1,12 +1,15 @@
 import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
+import { toLabel } from '../../policy/label.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Diff } from './diff.tsx';
-import { ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
+import { formatFieldValue, ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
+import { listArgumentRows, type ShownValue } from './shown-values.ts';
+import { FormattedValue, ValueRows } from './value-rows.tsx';
 import { Pairs, Values, type Pair } from './values.tsx';
 
 interface ActionProps {
@@ -73,11 +76,29 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
       </Quote>
     );
   }
-  return (
-    <Quote who={createCaption('asks for')}>
-      <ActionMembers target={target} payload={payload} edits={edits} />
-    </Quote>
-  );
+  return <ActionRows target={target} rows={listArgumentRows({ input: payload })} payload={payload} edits={edits} />;
+}
+
+/** Shows the target and the payload of an action as labels and values, with a field for each that the viewer may edit. */
+export function ActionRows({ target, payload, rows, edits }: Where & { rows: readonly ShownValue[] }): Html {
+  const where = Object.entries(target).map(([name, value]): Pair => [
+    rows.some(({ label }) => label === toLabel(name)) ? `target.${name}` : toLabel(name),
+    <Values value={value} show={escapeNonAscii} depth={1} />,
+  ]);
+  const what = rows.map((row): Pair => {
+    const name = row.path?.slice('input.'.length) ?? '';
+    // A rule can show an argument twice, and the form takes one field for it.
+    const hasField = Object.hasOwn(payload, name) && rows.find(({ path }) => path === row.path) === row;
+    const isInCents = row.field?.isInCents === true && row.text !== undefined;
+    const hint = isInCents ? `In the smallest unit: ${formatFieldValue(row.value)} is ${row.text}` : undefined;
+    return [
+      row.label,
+      <ValueWithOptionalEditField name={name} value={payload[name]} edits={hasField ? edits : undefined} hint={hint}>
+        <FormattedValue shown={row} />
+      </ValueWithOptionalEditField>,
+    ];
+  });
+  return <ValueRows pairs={[...where, ...what]} />;
 }
 
 function findFileName({ target, payload }: Action): string | undefined {
@@ -100,7 +121,7 @@ function omitMember(object: JsonObject, member: string): JsonObject {
   return Object.fromEntries(Object.entries(object).filter(([name]) => name !== member));
 }
 
-/** Shows target and payload as one list, or as two if they have a name in common. */
+/** Shows target and payload as one compact list, or as two if they have a name in common. */
 function ActionMembers({ target, payload, edits }: Where): Html {
   const where = Object.entries(target).map(([name, value]): Pair => [
     name,

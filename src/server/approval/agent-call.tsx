@@ -7,24 +7,26 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import {
   createAllowForSessionEdit,
   sessionPagePath,
-  formatShortSessionId,
   readCodingAgentCall,
   type CodingAgentCallRequest,
 } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent, nameSession } from '../../policy/display-names.ts';
+import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { readInlineDiff } from '../../policy/review/diff.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { CallTable } from '../session/call-table.tsx';
-import { ActionView } from './action-view.tsx';
+import { ActionRows, ActionView } from './action-view.tsx';
 import type { EditableFields } from './editable.tsx';
-import { Pairs, type Pair } from './values.tsx';
+import type { WrittenLine } from './rule-line.ts';
+import type { ShownValue } from './shown-values.ts';
 
 interface AgentCallProps {
   readonly call: CodingAgentCallRequest;
-  /** The context of its request. */
-  readonly context: InboxItem['context'];
-  readonly isOpen: boolean;
+  /** Its arguments, as its rule labels them. */
+  readonly rows: readonly ShownValue[];
   /** When the session ended. */
   readonly endedAt: string | undefined;
   readonly edits: EditableFields | undefined;
@@ -33,53 +35,86 @@ interface AgentCallProps {
   readonly clock: Clock;
 }
 
-/** Shows a call, why a rule asks, and where it runs. */
-export function RequestedCall({ call, context, isOpen, endedAt, edits, editor, clock }: AgentCallProps): Html {
-  const { client, session, folder, why, reason, isForSession } = call;
-  const pairs: readonly (Pair | false)[] = [
-    ['Why', <Why why={why} context={context} />],
-    folder !== undefined && ['Folder', escapeNonAscii(folder)],
-    reason !== undefined && [
-      'Its reason',
-      <Quote who={client}>
-        <Paragraphs text={reason} />
-      </Quote>,
-    ],
-    session !== undefined && [
-      'Session',
-      <>
-        <a href={sessionPagePath(session)}>{escapeNonAscii(formatShortSessionId(session))}</a>
-        {endedAt !== undefined && <b>, ended {clock.formatDateTime(endedAt)}</b>}
-      </>,
-    ],
-    isForSession && ['Allowed', <>until the session ends</>],
-  ];
+/** Shows the arguments of a call, and where it runs. */
+export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: AgentCallProps): Html {
+  const { client, tool, input, command, session, folder, isForSession } = call;
+  const quoted = toQuotedAction(call, edits?.names ?? []);
+  // A command and a diff have all arguments, but not the links of the rule.
+  const shown = quoted === undefined ? rows : rows.filter(({ link }) => link !== undefined);
   return (
-    <section>
-      <h2>{isOpen ? 'What will run' : 'What was requested'}</h2>
-      <ActionView
-        action={toShownAction(call, edits?.names ?? [])}
-        who={editor ?? client}
-        isEdited={editor !== undefined}
-        edits={edits}
-      />
-      <Pairs pairs={pairs.filter((pair) => pair !== false)} />
+    <section class="call-details">
+      <h2>
+        Details{' '}
+        {quoted === undefined && (
+          <small>{escapeMisleadingCharacters(editor === undefined ? 'from the agent' : `edited by ${editor}`)}</small>
+        )}
+      </h2>
+      {quoted && (
+        <ActionView action={quoted} who={editor ?? nameAgent(client)} isEdited={editor !== undefined} edits={edits} />
+      )}
+      <ActionRows target={{}} payload={quoted === undefined ? input : {}} rows={shown} edits={edits} />
+      <ul class="call-place small">
+        {command === undefined && (
+          <li>
+            Tool <code>{escapeNonAscii(tool)}</code>
+          </li>
+        )}
+        {folder !== undefined && (
+          <li>
+            Folder <code>{escapeNonAscii(folder)}</code>
+          </li>
+        )}
+        {session !== undefined && (
+          <li>
+            Session{' '}
+            <a href={sessionPagePath(session)}>
+              {escapeMisleadingCharacters(nameSession({ sessionId: session, folder: folder ?? '' }))}
+            </a>
+            {endedAt !== undefined && <b>, ended {clock.formatDateTime(endedAt)}</b>}
+          </li>
+        )}
+        {isForSession && <li>Allowed until the session ends</li>}
+      </ul>
     </section>
   );
 }
 
-/** Shows why a call asks, with the deciding line of the rules file if the request has it. */
-function Why({ why, context }: { why: string; context: InboxItem['context'] }): Html {
-  const { because, line, lineText } = context;
-  if (typeof lineText !== 'string') return escapeMisleadingCharacters(why);
+interface WhyProps {
+  readonly call: CodingAgentCallRequest;
+  /** The context of its request. */
+  readonly context: InboxItem['context'];
+  readonly lines: readonly WrittenLine[];
+}
+
+/** Shows why a call asks: the reason of the rules with their lines, and that of the agent. */
+export function WhyItAsks({ call, context: { because }, lines }: WhyProps): Html {
+  const { client, command, why, reason } = call;
+  const given = lines.length > 0 && typeof because === 'string' && because !== '' ? because : why;
+  // The judge begins with the command that it means, which says nothing if that is the whole call.
+  const sentence = command !== undefined && given.startsWith(`${command}: `) ? given.slice(command.length + 2) : given;
+  const isAboutCommand = command?.includes(sentence.split(': ', 1)[0] ?? '') === true;
   return (
-    <>
-      {typeof because === 'string' && escapeMisleadingCharacters(capitalizeFirstLetter(because))}
-      <pre class="excerpt">
-        {typeof line === 'number' && <small>Line {line} of the rules</small>}
-        <code>{escapeMisleadingCharacters(lineText)}</code>
-      </pre>
-    </>
+    <section class="why">
+      <h2>Why it needs approval</h2>
+      <p>
+        {escapeMisleadingCharacters(ensureEndPunctuation(isAboutCommand ? sentence : capitalizeFirstLetter(sentence)))}
+      </p>
+      {lines.map(({ number, text }) => (
+        <pre class="excerpt">
+          {number !== undefined && <small>Line {number} of the rules</small>}
+          <code>
+            {text.split('\n').map((line) => (
+              <span>{escapeMisleadingCharacters(`${line}\n`)}</span>
+            ))}
+          </code>
+        </pre>
+      ))}
+      {reason !== undefined && (
+        <Quote who={`${nameAgent(client)} explains`}>
+          <Paragraphs text={reason} />
+        </Quote>
+      )}
+    </section>
   );
 }
 
@@ -96,12 +131,14 @@ export function TextWithUnbrokenWords({ text }: { text: string }): Html {
   );
 }
 
-/** Shows a changed or new file as a diff, unless its text can be edited, and other calls with their arguments. */
-function toShownAction({ tool, command, input }: CodingAgentCallRequest, editable: readonly string[]): Action {
-  if (command !== undefined) return { kind: TOOL_CALL, target: {}, payload: { command, ...input } };
+/** Returns a call that reads best as a command, or as a diff. A file whose text can be edited is no diff. */
+function toQuotedAction({ command, input }: CodingAgentCallRequest, editable: readonly string[]): Action | undefined {
+  const action = { kind: TOOL_CALL, target: {}, payload: command === undefined ? input : { command, ...input } };
+  if (typeof action.payload['command'] === 'string') return action;
   const edit = readFileEdit(input);
-  const isDiff = edit !== undefined && editable.every((name) => name in edit.others || !(name in input));
-  return { kind: TOOL_CALL, target: { tool }, payload: isDiff ? { ...edit.others, diff: edit.diff } : input };
+  if (edit !== undefined && editable.every((name) => name in edit.others || !(name in input)))
+    return { ...action, payload: { ...edit.others, diff: edit.diff } };
+  return readInlineDiff(action) === undefined ? undefined : action;
 }
 
 const MAX_OTHER_CALLS = 5;
@@ -109,22 +146,36 @@ const MAX_OTHER_CALLS = 5;
 interface OtherCallsProps {
   readonly session: AgentSessionView;
   readonly requestId: string;
+  /** Set if the page already lists the calls of the same tool. */
+  readonly isFolded: boolean;
   readonly clock: Clock;
 }
 
-/** Lists what else the agent has tried, so that an approver sees a refund that was split in two. */
-export function OtherCalls({ session, requestId, clock }: OtherCallsProps): Html {
+/** Lists what else the agent has tried, such as a change of the address before a refund. */
+export function OtherCalls({ session, requestId, isFolded, clock }: OtherCallsProps): Html {
   const calls = session.calls.filter((call) => call.requestId !== requestId);
   if (calls.length === 0) return <></>;
-  return (
-    <section>
-      <h2>Other calls of this session</h2>
+  const list = (
+    <>
       <CallTable calls={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} />
       {calls.length > MAX_OTHER_CALLS && (
         <p>
           <a href={sessionPagePath(session.sessionId)}>Show all calls</a>
         </p>
       )}
+    </>
+  );
+  return isFolded ? (
+    <details class="more">
+      <summary>
+        <Icon name="right" tone="arrow" /> Other calls of this session
+      </summary>
+      <div>{list}</div>
+    </details>
+  ) : (
+    <section>
+      <h2>Other calls of this session</h2>
+      {list}
     </section>
   );
 }

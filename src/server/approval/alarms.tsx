@@ -5,6 +5,7 @@ import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
+import { nameAgent } from '../../policy/display-names.ts';
 import { describePausedScope } from '../../policy/pause.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -53,18 +54,15 @@ export async function loadAlarmsExceptGlobalStop({
   };
 }
 
-export function countAlarms({ gap, pauses, breakers, revoked, undelivered }: Alarms, { counts }: Viewer): number {
-  return (
-    Number(gap !== undefined) + counts.unknown + pauses.length + breakers.length + revoked.length + undelivered.length
-  );
+export function countAlarms({ gap, pauses, breakers, revoked, undelivered }: Alarms): number {
+  return Number(gap !== undefined) + pauses.length + breakers.length + revoked.length + undelivered.length;
 }
 
 export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }): Html {
   const { gap, pauses, breakers, revoked, undelivered } = alarms;
-  const { unknown } = viewer.counts;
   return (
     <div data-live="alarms">
-      {countAlarms(alarms, viewer) > 0 && (
+      {countAlarms(alarms) > 0 && (
         <section class="warnings" aria-label="Alarms">
           <ul>
             {gap !== undefined && (
@@ -72,14 +70,14 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
                 <b>
                   No record from {viewer.clock.formatDateTime(gap.from)} to {viewer.clock.formatDateTime(gap.until)}.
                 </b>{' '}
-                Mandate was restored, so all calls and actions ask. An operator checks that time, then runs{' '}
-                <code>{CLOSE_GAP}</code>
-              </Alarm>
-            )}
-            {unknown > 0 && (
-              <Alarm>
-                <b>{unknown === 1 ? '1 unknown outcome.' : `${unknown} unknown outcomes.`}</b>{' '}
-                <a href="/unknown">Check and settle</a>
+                Mandate was restored from a backup, so every call and action needs approval for now.{' '}
+                {viewer.isOperator ? (
+                  <>
+                    Check what agents did in that time, then run <code>{CLOSE_GAP}</code>
+                  </>
+                ) : (
+                  <>Ask {escapeMisleadingCharacters(viewer.operators)} to check what agents did in that time.</>
+                )}
               </Alarm>
             )}
             {pauses.slice(0, MAX_SHOWN).map((pause) => (
@@ -101,13 +99,13 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
             ))}
             {revoked.slice(0, MAX_SHOWN).map(({ agent, revocation }) => (
               <Alarm>
-                <b>Revoked: {escapeNonAscii(agent)}</b>
+                <b>Revoked: {escapeNonAscii(nameAgent(agent))}</b>
                 {revocation?.by && <>, by {escapeNonAscii(revocation.by)}</>}. <a href={agentPath(agent)}>Show</a>
               </Alarm>
             ))}
             {undelivered.slice(0, MAX_SHOWN).map(({ item }) => (
               <Alarm>
-                <b>Not delivered to its approvers:</b>{' '}
+                <b>The approvers could not be notified:</b>{' '}
                 <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>
               </Alarm>
             ))}

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Action } from '../../contract/action.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -15,7 +16,7 @@ import { splitCommonParts } from './similar-requests.ts';
 import { readAmountsInSameCurrency, formatTotal } from './total.ts';
 
 interface Props {
-  readonly pipeline: string | undefined;
+  readonly run: RunName | undefined;
   /** The most urgent request. */
   readonly first: InboxItem;
   readonly items: readonly InboxItem[];
@@ -23,7 +24,7 @@ interface Props {
 }
 
 /** Shows similar requests with their common values, a line for each, and one decision for all. */
-export function BatchDecisionForm({ pipeline, first, items, viewer }: Props): Html {
+export function BatchDecisionForm({ run, first, items, viewer }: Props): Html {
   const actions = items.map(({ action }) => action);
   const { common, own } = splitCommonParts(actions);
   const amounts = readAmountsInSameCurrency(actions);
@@ -36,11 +37,11 @@ export function BatchDecisionForm({ pipeline, first, items, viewer }: Props): Ht
             <RequestTitle item={first} />
           </span>
           <span class="row-notes small">
-            <Origin row={toInboxRow(first)} pipeline={pipeline} />{' '}
+            <Origin row={toInboxRow(first)} run={run} />{' '}
             <span class="badge is-running">
               and {items.length - 1} similar <Icon name="right" tone="arrow" />
             </span>{' '}
-            {isDueSoon(first.deadline, viewer.clock) && <Deadline deadline={first.deadline} clock={viewer.clock} />}
+            {isDueSoon(first, viewer.clock) && <Deadline {...first} clock={viewer.clock} />}
           </span>
           <Age since={first.createdAt} clock={viewer.clock} />
         </summary>

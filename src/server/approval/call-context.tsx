@@ -1,43 +1,46 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { Json } from '../../contract/json.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { ShowField } from '../../judge/rule-line.ts';
 import { listOutdatedFacts } from '../../policy/call/fact-rows.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { Pairs, Values, type Pair } from './values.tsx';
+import { listFactRows } from './shown-values.ts';
+import { FormattedValue, ValueRows } from './value-rows.tsx';
+import { Values } from './values.tsx';
 
-type Facts = NonNullable<InboxItem['facts']>;
+interface ContextProps {
+  readonly facts: NonNullable<InboxItem['facts']>;
+  /** The arguments, from which a fact can take its currency or its link. */
+  readonly input: JsonObject;
+  readonly show: readonly ShowField[];
+  readonly clock: Clock;
+}
 
 /** Shows the latest facts from the agent's program, and those that approvers saw instead. */
-export function CallContext({ facts, clock }: { facts: Facts; clock: Clock }): Html {
+export function CallContext({ facts, ...shown }: ContextProps): Html {
   const outdated = listOutdatedFacts(facts);
   return (
     <>
-      <FactList heading={outdated.length === 0 ? 'Facts' : 'Latest facts'} facts={facts} clock={clock} />
+      <FactList heading={outdated.length === 0 ? 'Facts' : 'Latest facts'} facts={facts} {...shown} />
       {outdated.map((seen) => (
-        <FactList heading={`Facts when ${seen.by} decided`} facts={seen} clock={clock} />
+        <FactList heading={`Facts when ${seen.by} decided`} facts={seen} {...shown} />
       ))}
     </>
   );
 }
 
-/** Shows the facts that the lines of the tool read, and folds the whole `context`. */
-function FactList({ heading, facts, clock }: { heading: string; facts: Facts; clock: Clock }): Html {
+/** Shows the facts that help to decide, and folds the whole `context`. */
+function FactList({ heading, facts, input, show, clock }: ContextProps & { heading: string }): Html {
   const { context, read, time } = facts;
-  const pairs = read
-    .filter((path) => path !== '')
-    .map((path): Pair => {
-      const value = readPath(context, path);
-      return [path, value === undefined ? <b class="danger">missing</b> : <Values value={value} depth={1} />];
-    });
+  const rows = listFactRows({ input, context }, read, show, clock.zone);
   return (
     <section>
       <h2>
-        {escapeMisleadingCharacters(heading)} <small>from the program, {clock.formatAge(time)}</small>
+        {escapeMisleadingCharacters(heading)} <small>from your application, {clock.formatAge(time)}</small>
       </h2>
-      {pairs.length > 0 && <Pairs pairs={pairs} />}
-      <details class="more" open={read.includes('')}>
+      <ValueRows pairs={rows.map((row) => [row.label, <FormattedValue shown={row} />])} />
+      <details class="more all-facts" open={read.includes('')}>
         <summary>
           <Icon name="right" tone="arrow" /> All facts
         </summary>
@@ -47,11 +50,4 @@ function FactList({ heading, facts, clock }: { heading: string; facts: Facts; cl
       </details>
     </section>
   );
-}
-
-function readPath(context: Json, path: string): Json | undefined {
-  let value: Json | undefined = context;
-  for (const name of path.split('.'))
-    value = typeof value === 'object' && value !== null ? ownValue(value as Record<string, Json>, name) : undefined;
-  return value;
 }

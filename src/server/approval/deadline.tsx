@@ -1,25 +1,50 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import { getDueTime, type DueTimes } from '../../policy/approval/due-time.ts';
+import { timeoutEffectText } from '../../policy/approval/request-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 
 const HOUR_MS = 3_600_000;
 
-export function isDueSoon(deadline: string, clock: Clock): boolean {
-  return Date.parse(deadline) - clock.nowMs < HOUR_MS;
+export function isDueSoon(times: DueTimes, clock: Clock): boolean {
+  return Date.parse(getDueTime(times)) - clock.nowMs < HOUR_MS;
 }
 
-/** Shows the deadline, and a countdown in the last hour. */
-export function Deadline({ deadline, clock }: { deadline: string; clock: Clock }): Html {
-  const left = Date.parse(deadline) - clock.nowMs;
+/** Shows when a request is due, with a countdown in the last hour. Every view of an open request uses it. */
+export function Deadline({ clock, ...times }: DueTimes & { clock: Clock }): Html {
+  const due = getDueTime(times);
+  const left = Date.parse(due) - clock.nowMs;
   if (left < 0) {
     return (
-      <time class="deadline deadline-over" datetime={deadline}>
-        {clock.formatDistance(deadline)} overdue
+      <time class="deadline deadline-over" datetime={due}>
+        {clock.formatDistance(due)} overdue
       </time>
     );
   }
+  // A request is not overdue when its agent stops waiting, so the countdown then gives way to the deadline.
+  const later = due === times.deadline ? undefined : `Due ${clock.formatDateTime(times.deadline)}`;
   return (
-    <time class="deadline" datetime={deadline} data-counts={left < HOUR_MS ? '' : undefined}>
-      Due {left < HOUR_MS ? `in ${clock.formatDistance(deadline)}` : clock.formatDateTime(deadline)}
+    <time class="deadline" datetime={due} data-counts={left < HOUR_MS ? '' : undefined} data-later={later}>
+      Due {left < HOUR_MS ? `in ${clock.formatDistance(due)}` : clock.formatDateTime(due)}
     </time>
+  );
+}
+
+/** Shows when an open request is due, and what happens after that. */
+export function DeadlineWithEffect({ item, clock }: { item: InboxItem & DueTimes; clock: Clock }): Html {
+  const [due, deadline] = [getDueTime(item), clock.formatDateTime(item.deadline)];
+  const effect = timeoutEffectText(item);
+  return (
+    <>
+      <b>
+        <Deadline {...item} clock={clock} />
+      </b>
+      {'. '}
+      {item.overdue
+        ? `The deadline was ${deadline}, but the request is still open.`
+        : due === item.deadline
+          ? `Without a decision by ${isDueSoon(item, clock) ? deadline : 'then'}, ${effect}.`
+          : `The agent stops waiting at ${clock.formatDateTime(due)}. Without a decision by ${deadline}, ${effect}.`}
+    </>
   );
 }

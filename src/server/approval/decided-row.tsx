@@ -1,4 +1,5 @@
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import type { DecidedRequest } from '../../store/approval/request-pages.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -9,13 +10,21 @@ import { requestPath } from './request-summary.ts';
 import { RequestTitle } from './request-title.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
-import { Age, Origin } from './row.tsx';
+import { Age, Origin, TaskLine } from './row.tsx';
 
 /** A closed request, and when it was closed. */
 export type Decided = FoundRequest & Pick<DecidedRequest, 'decidedAt'>;
 
 /** Shows who decided, when, and the result. */
-export function DecidedRow({ decided, clock }: { decided: Decided; clock: Clock }): Html {
+export function DecidedRow({
+  decided,
+  run,
+  clock,
+}: {
+  decided: Decided;
+  run: RunName | undefined;
+  clock: Clock;
+}): Html {
   const { item, state, decidedAt } = decided;
   const by = decisionSourceText(state);
   return (
@@ -27,9 +36,10 @@ export function DecidedRow({ decided, clock }: { decided: Decided; clock: Clock 
         </a>
       </p>
       <p class="row-notes small">
-        <Origin row={toInboxRow(item)} />
+        <Origin row={toInboxRow(item)} run={run} />
       </p>
       <Age since={decidedAt} clock={clock} />
+      <TaskLine run={run} title={item.title} />
       <p class="row-result small">
         <Result state={state} hasIcon={false} />
         {by !== '' && item.status !== 'rejected' && <> · by {escapeMisleadingCharacters(by)}</>}

@@ -5,6 +5,7 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { splitLines, type LinePiece } from './diff-colours.ts';
+import { FileTree, LineCounts } from './file-tree.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { requestPath } from './request-summary.ts';
 
@@ -12,8 +13,6 @@ import { requestPath } from './request-summary.ts';
 const OPEN_ROWS = 1_500;
 // Phones are slow with more lines on one page.
 const PAGE_ROWS = 5_000;
-// A shorter list of files needs no filter.
-const FEW_FILES = 8;
 
 interface DiffProps {
   readonly files: readonly DiffFile[];
@@ -23,7 +22,7 @@ interface DiffProps {
   readonly name?: string | undefined;
 }
 
-/** Shows a list of the files of a diff, and then their lines. */
+/** Shows the lines of each file of a diff, beside a tree of the files. */
 export function Diff({ files, path, name = '' }: DiffProps): Html {
   const [first] = files;
   if (files.length === 1 && first?.path === '' && path === undefined) {
@@ -37,35 +36,23 @@ export function Diff({ files, path, name = '' }: DiffProps): Html {
   let rows = 0;
   const open = new Set(files.filter((file) => here.has(file) && (rows += countRows(file.lines)) <= OPEN_ROWS));
   const flags = flagCounts(files);
-  const anchor = (index: number): string => `file-${path?.slice(-8) ?? 'inline'}-${index}`;
+  const anchors = new Map(files.map((file, index) => [file, `file-${path?.slice(-8) ?? 'inline'}-${index}`]));
   return (
     <div class="changes">
       <p>
         <b>{diffSizeText(files)}</b>
-        {flags.length > 0 && <span class="small">Flagged: {flags.join(', ')}</span>}
-        {files.length > FEW_FILES && (
-          <input type="search" aria-label="Filter files" placeholder="Filter files" data-file-filter hidden />
+        {flags.length > 0 && (
+          <span class="small">
+            <Icon name="flag" tone="flagged" /> Flagged: {flags.join(', ')}
+          </span>
         )}
+        <span class="small" role="status" data-filter-result></span>
       </p>
-      {files.length > 1 && (
-        <ol class="file-list" aria-label="Changed files">
-          {files.map((file, index) => (
-            <li data-path={file.path}>
-              <a href={`#${anchor(index)}`}>
-                <FileRow file={{ ...file, notes: [] }} />
-              </a>
-            </li>
-          ))}
-        </ol>
-      )}
-      <ul>
+      {files.length > 1 && <FileTree files={files} anchors={anchors} />}
+      <ul class="file-diffs">
         {files.map((file, index) => (
-          <li id={anchor(index)} data-path={file.path}>
-            {file.lines.length === 0 ? (
-              <p class="file-row">
-                <FileRow file={file} />
-              </p>
-            ) : here.has(file) ? (
+          <li id={anchors.get(file)} data-path={file.path}>
+            {file.lines.length > 0 && here.has(file) ? (
               <details open={open.has(file)}>
                 <summary class="file-row">
                   <Icon name="right" tone="arrow" />
@@ -74,9 +61,14 @@ export function Diff({ files, path, name = '' }: DiffProps): Html {
                 <Lines path={file.path} lines={file.lines} />
               </details>
             ) : (
-              <a class="file-row" href={`${path}/${index}`}>
+              <p class="file-row">
                 <FileRow file={file} />
-              </a>
+              </p>
+            )}
+            {!here.has(file) && (
+              <p class="long-file small">
+                This file does not fit on this page. <a href={`${path}/${index}`}>Show its lines</a>
+              </p>
             )}
           </li>
         ))}
@@ -85,7 +77,8 @@ export function Diff({ files, path, name = '' }: DiffProps): Html {
   );
 }
 
-function FileRow({ file: { path, notes, flags, added, removed } }: { file: DiffFile }): Html {
+function FileRow({ file }: { file: DiffFile }): Html {
+  const { path, notes, flags } = file;
   const nameAt = path.lastIndexOf('/') + 1;
   return (
     <>
@@ -107,11 +100,7 @@ function FileRow({ file: { path, notes, flags, added, removed } }: { file: DiffF
         ))}
         {notes.length > 0 && <small>{escapeMisleadingCharacters(notes.join(', '))}</small>}
       </span>
-      {added + removed > 0 && (
-        <span class="file-counts">
-          <span class="added">+{added}</span> <span class="danger">−{removed}</span>
-        </span>
-      )}
+      <LineCounts file={file} />
     </>
   );
 }

@@ -22,10 +22,18 @@ interface EditableProps {
   readonly name: string;
   readonly value: Json | undefined;
   readonly edits: EditableFields | undefined;
+  /** Explains how to write the value. */
+  readonly hint?: string | undefined;
 }
 
 /** Shows a member of the payload, with a field to edit it if the viewer may change it. */
-export function ValueWithOptionalEditField({ name, value, edits, children }: PropsWithChildren<EditableProps>): Html {
+export function ValueWithOptionalEditField({
+  name,
+  value,
+  edits,
+  hint,
+  children,
+}: PropsWithChildren<EditableProps>): Html {
   if (edits?.names.includes(name) !== true) return <>{children}</>;
   const before = formatFieldValue(value);
   const text = edits.typed[name] ?? before;
@@ -39,7 +47,7 @@ export function ValueWithOptionalEditField({ name, value, edits, children }: Pro
             form={DECIDE_FORM}
             name={`edit.${name}`}
             aria-label={name}
-            rows={Math.min(Math.max(text.split('\n').length, 2), 16)}
+            rows={Math.min(Math.max(text.split('\n').length, typeof value === 'number' ? 1 : 2), 16)}
             autocomplete="off"
             data-before={before}
           >
@@ -47,6 +55,7 @@ export function ValueWithOptionalEditField({ name, value, edits, children }: Pro
             {`\n${text}`}
           </textarea>
         </div>
+        {hint !== undefined && <p class="small">{hint}</p>}
         <button class="link" type="reset" form={DECIDE_FORM}>
           Undo changes
         </button>

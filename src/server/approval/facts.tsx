@@ -1,11 +1,12 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { timeoutEffectText, missingVotesText } from '../../policy/approval/request-text.ts';
+import { missingVotesText } from '../../policy/approval/request-text.ts';
 import type { Needs } from '../../policy/approval/quorum.ts';
 import { openSetText } from '../../policy/approval/sets.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
+import { DeadlineWithEffect } from './deadline.tsx';
 import { summarizeNames } from './decision-state.ts';
 import { Result } from './result.tsx';
 import { countMissingApprovals, type RequestSummary } from './request-summary.ts';
@@ -48,18 +49,7 @@ export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html
         <Votes item={item} person={viewer.person} />
       </dd>
       <dt>{isOpen(item) ? 'Deadline' : 'Result'}</dt>
-      <dd>
-        {isOpen(item) ? (
-          <>
-            <b>{item.overdue ? 'Overdue' : `In ${viewer.clock.formatDistance(item.deadline)}`}</b>
-            {item.overdue
-              ? ` since ${viewer.clock.formatDateTime(item.deadline)}.`
-              : ` (${viewer.clock.formatDateTime(item.deadline)}); then ${timeoutEffectText(item)}.`}
-          </>
-        ) : (
-          <Result state={state} />
-        )}
-      </dd>
+      <dd>{isOpen(item) ? <DeadlineWithEffect item={item} clock={viewer.clock} /> : <Result state={state} />}</dd>
     </dl>
   );
 }

@@ -2,6 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -23,7 +24,10 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
       <h2>History</h2>
       <dl class="pairs">
         <dt>{clock.formatDateTime(item.createdAt)}</dt>
-        <dd>{escapeNonAscii(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester)} asked</dd>
+        <dd>
+          {escapeMisleadingCharacters(nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester))}{' '}
+          asked
+        </dd>
         {accepted.map(({ decision, atMs }) => {
           const { by, edits } = decision;
           const { verb, reason } = describeVote(decision);

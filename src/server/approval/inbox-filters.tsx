@@ -1,6 +1,6 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent } from '../../policy/display-names.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 
@@ -62,7 +62,7 @@ export function FilterMenus({ selection, rows }: { selection: InboxSelection; ro
   const hasStates = selection.tab === 'decided' || selection.only !== undefined || rows.length > FEW;
   const menus = [
     { field: 'project', label: 'Project', all: 'All projects', values: listNames('project'), show: String },
-    { field: 'agent', label: 'Agent', all: 'All agents', values: listNames('agent'), show: displayNameOfAgent },
+    { field: 'agent', label: 'Agent', all: 'All agents', values: listNames('agent'), show: nameAgent },
     {
       field: 'only',
       label: selection.tab === 'decided' ? 'Result' : 'Urgency',

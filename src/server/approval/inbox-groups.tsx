@@ -1,5 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -10,7 +11,7 @@ import { batchDecisionKey, groupSimilar } from './similar-requests.ts';
 
 interface GroupsProps {
   readonly rows: readonly InboxRow[];
-  readonly pipelines: ReadonlyMap<string, string>;
+  readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
   readonly items: ReadonlyMap<string, InboxItem>;
   /** Whether the viewer can decide the requests, and so similar ones together. */
@@ -20,14 +21,24 @@ interface GroupsProps {
   readonly isComplete: boolean;
 }
 
-const GROUPS = ['Waiting now', 'Critical', 'Overdue', 'Due within the hour', 'Due today', 'Due later'] as const;
+// Headings for the order of `listInbox`, which they must not change, because all views count on it.
+const GROUPS = [
+  'Waiting now',
+  'Critical',
+  'Overdue',
+  'Due within the hour',
+  'Due today',
+  'Due later',
+  'Lower priority',
+] as const;
 
-function getGroup({ priority, deadline, overdue, waitsUntil }: InboxRow, clock: Clock): (typeof GROUPS)[number] {
+function getGroup(row: InboxRow, clock: Clock): (typeof GROUPS)[number] {
+  const { priority, deadline, overdue, waitsUntil } = row;
   if (waitsUntil !== undefined) return 'Waiting now';
-  // The first in the order of the inbox, whatever their deadlines.
   if (priority === 'P0') return 'Critical';
+  if (priority !== 'P1') return 'Lower priority';
   if (overdue || Date.parse(deadline) <= clock.nowMs) return 'Overdue';
-  if (isDueSoon(deadline, clock)) return 'Due within the hour';
+  if (isDueSoon(row, clock)) return 'Due within the hour';
   return clock.isToday(deadline) ? 'Due today' : 'Due later';
 }
 
@@ -35,7 +46,7 @@ function getGroup({ priority, deadline, overdue, waitsUntil }: InboxRow, clock: 
  * Shows open requests: those that an agent waits for, the critical ones, then the others grouped by deadline. Similar
  * ones can be decided together.
  */
-export function InboxGroups({ rows, pipelines, items, mayDecide, viewer, isComplete }: GroupsProps): Html {
+export function InboxGroups({ rows, runs, items, mayDecide, viewer, isComplete }: GroupsProps): Html {
   const { clock } = viewer;
   const mayJoinBatch = ({ requestId }: InboxRow): boolean => {
     const item = items.get(requestId);
@@ -57,10 +68,10 @@ export function InboxGroups({ rows, pipelines, items, mayDecide, viewer, isCompl
               ).map(([row, ...others]) => {
                 const item = items.get(row?.requestId ?? '');
                 if (row === undefined || item === undefined) return <></>;
-                const pipeline = pipelines.get(row.runId ?? '');
-                if (others.length === 0) return <RequestRow {...{ row, item, pipeline, clock }} />;
+                const run = runs.get(row.runId ?? '');
+                if (others.length === 0) return <RequestRow {...{ row, item, run, clock }} />;
                 const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
-                return <BatchDecisionForm pipeline={pipeline} first={item} items={batch} viewer={viewer} />;
+                return <BatchDecisionForm run={run} first={item} items={batch} viewer={viewer} />;
               })}
             </ul>
           </section>

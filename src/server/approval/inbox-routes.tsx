@@ -2,6 +2,7 @@ import type { Context } from 'hono';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import type { DecidedQuery } from '../../store/approval/request-pages.ts';
 import { createCursor, DECIDED_ORDER, splitCursor } from '../cursor.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -75,7 +76,7 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
         <>
           {count > 0 && `You ${verdictText(verdict)} ${count} of ${items.length} requests. `}
           {saved > 0 &&
-            `Decisions that are saved and wait for a worker of Mandate: ${saved}. You do not need to repeat them.`}
+            `Mandate has saved ${countText(saved, 'decision')}, and continues as soon as a worker is running. You do not need to decide again.`}
           {failed.map(({ item, problem }) => (
             <span class="danger">
               <br />
@@ -119,15 +120,19 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
       ? store.requestPages.listClosedRows(ROWS_FOR_FILTERS)
       : store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
     const isWholeList = tab !== 'decided' && (after ?? search ?? only ?? project) === undefined;
-    const blocking = isWholeList && viewer.counts.unknown > 0 ? await loadBlockingCalls(store) : [];
+    // Only operators can answer whether something happened.
+    const unknowns = isWholeList && viewer.isOperator ? viewer.counts.unknown : 0;
+    const blocking = unknowns > 0 ? await loadBlockingCalls(store) : [];
+    const runIds = [...rows, ...decided.map(({ item }) => item)].flatMap(({ runId }) => runId ?? []);
     return context.html(
       <InboxPage
         {...{ viewer, selection, rows, decided, unfiltered }}
         items={await loadItems(store.requests, rows)}
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
+        otherUnknowns={agent === undefined ? Math.max(unknowns - blocking.length, 0) : 0}
         hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
         alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
-        pipelines={await store.runs.mapRunsToPipelineNames([...new Set(rows.flatMap(({ runId }) => runId ?? []))])}
+        runs={await store.runs.readNames(runIds)}
         isFirst={after === undefined}
         next={end === undefined ? undefined : inboxPath({ ...selection, after: end })}
         notice={notice ?? (await createDecisionNotice(context, store)) ?? (await createSettledNotice(context, store))}

@@ -1,11 +1,12 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { BlockingCalls } from '../run/unknown-calls.tsx';
+import { BlockingCalls, UnknownOutcomesHint } from '../run/unknown-calls.tsx';
 import { AlarmList, type Alarms } from './alarms.tsx';
 import { DecidedRow, type Decided } from './decided-row.tsx';
 import { FilterMenus, inboxPath, listSelected, type InboxSelection } from './inbox-filters.tsx';
@@ -18,11 +19,12 @@ export interface InboxProps {
   readonly decided: readonly Decided[];
   /** Calls whose unknown outcome blocks their agent. */
   readonly blocking: readonly CallRequest[];
+  /** The number of further unknown outcomes to point to. */
+  readonly otherUnknowns: number;
   /** Whether any request was ever closed. */
   readonly hasDecided: boolean;
   readonly alarms: Alarms;
-  /** The pipelines of the runs, by run id. */
-  readonly pipelines: ReadonlyMap<string, string>;
+  readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
   readonly items: ReadonlyMap<string, InboxItem>;
   /** Rows of the tab without filters, whose projects and agents are offered. */
@@ -36,7 +38,7 @@ export interface InboxProps {
 
 /** Shows the open requests, most urgent first, or the decided ones. */
 export function InboxPage(props: InboxProps): Html {
-  const { viewer, selection, rows, decided, alarms, pipelines, items, unfiltered, isFirst, next, notice } = props;
+  const { viewer, selection, rows, decided, alarms, runs, items, unfiltered, isFirst, next, notice } = props;
   const { tab, q = '' } = selection;
   const mayDecide = tab === 'mine' && !viewer.areDecisionsStopped && !viewer.isAuditor;
   const { requests: mine, all } = viewer.counts;
@@ -82,23 +84,24 @@ export function InboxPage(props: InboxProps): Html {
       )}
       <FilterMenus selection={selection} rows={unfiltered} />
       <div data-live="rows">
-        <BlockingCalls calls={props.blocking} viewer={viewer} back="inbox" />
+        <BlockingCalls calls={props.blocking} others={props.otherUnknowns} viewer={viewer} back="inbox" />
         {rows.length + decided.length + props.blocking.length === 0 ? (
           <NoRequests {...props} />
         ) : tab === 'decided' ? (
           <ul class="rows">
             {decided.map((each) => (
-              <DecidedRow decided={each} clock={viewer.clock} />
+              <DecidedRow decided={each} run={runs.get(each.item.runId ?? '')} clock={viewer.clock} />
             ))}
           </ul>
         ) : (
-          <InboxGroups {...{ rows, pipelines, items, mayDecide, viewer, isComplete }} />
+          <InboxGroups {...{ rows, runs, items, mayDecide, viewer, isComplete }} />
         )}
       </div>
       <ShowMoreLink next={next} />
+      {!viewer.isOperator && tab !== 'decided' && <UnknownOutcomesHint viewer={viewer} />}
       {rows.length > 0 && (
         <p class="small hint">
-          A request without a decision is rejected at its deadline, unless its row says otherwise.{' '}
+          A request that is not decided in time is rejected, unless its label says otherwise.{' '}
           <button class="link" type="button" data-notify hidden>
             Notify me in this browser
           </button>
@@ -127,8 +130,8 @@ function Tab({ tab, now, count, children }: TabProps): Html {
 }
 
 const EMPTY = {
-  mine: ['No request waits for your decision', 'New requests appear here by themselves.'],
-  all: ['No open requests', 'New requests appear here by themselves.'],
+  mine: ['Nothing needs your decision', 'New requests appear here as they arrive.'],
+  all: ['No open requests', 'New requests appear here as they arrive.'],
   decided: ['No decisions yet', 'Requests appear here once they are approved, rejected or expired.'],
 } as const;
 
@@ -153,7 +156,7 @@ function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): 
   const [title, text] = EMPTY[tab];
   return (
     <Empty icon="inbox" title={title} commands={hasDecided || counts.all > 0 ? undefined : FIRST_COMMANDS}>
-      {text} {tab === 'mine' && counts.all > 0 && <a href="/inbox?tab=all">Requests to others</a>}
+      {text} {tab === 'mine' && counts.all > 0 && <a href="/inbox?tab=all">See other people’s requests</a>}
     </Empty>
   );
 }

@@ -5,37 +5,29 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 const MAX_LINES = 24;
 const MAX_CHARACTERS = 1_600;
 const CHARACTERS_PER_LINE = 80;
-// Leaves the first screen to a diff.
-const BRIEF_LINES = 3;
 
 interface Props {
   readonly text: string;
   readonly show?: ((text: string) => Html) | undefined;
-  readonly isBrief?: boolean;
   /** Replaces the plain text, for example with its paragraphs. */
   readonly children?: Html;
 }
 
 /** Folds a long text behind "Show all". The whole text is part of the page, so that the browser's search finds it. */
-export function CollapsibleText({
-  text,
-  show = escapeMisleadingCharacters,
-  isBrief = false,
-  children = show(text),
-}: Props): Html {
+export function CollapsibleText({ text, show = escapeMisleadingCharacters, children = show(text) }: Props): Html {
   const lines = text.split('\n');
   const height = lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / CHARACTERS_PER_LINE)), 0);
-  if (height <= (isBrief ? BRIEF_LINES : MAX_LINES) && text.length <= MAX_CHARACTERS) return <>{children}</>;
+  if (height <= MAX_LINES && text.length <= MAX_CHARACTERS) return <>{children}</>;
   const size =
     lines.length > MAX_LINES
       ? `${lines.length.toLocaleString('en')} lines`
       : `${text.length.toLocaleString('en')} characters`;
   return (
-    <div class={isBrief ? 'fold fold-brief' : 'fold'}>
+    <div class="fold">
       <div class="fold-text">{children}</div>
       <details>
         <summary class="link">
-          <span class="when-closed">Show all{isBrief ? '' : ` ${size}`}</span>
+          <span class="when-closed">Show all {size}</span>
           <span class="when-open">Show less</span>
         </summary>
       </details>

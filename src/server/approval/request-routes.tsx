@@ -6,6 +6,7 @@ import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { describeEdit } from '../../activities/approval/edited-title.ts';
 import { readShownFacts } from '../../activities/approval/shown-facts.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
@@ -25,7 +26,8 @@ import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } fro
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage, Notice, runOrderWithNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
-import { addLineText } from './rule-line.ts';
+import { readEarlierCalls } from './earlier-calls.tsx';
+import { readRequestRules } from './rule-line.ts';
 import { FilePage, listRequestFiles } from './files.tsx';
 import { RequestPage } from './request.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
@@ -77,7 +79,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   app.get('/requests/:id/confirm', async (context) => {
     const found = await findApprovalRequest(store, context.req.param('id'));
     if (found === undefined) return showRequestNotFound(context);
-    return showConfirmation(context, found.item, { digest: context.req.query('digest') });
+    return showConfirmation(context, found, { digest: context.req.query('digest') });
   });
 
   // The second step repeats the edits and the comment.
@@ -88,7 +90,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const form = await context.req.parseBody();
     const decision = parseDecisionForm(form, found.item);
     if (typeof decision === 'string') return showRequest(context, id, <Notice isBad>{decision}</Notice>, 400, form);
-    return showConfirmation(context, found.item, decision);
+    return showConfirmation(context, found, decision);
   });
 
   app.post('/requests/:id', async (context) => {
@@ -113,7 +115,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       (typeof confirmation !== 'string' || confirmation.trim() !== summary.confirmation.trim())
     ) {
       const notice = <Notice isBad>{`To approve, type ${summary.confirmation}. Nothing was decided.`}</Notice>;
-      return showConfirmation(context, found.item, decision, notice);
+      return showConfirmation(context, found, decision, notice);
     }
     const { answer, problem } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, mandate);
     if (answer?.outcome !== 'accepted') {
@@ -144,7 +146,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   /** Shows the second step to people who may decide and have seen the current action. Others see the request. */
   async function showConfirmation(
     context: Context<PageEnv>,
-    item: InboxItem,
+    { item, state }: FoundRequest,
     { digest, edits, reason }: ShownAction,
     notice?: Html,
   ): Promise<Response> {
@@ -154,10 +156,14 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
         'The action may have changed since you saw it. Nothing was decided. Check the current version below and decide again.';
       return showRequest(context, item.requestId, <Notice isBad>{text}</Notice>, 409);
     }
+    // The approver confirms the call as she has changed it: "Refund 60.00 EUR (edited)?"
+    const edited = { ...item.action, payload: { ...item.action.payload, ...edits } };
+    const isEditedCall = edits !== undefined && item.kind === TOOL_CALL;
+    const subject = isEditedCall && state.question ? describeEdit(state.question, state.draft, edited) : undefined;
     const page = (
       <ConfirmIrreversibleActionPage
         item={item}
-        summary={summarizeRequest(item)}
+        summary={{ ...summarizeRequest(item), ...(subject && { sentence: subject.title }) }}
         viewer={context.get('viewer')}
         edits={edits}
         comment={reason}
@@ -180,10 +186,10 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const viewer = context.get('viewer');
     const { state, item } = found;
     const sessionId = readCodingAgentCall(item)?.session;
-    const [place, earlier, pipelines, rejected, files, pauses, decided, session, review, patches] = await Promise.all([
+    const [place, earlier, runs, rejected, files, pauses, decided, session, review, patches] = await Promise.all([
       findPlaceInInbox(store, viewer.person, item),
       findEarlierWorkOfAgent(item),
-      store.runs.mapRunsToPipelineNames(item.runId === undefined ? [] : [item.runId]),
+      store.runs.readNames(item.runId === undefined ? [] : [item.runId]),
       item.status === 'rejected' && item.runId !== undefined
         ? store.rejections.findRejections(item.runId, item.digests)
         : [],
@@ -194,16 +200,22 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       readReview(item, store),
       readPatches(item.action, artifacts),
     ]);
-    const facts = await readShownFacts(state, store);
+    const [facts, earlierCalls] = await Promise.all([
+      readShownFacts(state, store),
+      sessionId === undefined ? undefined : readEarlierCalls(item, store),
+    ]);
+    const shown = { ...item, ...omitUndefined({ review, facts }) };
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(
       <RequestPage
         viewer={viewer}
-        item={{ ...item, context: await addLineText(item, store), ...omitUndefined({ review, facts }) }}
+        item={shown}
+        rules={await readRequestRules(shown, state, store)}
+        earlierCalls={earlierCalls}
         state={state}
         earlier={earlier}
-        pipeline={pipelines.get(item.runId ?? '')}
+        run={runs.get(item.runId ?? '')}
         session={session ?? undefined}
         files={files}
         patches={isUpdate ? patches.map((patch) => ({ ...patch, text: '' })) : patches}

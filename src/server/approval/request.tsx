@@ -5,18 +5,20 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { findProject } from '../../contract/approval/inbox-row.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { findEdits, isCall } from '../../policy/call/call-request.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { ActionView } from './action-view.tsx';
-import { OtherCalls, RequestedCall } from './agent-call.tsx';
+import { OtherCalls, RequestedCall, WhyItAsks } from './agent-call.tsx';
+import { Byline } from './byline.tsx';
 import { CallContext } from './call-context.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet, TakeBackForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
+import { EarlierCallsSection, type EarlierCalls } from './earlier-calls.tsx';
 import { readEditable, type EditableFields } from './editable.tsx';
 import { RequestFacts } from './facts.tsx';
 import { RequestFiles, type RequestFile } from './files.tsx';
@@ -26,30 +28,26 @@ import { Markdown } from './markdown.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import {
-  findAgentNamedInRequest,
-  findAuthor,
-  isAgentText,
-  doesMandateExecuteAction,
-  requestPath,
-  summarizeRequest,
-} from './request-summary.ts';
-import { RequestTitle } from './request-title.tsx';
+import { findAgentNamedInRequest, findAuthor, isAgentText, requestPath, summarizeRequest } from './request-summary.ts';
+import { RequestHeading, RequestTitle } from './request-title.tsx';
+import type { RequestRules } from './rule-line.ts';
+import { listArgumentRows } from './shown-values.ts';
 import { Result } from './result.tsx';
 import type { RequestPlace } from './requests.tsx';
-import { EvidenceSections, PatchSections, TryCommand } from './review.tsx';
+import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
 import { Warnings } from './warnings.tsx';
-import { escapeNonAscii, Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 export interface RequestProps {
   readonly viewer: Viewer;
   readonly item: InboxItem;
   readonly state: RequestState;
+  readonly rules: RequestRules;
+  readonly earlierCalls?: EarlierCalls | undefined;
   /** The record of its agent. */
   readonly earlier?: EarlierWork | undefined;
-  /** The pipeline of its run. */
-  readonly pipeline?: string | undefined;
+  readonly run?: RunName | undefined;
   /** The session of its call. */
   readonly session?: AgentSessionView | undefined;
   readonly files: readonly RequestFile[];
@@ -66,8 +64,8 @@ export interface RequestProps {
 
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
-  const { viewer, item, state, earlier, pipeline, session, files, place, paused, mayAskAgain, notice, entered } = props;
-  const { patches = [] } = props;
+  const { viewer, item, state, earlier, run, session, files, place, paused, mayAskAgain, notice, entered } = props;
+  const { patches = [], rules, earlierCalls } = props;
   const summary = summarizeRequest(item);
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
@@ -83,6 +81,10 @@ export function RequestPage(props: RequestProps): Html {
   const comment = entered?.['reason'];
   const takesComments = isMine && item.review?.mayRequestChanges === true;
   const author = findAuthor(state);
+  const { requestId } = item;
+  const isSessionFolded = earlierCalls !== undefined && earlierCalls.calls.length > 0;
+  const values = { input: call?.input ?? {}, context: item.facts?.context ?? {} };
+  const rows = listArgumentRows(values, rules.show, { zone: clock.zone, editable: item.editable });
   return (
     <Frame
       title={summary.sentence}
@@ -100,12 +102,12 @@ export function RequestPage(props: RequestProps): Html {
       >
         <header class="request-head">
           <h1>
-            <RequestTitle item={item} />
+            <RequestHeading item={item} rows={rows} />
           </h1>
           <p class="byline">
             {isOpen(item) && item.priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
             {isOpen(item) && summary.undo?.possible === 'no' && <span class="badge badge-final">Cannot be undone</span>}{' '}
-            <Asker item={item} author={author} pipeline={pipeline} />{' '}
+            <Byline item={item} author={author} run={run} clock={clock} />{' '}
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>
           <Warnings item={item} />
@@ -120,22 +122,21 @@ export function RequestPage(props: RequestProps): Html {
           )}
         </header>
         <div class="request-body">
-          {item.review !== undefined && (
-            <EvidenceSections review={item.review} title={summary.sentence} isBrief={patches.length > 0} />
-          )}
+          {item.review !== undefined && <EvidenceSections review={item.review} title={summary.sentence} />}
           <PatchSections patches={patches} requestId={item.requestId} />
           {call === undefined ? (
             <RequestedAction item={item} author={author} editor={editor} edits={edits} />
           ) : (
-            <RequestedCall
-              {...{ call, edits, editor, clock }}
-              context={item.context}
-              isOpen={isOpen(item)}
-              endedAt={session?.endedAt}
-            />
+            <RequestedCall {...{ call, rows, edits, editor, clock }} endedAt={session?.endedAt} />
           )}
-          {item.facts !== undefined && <CallContext facts={item.facts} clock={clock} />}
           {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
+          {item.facts !== undefined && (
+            <CallContext facts={item.facts} input={values.input} show={rules.show} clock={clock} />
+          )}
+          {call !== undefined && earlierCalls !== undefined && (
+            <EarlierCallsSection earlier={earlierCalls} tool={call.tool} rules={rules} clock={clock} />
+          )}
+          {call !== undefined && <WhyItAsks call={call} context={item.context} lines={rules.lines} />}
           <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
@@ -143,12 +144,17 @@ export function RequestPage(props: RequestProps): Html {
           {call === undefined && <AgentExplanation item={item} />}
         </div>
         <div class="request-more">
-          {session !== undefined && <OtherCalls session={session} requestId={item.requestId} clock={clock} />}
+          {session !== undefined && !isSessionFolded && (
+            <OtherCalls {...{ session, requestId, clock }} isFolded={false} />
+          )}
           {agent !== undefined && earlier !== undefined && (
             <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
           )}
           <DecisionHistory item={item} state={state} viewer={viewer} />
-          <ExactActionDetails item={item} />
+          <div>
+            {session !== undefined && isSessionFolded && <OtherCalls {...{ session, requestId, clock }} isFolded />}
+            <ExactActionDetails item={item} />
+          </div>
         </div>
         <div class="request-side">
           <RequestFacts item={item} state={state} summary={summary} viewer={viewer} />
@@ -166,7 +172,6 @@ export function RequestPage(props: RequestProps): Html {
             <CannotDecideNotice item={item} state={state} viewer={viewer} next={place.upNext[0]} />
           )}
           {mayAskAgain && <AllowAskingAgainForm item={item} viewer={viewer} />}
-          {item.review?.command !== undefined && <TryCommand command={item.review.command} />}
           <UpNext items={place.upNext} clock={clock} />
         </div>
       </article>
@@ -248,65 +253,12 @@ function UpNext({ items, clock }: { items: readonly InboxItem[]; clock: Clock })
         {items.map((item) => (
           <li>
             <a href={requestPath(item.requestId)}>
-              <RequestTitle item={item} /> <Deadline deadline={item.deadline} clock={clock} />
+              <RequestTitle item={item} /> <Deadline {...item} clock={clock} />
             </a>
           </li>
         ))}
       </ul>
     </aside>
-  );
-}
-
-interface AskerProps {
-  readonly item: InboxItem;
-  readonly author: string | undefined;
-  readonly pipeline: string | undefined;
-}
-
-function Asker({ item, author, pipeline }: AskerProps): Html {
-  const project = findProject(item);
-  const agent = findAgentNamedInRequest(item);
-  const call = readCodingAgentCall(item);
-  if (call !== undefined) {
-    return (
-      <>
-        <b>{escapeNonAscii(call.client)}</b>
-        {project !== undefined && project !== call.client && (
-          <>
-            , in <b>{escapeMisleadingCharacters(project)}</b>,
-          </>
-        )}{' '}
-        asks before it makes this call.
-      </>
-    );
-  }
-  const run = item.runId !== undefined && (
-    <>
-      , in the run{' '}
-      <a href={`/runs/${encodeURIComponent(item.runId)}`}>{escapeMisleadingCharacters(pipeline ?? item.runId)}</a>,
-    </>
-  );
-  if (author !== undefined) {
-    return (
-      <>
-        The agent <b>{escapeNonAscii(author)}</b>
-        {run} works for {escapeNonAscii(item.requester)}, and waits for a decision.
-      </>
-    );
-  }
-  if (agent !== undefined && doesMandateExecuteAction(item)) {
-    return (
-      <>
-        The agent <b>{escapeNonAscii(agent)}</b>
-        {run} wants to do this for {escapeNonAscii(item.requester)}.
-      </>
-    );
-  }
-  return (
-    <>
-      <b>{escapeNonAscii(item.requester)}</b>
-      {run} asks for this{agent !== undefined && <>, and says that the agent {escapeNonAscii(agent)} wants it</>}.
-    </>
   );
 }
 
@@ -326,15 +278,12 @@ function RequestedAction({ item, author, editor, edits }: RequestedProps): Html 
   return (
     <section>
       <h2>
-        {isAgentText(item)
-          ? capitalizeFirstLetter(item.kind)
-          : isOpen(item)
-            ? 'What will be done'
-            : 'What was requested'}
+        {isAgentText(item) ? capitalizeFirstLetter(item.kind) : 'Details'}{' '}
+        {editor !== undefined && <small>edited by {escapeMisleadingCharacters(editor)}</small>}
       </h2>
       <ActionView
         action={withoutShownFiles(item)}
-        who={editor ?? author ?? findAgentNamedInRequest(item) ?? item.requester}
+        who={editor ?? nameAgent(author ?? findAgentNamedInRequest(item) ?? item.requester)}
         isEdited={editor !== undefined}
         isMarkdown={isAgentText(item)}
         edits={edits}
@@ -384,7 +333,7 @@ function AgentExplanation({ item }: { item: InboxItem }): Html {
   return (
     <section>
       <h2>What the agent says</h2>
-      <Quote who={agent}>
+      <Quote who={nameAgent(agent)}>
         <CollapsibleText text={text}>
           <Markdown text={text} />
         </CollapsibleText>

@@ -1,16 +1,21 @@
 import { toInboxRow, type InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { DueTimes } from '../../policy/approval/due-time.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { mayStillDecide, isOpen, type RequestState } from '../../policy/approval/request-state.ts';
+import type { InboxPlace } from '../../store/approval/request-pages.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Number of rows on a page. */
 export const ROWS_PER_PAGE = 50;
 
+/** A request, with the time until which an agent waits for it. */
+export type ShownItem = InboxItem & DueTimes;
+
 export interface FoundRequest {
   readonly state: RequestState;
-  readonly item: InboxItem;
+  readonly item: ShownItem;
 }
 
 /** Returns undefined for an unknown request, and for one that never had approvers. */
@@ -21,8 +26,12 @@ export async function findApprovalRequest(
   const state = (await requests.get(id))?.state;
   if (state?.question === undefined) return undefined;
   const item = toInboxItem(state, state.question);
-  const undelivered = isOpen(item) ? await notifications.describeUnreachedApprovers(id) : undefined;
-  return { state, item: { ...item, ...omitUndefined({ undelivered }) } };
+  if (!isOpen(item)) return { state, item };
+  const [undelivered, [row]] = await Promise.all([
+    notifications.describeUnreachedApprovers(id),
+    requests.listInbox({ ids: [id], limit: 1 }),
+  ]);
+  return { state, item: { ...item, ...omitUndefined({ undelivered, waitsUntil: row?.waitsUntil }) } };
 }
 
 /** The position of a request in the viewer's inbox, and the requests around it. */
@@ -32,23 +41,35 @@ export interface RequestPlace {
   readonly previous?: string | undefined;
   readonly next?: string | undefined;
   /** The following requests in the inbox, then those from its start. */
-  readonly upNext: readonly InboxItem[];
+  readonly upNext: readonly ShownItem[];
 }
 
 const UP_NEXT = 4;
 
+/** Places a request in the order of the inbox: first those that an agent waits for, then the most urgent. */
 export async function findPlaceInInbox(
   { requests, requestPages }: Pick<Store, 'requests' | 'requestPages'>,
   person: string,
-  item: InboxItem,
+  item: ShownItem,
 ): Promise<RequestPlace> {
-  const [first, after, { position, previous }] = await Promise.all([
-    requests.listInbox({ who: person, limit: UP_NEXT + 1 }),
-    requests.listInbox({ who: person, limit: UP_NEXT, after: item }),
-    requestPages.findInboxPosition(person, item),
-  ]);
+  const first = await requests.listInbox({ who: person, waitingFirst: true, limit: ROWS_PER_PAGE });
+  const index = first.findIndex(({ requestId }) => requestId === item.requestId);
+  const waiting = first.flatMap(({ requestId, waitsUntil }) => (waitsUntil === undefined ? [] : [requestId]));
+  const findPlace = async (): Promise<InboxPlace & { readonly after: readonly InboxRow[] }> => {
+    // If it was decided a moment ago, it has left the list, whose start then follows it.
+    if (item.waitsUntil !== undefined)
+      return { position: index + 1, previous: waiting[index - 1], after: first.slice(index + 1) };
+    const [later, { position, previous = waiting.at(-1) }] = await Promise.all([
+      requests.listInbox({ who: person, limit: UP_NEXT + waiting.length, after: item }),
+      requestPages.findInboxPosition(person, item, waiting),
+    ]);
+    const after = later.filter(({ requestId }) => !waiting.includes(requestId));
+    return { position: waiting.length + position, previous, after };
+  };
+  const { position, previous, after } = await findPlace();
   const known = new Set([item.requestId, ...after.map(({ requestId }) => requestId)]);
-  const rows = [...after, ...first.filter(({ requestId }) => !known.has(requestId))].slice(0, UP_NEXT);
+  const rest = first.filter(({ requestId }) => !known.has(requestId));
+  const rows = [...after, ...rest].slice(0, UP_NEXT);
   const upNext = [...(await loadItems(requests, rows)).values()];
   return mayStillDecide(person, item) ? { position, previous, next: after[0]?.requestId, upNext } : { upNext };
 }
@@ -56,12 +77,16 @@ export async function findPlaceInInbox(
 /** Loads the whole requests of some rows, by id and in their order. */
 export async function loadItems(
   requests: Store['requests'],
-  rows: readonly Pick<InboxRow, 'requestId'>[],
-): Promise<ReadonlyMap<string, InboxItem>> {
+  rows: readonly Pick<InboxRow, 'requestId' | 'waitsUntil'>[],
+): Promise<ReadonlyMap<string, ShownItem>> {
   const ids = rows.map(({ requestId }) => requestId);
   const items = extractInboxItems(await requests.listStates({ ids, limit: ids.length }));
-  items.sort((one, other) => ids.indexOf(one.requestId) - ids.indexOf(other.requestId));
-  return new Map(items.map((item) => [item.requestId, item]));
+  return new Map(
+    rows.flatMap(({ requestId, waitsUntil }) => {
+      const item = items.find((each) => each.requestId === requestId);
+      return item === undefined ? [] : [[requestId, { ...item, ...omitUndefined({ waitsUntil }) }] as const];
+    }),
+  );
 }
 
 /** Returns requests as inbox items. Omits those without approvers. */

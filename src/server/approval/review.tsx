@@ -5,24 +5,23 @@ import { parseDiff } from '../../policy/review/diff.ts';
 import { causeText, checkText, countText, denialText, NOT_SANDBOXED, usageText } from '../../policy/review/phrases.ts';
 import { escapeMisleadingCharacters, escapeNonAscii, Quote } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { ResultBadge, ResultIcon } from '../frame/result.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { Diff } from './diff.tsx';
-import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import { requestPath } from './request-summary.ts';
 
 // A phone cuts a longer title off.
 const SHORT_TITLE = 80;
+// More checks that have passed share one row.
+const FEW_CHECKS = 3;
 
 interface EvidenceProps {
   readonly review: Review;
   readonly title: string;
-  /** Whether a diff follows, which must start on the first screen. */
-  readonly isBrief: boolean;
 }
 
 /** Shows the task, what Mandate has recorded about each stage, and then what its agent says. */
-export function EvidenceSections({ review: { stages, leftOut, task }, title, isBrief }: EvidenceProps): Html {
+export function EvidenceSections({ review: { stages, leftOut, task, command }, title }: EvidenceProps): Html {
   return (
     <section class="review">
       {task !== undefined && (task.trim() !== title || title.length > SHORT_TITLE) && (
@@ -34,53 +33,99 @@ export function EvidenceSections({ review: { stages, leftOut, task }, title, isB
           <Markdown text={task} />
         </details>
       )}
-      {stages.map((evidence) => (
-        <>
-          <details class="strip" open={evidence.checks.some(({ passed }) => !passed)}>
-            <summary>
-              <Icon name="right" tone="arrow" />{' '}
-              <b>{stages.length === 1 ? 'Evidence' : `Evidence of ${evidence.stage}`}</b>{' '}
-              <EvidenceBadges evidence={evidence} />
-            </summary>
-            <Facts evidence={evidence} />
-          </details>
+      {stages.map((evidence, index) => (
+        <div class="stage-work">
+          <div class="strips">
+            <h2>{stages.length === 1 ? 'Evidence' : `Evidence of ${evidence.stage}`}</h2>
+            <Checks checks={evidence.checks} />
+            <WorkDetails evidence={evidence} />
+            {command !== undefined && index === stages.length - 1 && <TryCommand command={command} />}
+          </div>
           {evidence.summary !== undefined && (
             <Quote who={`Summary by ${evidence.agent}`}>
-              <CollapsibleText text={evidence.summary} isBrief={isBrief}>
-                <Markdown text={evidence.summary} />
-              </CollapsibleText>
+              <Markdown text={evidence.summary} />
             </Quote>
           )}
-        </>
+        </div>
       ))}
+      {command !== undefined && stages.length === 0 && <TryCommand command={command} />}
       {leftOut > 0 && <p class="small">Not shown: {countText(leftOut, 'earlier stage')}. The run has them all.</p>}
     </section>
   );
 }
 
-function EvidenceBadges({ evidence: { checks, deniedCount, isSandboxed } }: { evidence: Evidence }): Html {
-  const failed = checks.filter(({ passed }) => !passed).length;
+function Checks({ checks }: Pick<Evidence, 'checks'>): Html {
+  if (checks.length === 0) {
+    return (
+      <p class="strip">
+        <Icon name="later" /> <b>No checks ran</b>
+      </p>
+    );
+  }
+  const passed = checks.filter((check) => check.passed);
+  const isFolded = passed.length > FEW_CHECKS;
   return (
-    <span class="strip-badges">
-      {checks.length === 0 ? (
-        <span class="badge">No checks</span>
-      ) : (
-        <ResultBadge kind={failed === 0 ? 'done' : 'failed'}>
-          {failed === 0 ? `${countText(checks.length, 'check')} passed` : `${countText(failed, 'check')} failed`}
-        </ResultBadge>
-      )}{' '}
-      {isSandboxed === false && <span class="badge badge-final">Not sandboxed</span>}{' '}
-      {deniedCount > 0 && <span class="badge">{deniedCount} denied</span>}
-    </span>
+    <>
+      {checks.map((check) => !(isFolded && check.passed) && <Check check={check} />)}
+      {isFolded && (
+        <details class="strip">
+          <summary>
+            <ResultIcon kind="done" /> <b>{countText(passed.length, 'check')} passed</b>{' '}
+            <Icon name="right" tone="arrow" />
+          </summary>
+          {passed.map((check) => (
+            <Check check={check} />
+          ))}
+        </details>
+      )}
+    </>
+  );
+}
+
+function Check({ check }: { check: RecordedCheck }): Html {
+  const { passed, detail } = check;
+  const result = (
+    <>
+      <ResultIcon kind={passed ? 'done' : 'failed'} /> <b>{escapeMisleadingCharacters(checkText(check))}</b>
+    </>
+  );
+  if (detail === '') return <p class="strip">{result}</p>;
+  return (
+    <details class="strip" open={!passed}>
+      <summary>
+        {result} <Icon name="right" tone="arrow" />
+      </summary>
+      <pre>{escapeMisleadingCharacters(detail)}</pre>
+    </details>
+  );
+}
+
+/** Folds rounds, cost and denied calls. What needs a look has a badge, or starts open. */
+function WorkDetails({ evidence }: { evidence: Evidence }): Html {
+  const { rounds, usage, deniedCount, isSandboxed, notes = [], branchNotes = [] } = evidence;
+  const count = rounds.length + deniedCount + notes.length + branchNotes.length;
+  if (count === 0 && usage === undefined && isSandboxed !== false) return <></>;
+  return (
+    <details class="strip" open={branchNotes.length > 0}>
+      <summary>
+        <Icon name="agent" />{' '}
+        <span class="strip-badges">
+          How the agent worked {isSandboxed === false && <span class="badge badge-final">Not sandboxed</span>}{' '}
+          {deniedCount > 0 && <span class="badge">{countText(deniedCount, 'call')} denied</span>}
+        </span>{' '}
+        <Icon name="right" tone="arrow" />
+      </summary>
+      <Facts evidence={evidence} />
+    </details>
   );
 }
 
 /** Shows the command that fetches the commit of a review. */
-export function TryCommand({ command }: { command: string }): Html {
+function TryCommand({ command }: { command: string }): Html {
   return (
     <details class="strip try-command">
       <summary>
-        <Icon name="right" tone="arrow" /> Try the change on your machine
+        <Icon name="command" /> Try the change on your machine <Icon name="right" tone="arrow" />
       </summary>
       <pre>
         <code>{escapeNonAscii(command)}</code>
@@ -93,21 +138,21 @@ export function TryCommand({ command }: { command: string }): Html {
 }
 
 function Facts({
-  evidence: { checks, rounds, usage, denied, deniedCount, isSandboxed, notes = [] },
+  evidence: { rounds, usage, denied, deniedCount, isSandboxed, notes = [], branchNotes = [] },
 }: {
   evidence: Evidence;
 }): Html {
   return (
     <dl class="evidence">
-      <dt>Checks</dt>
-      <dd>
-        {checks.length === 0 ? <b>No checks ran</b> : checks.map((check) => <Check check={check} />)}
-        {rounds.length > 0 && (
-          <small>
-            Round {rounds.length + 1}. Before: {escapeMisleadingCharacters(rounds.map(causeText).join('; '))}
-          </small>
-        )}
-      </dd>
+      {rounds.length > 0 && (
+        <>
+          <dt>Rounds</dt>
+          <dd>
+            This is round {rounds.length + 1}.
+            <small>Before: {escapeMisleadingCharacters(rounds.map(causeText).join('; '))}</small>
+          </dd>
+        </>
+      )}
       {usage !== undefined && (
         <>
           <dt>Cost</dt>
@@ -125,6 +170,16 @@ function Facts({
                 <code>{escapeNonAscii(call.title)}</code>
                 <small>{escapeMisleadingCharacters(denialText(call))}</small>
               </p>
+            ))}
+          </dd>
+        </>
+      )}
+      {branchNotes.length > 0 && (
+        <>
+          <dt>Branch</dt>
+          <dd>
+            {branchNotes.map((note) => (
+              <p>{escapeMisleadingCharacters(note)}</p>
             ))}
           </dd>
         </>
@@ -149,32 +204,14 @@ function Facts({
   );
 }
 
-function Check({ check }: { check: RecordedCheck }): Html {
-  const { passed, detail } = check;
-  const result = (
-    <>
-      <ResultIcon kind={passed ? 'done' : 'failed'} /> <b>{escapeMisleadingCharacters(checkText(check))}</b>
-    </>
-  );
-  if (detail === '') return <p>{result}</p>;
-  return (
-    <details open={!passed}>
-      <summary>
-        {result} <Icon name="right" tone="arrow" />
-      </summary>
-      <pre>{escapeMisleadingCharacters(detail)}</pre>
-    </details>
-  );
-}
-
 /** Shows the stored diffs of a request, or why one cannot be shown. */
 export function PatchSections({ patches, requestId }: { patches: readonly Patch[]; requestId: string }): Html {
   return (
     <>
       {patches.map(({ name, digest, text = '', problem }) => (
-        <section class="review">
+        <section class="review patch">
           <h2>
-            {patches.length === 1 ? 'Changes' : escapeMisleadingCharacters(`Changes in ${name}`)}{' '}
+            {patches.length === 1 ? 'Files changed' : escapeMisleadingCharacters(`Changes in ${name}`)}{' '}
             <small class="comment-hint" hidden>
               Press a line to comment
             </small>
@@ -182,7 +219,7 @@ export function PatchSections({ patches, requestId }: { patches: readonly Patch[
           {problem === undefined ? (
             <>
               <Diff files={parseDiff(text)} path={`${requestPath(requestId)}/diff/${digest}`} />
-              <p class="small">
+              <p class="download small">
                 <a href={`/artifacts/${digest}`} download={name}>
                   Download {escapeMisleadingCharacters(name)}
                 </a>

@@ -1,6 +1,6 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -18,13 +18,13 @@ const ON_TIMEOUT: Readonly<Record<string, string>> = {
 interface RowProps {
   readonly row: InboxRow;
   readonly item: InboxItem;
-  readonly pipeline: string | undefined;
+  readonly run: RunName | undefined;
   readonly clock: Clock;
 }
 
 /** Shows an open request in a list. */
-export function RequestRow({ row, item, pipeline, clock }: RowProps): Html {
-  const { requestId, priority, warning, createdAt, deadline, waitsUntil } = row;
+export function RequestRow({ row, item, run, clock }: RowProps): Html {
+  const { requestId, priority, warning, createdAt } = row;
   const onTimeout = ON_TIMEOUT[row.onTimeout === 'cancelRun' && row.runId === undefined ? 'reject' : row.onTimeout];
   return (
     <li class="row request-row">
@@ -35,13 +35,14 @@ export function RequestRow({ row, item, pipeline, clock }: RowProps): Html {
         </a>
       </p>
       <p class="row-notes small">
-        <Origin row={row} pipeline={pipeline} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
+        <Origin row={row} run={run} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
         {warning !== undefined && <ResultBadge kind="unknown">Warning</ResultBadge>}{' '}
         {isIrreversible(row) && <span class="badge">Cannot be undone</span>}{' '}
         {onTimeout !== undefined && <span class="badge">{onTimeout}</span>} <ApprovalProgress row={row} />{' '}
-        {isDueSoon(waitsUntil ?? deadline, clock) && <Deadline deadline={waitsUntil ?? deadline} clock={clock} />}
+        {isDueSoon(row, clock) && <Deadline {...row} clock={clock} />}
       </p>
       <Age since={createdAt} clock={clock} />
+      <TaskLine run={run} title={row.title} />
     </li>
   );
 }
@@ -49,9 +50,10 @@ export function RequestRow({ row, item, pipeline, clock }: RowProps): Html {
 type Source = Pick<InboxRow, 'project' | 'repository' | 'agent'> & { readonly requester?: string };
 
 /** Shows the project and the agent. A pipeline and a requester stand in for them. */
-export function Origin({ row, pipeline }: { row: Source; pipeline?: string | undefined }): Html {
-  const { repository, project = repository ?? pipeline, agent, requester = '' } = row;
-  const who = agent === undefined ? requester : displayNameOfAgent(agent);
+export function Origin({ row, run }: { row: Source; run?: RunName | undefined }): Html {
+  const ofRun = run?.isTask === true ? run.project : run?.title;
+  const { repository, project = repository ?? ofRun, agent, requester = '' } = row;
+  const who = agent === undefined ? requester : nameAgent(agent);
   return (
     <span class="origin">
       {project !== undefined && project !== who && (
@@ -62,6 +64,12 @@ export function Origin({ row, pipeline }: { row: Source; pipeline?: string | und
       {escapeMisleadingCharacters(who)}
     </span>
   );
+}
+
+/** Names the task of a request whose title does not, because two tasks in one project can ask the same thing. */
+export function TaskLine({ run, title }: { run: RunName | undefined; title: string }): Html {
+  if (run?.isTask !== true || title.includes(run.title)) return <></>;
+  return <p class="row-task small">Task: {escapeMisleadingCharacters(run.title)}</p>;
 }
 
 export function Age({ since, clock }: { since: string; clock: Clock }): Html {

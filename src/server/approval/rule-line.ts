@@ -1,19 +1,71 @@
+import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { findSeriesExpression } from '../../judge/series.ts';
+import type { ShowField } from '../../judge/rule-line.ts';
+import { listDescribingLines, weighTool } from '../../judge/tool-rules.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import type { Store } from '../../store/open.ts';
 
-/** Returns the context of a call with its deciding line. Hooks name only its number, so it is read from their rules. */
-export async function addLineText(
-  { context }: InboxItem,
-  { rules }: Pick<Store, 'rules'>,
-): Promise<InboxItem['context']> {
-  const { line, rulesVersion, lineText } = context;
-  if (lineText !== undefined || typeof line !== 'number' || typeof rulesVersion !== 'string') return context;
+/** A line of a rules file as it is written. */
+export interface WrittenLine {
+  readonly number: number | undefined;
+  readonly text: string;
+}
+
+/** What the rules that have judged a call say about its request. */
+export interface RequestRules {
+  /** The lines that count, the deciding one first. */
+  readonly lines: readonly WrittenLine[];
+  readonly show: readonly ShowField[];
+  /** The `by` of the tool's budget. */
+  readonly by?: string | undefined;
+}
+
+/** Reads them from the stored rules, because notifications and the ledger get all that the request itself has. */
+export async function readRequestRules(
+  item: InboxItem,
+  { draft }: RequestState,
+  store: Pick<Store, 'rules'>,
+): Promise<RequestRules> {
+  const call = readCodingAgentCall(item);
+  const { line, rulesVersion, lineText } = item.context;
+  const number = typeof line === 'number' ? line : undefined;
+  const cited = typeof lineText === 'string' ? [{ number, text: lineText }] : [];
+  if (call === undefined || typeof rulesVersion !== 'string') return { lines: cited, show: [] };
   // The rules of a hook on another machine may not be stored.
-  const text = await rules.getText(rulesVersion).catch(() => '');
-  const [first = '', ...rest] = text.split(/\r?\n/).slice(line - 1);
-  const indent = first.search(/\S/);
-  if (indent === -1) return context;
-  const end = rest.findIndex((each) => each.search(/\S/) <= indent);
-  const lines = [first, ...(end === -1 ? rest : rest.slice(0, end))];
-  return { ...context, lineText: lines.map((each) => each.slice(indent)).join('\n') };
+  const text = (await store.rules.mapTexts([rulesVersion]))[rulesVersion];
+  if (text === undefined) return { lines: cited, show: [] };
+  const { rules } = loadRulesText(RULES_FILE, text);
+  const others = draft?.call?.rulesVersion === rulesVersion ? (draft.call.lines ?? []) : [];
+  const numbers = number === undefined ? [] : [...new Set([number, ...others])];
+  const judged = { tool: call.tool, input: draft?.request.action.payload ?? call.input, context: item.facts?.context };
+  const describing = [
+    // The line of a hook's call need not name a tool.
+    ...rules.lines.filter((each) => number !== undefined && each.line === number),
+    ...listDescribingLines(weighTool(judged, rules)),
+  ];
+  return {
+    lines: quoteRuleLines(text, numbers),
+    show: describing.find(({ show }) => show !== undefined)?.show ?? [],
+    by: findSeriesExpression(rules, call.tool),
+  };
+}
+
+/** Returns the entries of allow, ask and deny that begin in these lines of a file, each with all its lines of YAML. */
+export function quoteRuleLines(file: string, numbers: readonly number[]): WrittenLine[] {
+  const text = file.replace(/^\uFEFF/, '').replaceAll(/\r\n?/g, '\n');
+  const lineCounter = new LineCounter();
+  const { contents } = parseDocument(text, { lineCounter });
+  const entries = (isMap(contents) ? contents.items : []).flatMap(({ value }) => (isSeq(value) ? value.items : []));
+  const ranges = entries.flatMap((entry) => (isNode(entry) && entry.range ? [entry.range] : []));
+  return numbers.flatMap((number) => {
+    const [start, end] = ranges.findLast(([offset]) => lineCounter.linePos(offset).line === number) ?? [];
+    if (start === undefined) return [];
+    const count = text.slice(start, end).trimEnd().split('\n').length;
+    const lines = text.split('\n').slice(number - 1, number - 1 + count);
+    const indent = Math.min(...lines.map((each) => each.search(/\S/)).filter((at) => at !== -1));
+    return { number, text: lines.map((each) => each.slice(indent)).join('\n') };
+  });
 }

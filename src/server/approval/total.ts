@@ -1,5 +1,6 @@
 import type { Action } from '../../contract/action.ts';
 import type { Json } from '../../contract/json.ts';
+import { formatMoney } from '../../policy/money.ts';
 
 /** The amounts of several actions, as whole numbers of the smallest decimal unit. */
 export interface Amounts {
@@ -19,15 +20,15 @@ export function readAmountsInSameCurrency(actions: readonly Pick<Action, 'payloa
   if (currencies.size !== 1 || typeof currency !== 'string' || !texts.every((text) => AMOUNT.test(text))) {
     return undefined;
   }
-  const decimals = Math.max(...texts.map((text) => AMOUNT.exec(text)?.[1]?.length ?? 0));
+  const written = Math.max(...texts.map((text) => AMOUNT.exec(text)?.[1]?.length ?? 0));
+  const decimals = written === 1 ? 2 : written;
   return { units: texts.map((text) => Math.round(Number(text) * 10 ** decimals)), decimals, currency };
 }
 
 /** Returns the sum, for example `1,061.50 EUR`. */
 export function formatTotal({ units, decimals, currency }: Amounts): string {
   const sum = units.reduce((total, each) => total + each, 0) / 10 ** decimals;
-  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  return `${sum.toLocaleString('en', digits)} ${currency}`.trim();
+  return formatMoney(sum.toFixed(decimals), { currency, decimals }) ?? '';
 }
 
 function toText(amount: Json | undefined): string {

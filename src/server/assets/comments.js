@@ -1,16 +1,47 @@
-// Diffs: the filter of their files, and comments on lines, which "Request changes" sends to the agent.
+// Diffs: the tree of their files, and comments on lines, which "Request changes" sends to the agent.
 
-for (const filter of document.querySelectorAll('[data-file-filter]')) {
+for (const tree of document.querySelectorAll('.file-tree')) {
+  const changes = tree.closest('.changes');
+  const files = [...changes.querySelector('.file-diffs').children];
+  const links = new Map([...tree.querySelectorAll('a')].map((link) => [link.hash.slice(1), link]));
+  for (const [id, link] of links)
+    link.addEventListener('click', () => document.querySelector(`#${id} > details`)?.setAttribute('open', ''));
+  followReading(files, links, tree.lastElementChild);
+
+  const filter = tree.querySelector('[data-file-filter]');
+  if (!filter) continue;
   filter.hidden = false;
   filter.addEventListener('input', () => {
     const wanted = filter.value.trim().toLowerCase();
-    for (const each of filter.closest('.changes').querySelectorAll('li[data-path]'))
+    for (const each of changes.querySelectorAll('li[data-path]'))
       each.hidden = !each.dataset.path.toLowerCase().includes(wanted);
+    for (const folder of tree.querySelectorAll('.tree-folder')) {
+      folder.hidden = !folder.querySelector('[data-path]:not([hidden])');
+      folder.firstElementChild.open = true;
+    }
+    const count = files.filter(({ hidden }) => hidden).length;
+    changes.querySelector('[data-filter-result]').textContent =
+      count === 0 ? '' : `The filter hides ${count} of ${files.length} files`;
   });
 }
 
-for (const link of document.querySelectorAll('.file-list a[href^="#"]'))
-  link.addEventListener('click', () => document.querySelector(`${link.hash} > details`)?.setAttribute('open', ''));
+/** Marks the link of the file at the top of the screen, and keeps it in sight. */
+function followReading(files, links, list) {
+  const onScreen = new Set();
+  const mark = (entries) => {
+    for (const { target, isIntersecting } of entries) onScreen[isIntersecting ? 'add' : 'delete'](target);
+    const link = links.get(files.find((file) => onScreen.has(file))?.id);
+    if (!link || link.ariaCurrent) return;
+    list.querySelector('[aria-current]')?.removeAttribute('aria-current');
+    link.ariaCurrent = 'location';
+    if (link.closest('details:not([open])')) return;
+    // `scrollIntoView` would also move the page.
+    const [row, box] = [link.getBoundingClientRect(), list.getBoundingClientRect()];
+    if (row.top < box.top || row.bottom > box.bottom) list.scrollTop += row.top - box.top - box.height / 2;
+  };
+  const observer = new IntersectionObserver(mark, { rootMargin: '-24px 0px 0px' });
+  for (const file of files) observer.observe(file);
+}
 
 // The request and the pages of its long files share their comments, which also outlast a reload.
 const reviewed = document.querySelector('[data-comments]');

@@ -2,9 +2,10 @@
 
 setInterval(() => {
   for (const time of document.querySelectorAll('time[data-counts]')) {
-    const minutes = Math.floor((Date.parse(time.dateTime) - Date.now()) / 60_000);
-    time.textContent = minutes >= 0 ? `Due in ${minutes} min` : `${-minutes - 1} min overdue`;
-    time.classList.toggle('deadline-over', minutes < 0);
+    const left = Math.floor((Date.parse(time.dateTime) - Date.now()) / 1_000);
+    const distance = Math.abs(left) < 60 ? `${Math.abs(left)} s` : `${Math.floor(Math.abs(left) / 60)} min`;
+    time.textContent = left >= 0 ? `Due in ${distance}` : (time.dataset.later ?? `${distance} overdue`);
+    time.classList.toggle('deadline-over', left < 0 && !time.dataset.later);
   }
 }, 10_000);
 

@@ -42,6 +42,13 @@ export function escapeNonAscii(text: string): Html {
   return <>{replaceWithCodePoints(text, NOT_ASCII)}</>;
 }
 
+/** Does the same for a title that Mandate has made of a command, in which `↵` marks a line break and `…` a cut. */
+export function escapeCommandTitle(title: string): Html {
+  return (
+    <>{title.split(/(…$|(?<= )↵(?= |…$))/).map((part, index) => (index % 2 === 1 ? part : escapeNonAscii(part)))}</>
+  );
+}
+
 function combineRegExps(one: RegExp, other: RegExp): RegExp {
   return new RegExp(`${one.source}|${other.source}`, 'u');
 }

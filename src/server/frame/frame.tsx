@@ -11,6 +11,8 @@ export interface Viewer {
   readonly isOperator: boolean;
   /** Whether the person may only read. */
   readonly isAuditor: boolean;
+  /** Whom other people can ask, for example `ana` or `an operator`. */
+  readonly operators: string;
   /** Part of every form, as a protection against forms of other sites. */
   readonly formToken: string;
   readonly clock: Clock;
@@ -25,16 +27,7 @@ export interface Viewer {
 }
 
 export type MenuItem =
-  | 'Overview'
-  | 'Inbox'
-  | 'Runs'
-  | 'Agents'
-  | 'Rules'
-  | 'Standing approvals'
-  | 'Limits'
-  | 'Unknown outcomes'
-  | 'Ledger'
-  | 'Status';
+  'Overview' | 'Inbox' | 'Runs' | 'Agents' | 'Rules' | 'Standing approvals' | 'Limits' | 'Ledger' | 'Status';
 
 interface FrameProps {
   readonly title: string;
@@ -65,8 +58,6 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         </button>
         {link('Overview', '/overview', 'chart')}
         {link('Inbox', '/inbox', 'inbox', counts.requests)}
-        {(counts.unknown > 0 || place === 'Unknown outcomes') &&
-          link('Unknown outcomes', '/unknown', 'question', counts.unknown)}
         {link('Agents', '/agents', 'agent')}
         {link('Rules', '/rules', 'rules')}
         {link('Runs', '/runs', 'play')}
@@ -93,8 +84,8 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
             <p>
               <b class="danger">Everything is stopped.</b>{' '}
               {viewer.areDecisionsStopped
-                ? 'Approvers cannot decide until an operator allows decisions again.'
-                : 'Approvers can decide. Approved actions wait until an operator allows actions again.'}
+                ? 'Requests cannot be decided until an operator starts Mandate again.'
+                : 'Requests can be decided, but some work stays on hold until an operator starts it again.'}
             </p>
             <a class="button" href="/stop">
               Show
@@ -169,11 +160,11 @@ export function ShowMoreButton({ next }: { next: string | undefined }): Html {
 
 function KeyboardShortcuts(): Html {
   const keys: readonly (readonly [readonly string[], string])[] = [
-    [['j', 'k'], 'Next, previous request'],
-    [['Enter'], 'Open it'],
-    [['a'], 'Go to the button Approve; press Enter to approve'],
+    [['j', 'k'], 'Next or previous request'],
+    [['Enter'], 'Open the selected request'],
+    [['a'], 'Select Approve, then confirm with Enter'],
     [['r'], 'Reject, with a reason'],
-    [['↑', '↓'], 'Choose a line of a diff; press Enter to comment'],
+    [['↑', '↓'], 'Select a line of a diff, then comment with Enter'],
     [['/'], 'Search'],
     [['?'], 'Show this list'],
   ];

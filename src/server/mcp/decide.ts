@@ -18,7 +18,8 @@ export function createRelayGate(session: McpSession): RelayGate {
   return {
     async ask(call, { signal, checkKey }) {
       const { client, attempt, name } = call;
-      const { patienceSeconds } = identifyClient(client);
+      // The model should read that its call waits before the client gives it up.
+      const patienceSeconds = Math.min(identifyClient(client).patienceSeconds, 0.8 * (call.callSeconds ?? Infinity));
       try {
         return await decide(call, { session, agent: findAgent(client), attempt, patienceSeconds, signal, checkKey });
       } catch (error) {

@@ -6,6 +6,7 @@ import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, say } from '../../mcp/results.ts';
+import { quoteEarlierError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';
 import type { Exchange, McpShared } from './session.ts';
 
@@ -19,6 +20,7 @@ export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInpu
   readonly definition: string;
   /** Whether the tool has an output schema. */
   readonly hasSchema: boolean;
+  readonly earlierError?: string | undefined;
 }
 
 interface Reply {
@@ -70,6 +72,8 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
 export async function recordRun(report: PermitReport, { calls, openCalls, running }: McpShared): Promise<void> {
   const { agent, key, id, attempt } = report.permit;
   try {
+    const erred = report.outcome === 'unknown' && report.hasEnded ? openCalls.sent.get(key) : undefined;
+    if (erred?.id === id) openCalls.sent.save({ ...erred, hasErred: true });
     await calls.report(agent, id, { ...toOutcome(report), attempt });
     if (!report.isDelivered || (report.outcome !== 'happened' && report.outcome !== 'failed')) return;
     await openCalls.tidy();
@@ -115,7 +119,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
       timeoutSeconds: REPORT_SECONDS,
     },
     { signal, checkKey },
-    withConcern(call.entrance, open),
+    open.concern === undefined ? withEarlierError(call) : withConcern(call.entrance, open.concern),
   );
   if (answer.status !== 'run') return toReply(answer, call, open, exchange);
   const { id, edits, reversible } = answer;
@@ -139,8 +143,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
 }
 
 /** Makes a call ask that may be a retry, unless a second execution does no harm. */
-function withConcern(entrance: Entrance, { concern }: OpenCall): Entrance {
-  if (concern === undefined) return entrance;
+function withConcern(entrance: Entrance, concern: string): Entrance {
   return {
     ...entrance,
     async judge(input) {
@@ -148,6 +151,19 @@ function withConcern(entrance: Entrance, { concern }: OpenCall): Entrance {
       const { isIrreversible = ruling.serverTool?.isReading !== true } = ruling;
       if (!isIrreversible) return ruling;
       return { ...ruling, concern: ruling.concern === undefined ? concern : `${concern}\n${ruling.concern}` };
+    },
+  };
+}
+
+/** Shows people why the agent repeats a call, if the rules ask about it. */
+function withEarlierError({ entrance, earlierError }: McpCall): Entrance {
+  if (earlierError === undefined) return entrance;
+  return {
+    ...entrance,
+    describe() {
+      const { question, ...others } = entrance.describe();
+      const context = { ...question?.context, earlierError: quoteEarlierError(earlierError) };
+      return { ...others, question: { ...question, context } };
     },
   };
 }

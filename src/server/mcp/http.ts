@@ -15,7 +15,7 @@ import {
 } from '../../mcp/message.ts';
 import { refuseHeader } from '../../mcp/tool-calls.ts';
 import { findSource } from '../../policy/rule-source.ts';
-import { loadCodingAgentRules } from '../../rules/file.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import { checkAgentKey } from '../api/agent-key.ts';
 import { findWrappedServer } from './find-server.ts';
 import { HttpSession } from './http-session.ts';
@@ -182,12 +182,12 @@ async function findTarget({ agent, name }: HttpCall, shared: McpShared): Promise
     folder: project,
     server: resolved,
     target: { id: resolved.id, name, isLocal: 'command' in resolved.launch },
-    loadRules: async () => loadCodingAgentRules(project),
+    loadRules: async () => loadHookRules(project, dataFolder),
     // A key of another project keeps the restrictions of its own rules.
     async loadAppliedRules() {
       const applied = await calls.loadAppliedRules(agent);
       if (applied !== undefined) return applied;
-      const [own, ofProject] = [await calls.loadRules(agent), loadCodingAgentRules(project)];
+      const [own, ofProject] = [await calls.loadRules(agent), loadHookRules(project, dataFolder)];
       const isSame = own.version === ofProject.version && own.faults === ofProject.faults;
       return own.isMissing || isSame ? undefined : own;
     },

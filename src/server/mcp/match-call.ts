@@ -1,3 +1,4 @@
+import { truncate } from '../../contract/text.ts';
 import { getCallStatus, type CallStatus } from '../../policy/call/call-status.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
@@ -7,6 +8,7 @@ export const MISSED_MS = 7 * 86_400_000;
 
 // A client that has crashed comes back within this time, in a new session.
 const RETRY_MS = 3_600_000;
+const MAX_ERROR = 500;
 
 /** An earlier call with the same tool and arguments. */
 export interface EqualCall extends StoredMcpCall {
@@ -14,6 +16,8 @@ export interface EqualCall extends StoredMcpCall {
   readonly isAwaited: boolean;
   /** Whether the data folder has the note that it was sent. */
   readonly isSent: boolean;
+  /** Whether that note says that the server has answered with an error. */
+  readonly hasErred: boolean;
   /** Whether the database lacks the claim of which that note speaks. */
   readonly isLost: boolean;
 }
@@ -29,7 +33,9 @@ export function matchCall(
   equal: readonly EqualCall[],
   nowMs: number,
 ): Match {
-  const unanswered = equal.filter(({ isAnswered }) => !isAnswered);
+  // Such a call is over. Instead of asking whether it happened, and then about its repetition, one request asks both.
+  const erred = equal.filter((call) => !call.isAnswered && call.hasErred && !call.isLost && hasStatus(call, 'unknown'));
+  const unanswered = equal.filter((call) => !call.isAnswered && !erred.includes(call));
   const left = unanswered.filter(({ isAwaited }) => !isAwaited);
   const continues =
     equal.find((call) => call.message === message) ??
@@ -38,6 +44,11 @@ export function matchCall(
     left.find((call) => isContinued(call, session, nowMs));
   if (continues !== undefined) return { continues };
 
+  const last = erred.at(-1);
+  if (last !== undefined) {
+    const error = quoteEarlierError(last.action?.draft.error ?? '');
+    return { concern: `${error} It may have taken effect. An approval executes it again.`, follows: last.key };
+  }
   const missed = left.findLast((call) => hasStatus(call, 'done') && nowMs - getEndMs(call) < MISSED_MS);
   if (missed !== undefined) {
     const what = `An equal call took effect as action ${missed.action?.requestId}, and its client may not know that.`;
@@ -47,6 +58,10 @@ export function matchCall(
   return {
     concern: 'An equal call had no answer yet, so this one may be its retry. An approval can execute it twice.',
   };
+}
+
+export function quoteEarlierError(error: string): string {
+  return `An equal call has ended with the error "${truncate(error.replaceAll(/\s+/g, ' ').trim(), MAX_ERROR).toWellFormed()}".`;
 }
 
 /** Returns whether a message is surely the retry of a call whose client has left. */

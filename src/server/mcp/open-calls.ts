@@ -123,7 +123,8 @@ export class OpenCalls {
       const sent = notes.find(({ key }) => key === call.key);
       const isLost = await this.isLost(sent);
       const isAwaited = this.awaited.get(call.key)?.signal.aborted === false;
-      equal.push({ ...call, isAnswered: call.isAnswered && !isLost, isAwaited, isSent: sent !== undefined, isLost });
+      const noted = { isSent: sent !== undefined, hasErred: sent?.hasErred === true, isLost };
+      equal.push({ ...call, isAnswered: call.isAnswered && !isLost, isAwaited, ...noted });
     }
     return equal;
   }

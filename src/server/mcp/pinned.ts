@@ -23,9 +23,12 @@ export function describeNewDefinition(session: McpSession, serverId: string, too
   const accepted = ACCEPTED.get(session) ?? new Set();
   ACCEPTED.set(session, accepted);
   if (accepted.has(JSON.stringify(tool))) return undefined;
-  const pinned = readKnownServer(session.shared.dataFolder, serverId)?.pinned;
-  const [before, current] = [formatDefinition(pinned?.find(({ name }) => name === tool.name)), formatDefinition(tool)];
-  if (before === current) return void accepted.add(JSON.stringify(tool));
+  // A server may define a tool differently in each protocol.
+  const pinned = (readKnownServer(session.shared.dataFolder, serverId)?.pinned ?? [])
+    .filter(({ name }) => name === tool.name)
+    .map(formatDefinition);
+  const [before = '', current] = [pinned[0], formatDefinition(tool)];
+  if (pinned.includes(current)) return void accepted.add(JSON.stringify(tool));
   const diff = createTwoFilesPatch('', '', before, current, '', '', { context: 2, headerOptions: OMIT_HEADERS });
   const what = before === '' ? 'This tool is new' : 'The definition of this tool has changed';
   const shown =

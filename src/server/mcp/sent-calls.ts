@@ -13,6 +13,8 @@ export interface SentCall {
   /** The digest of the attempt that has received the permit. */
   readonly holder: string;
   readonly sentMs: number;
+  /** Set if the server has answered with an error that leaves the outcome open. */
+  readonly hasErred?: true;
 }
 
 /** The notes are files, because a database that is restored forgets what was sent after its backup. */

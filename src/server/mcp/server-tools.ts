@@ -15,7 +15,7 @@ import type { Exchange, McpSession } from './session.ts';
 
 /** Lets a call pass that only reads, and governs all others. */
 export async function decideServerTool(
-  { name, input, exactInput, definition, continues, rounds }: AskedCall & { readonly input: JsonObject },
+  { name, input, exactInput, definition, continues, rounds, earlierError }: AskedCall & { readonly input: JsonObject },
   target: NonNullable<Greeting['target']>,
   exchange: Exchange,
 ): Promise<RelayStep> {
@@ -55,6 +55,7 @@ export async function decideServerTool(
     input,
     exactInput,
     rounds,
+    earlierError,
     entrance,
     definition: sha256Hex(formatDefinition(definition)),
     hasSchema,

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { findProjectFolder } from '../../judge/project.ts';
 import type { Greeting } from '../../mcp/gate.ts';
-import { loadCodingAgentRules } from '../../rules/file.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import { createAllowedCallCounter } from '../agent-calls/allowed-calls.ts';
 import { createRelayGate } from './decide.ts';
 import { createHttpSessions, type HttpSessions } from './http.ts';
@@ -39,7 +39,7 @@ export function createMcpSessions(options: McpOptions): McpSessions {
         id,
         folder,
         target,
-        loadRules: async () => loadCodingAgentRules(project),
+        loadRules: async () => loadHookRules(project, options.dataFolder),
       });
       pipes.set(
         socket,

@@ -71,7 +71,7 @@ const METRICS: readonly Metric[] = [
     measure: (all) => sum(all, 'allowed'),
   },
   {
-    title: 'Calls that asked',
+    title: 'Calls that needed approval',
     kind: 'open',
     href: '/ledger?calls=asked',
     scale: COUNT,

@@ -2,6 +2,7 @@ import { loadAlarmsExceptGlobalStop } from '../approval/alarms.tsx';
 import { loadItems } from '../approval/requests.tsx';
 import type { Clock } from '../frame/clock.ts';
 import type { Readiness } from '../health.ts';
+import { listRunIds } from '../record/agents.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
 import type { Page, ServerOptions } from '../routes.ts';
 import type { ActivityFigures } from './activity.tsx';
@@ -31,8 +32,12 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       context.req.header('X-Live-Update') === undefined ? suggestRules() : [],
     ]);
     const items = await loadItems(store.requests, waiting);
+    const runs = await store.runs.readNames([
+      ...waiting.flatMap(({ runId }) => runId ?? []),
+      ...listRunIds(working.rows),
+    ]);
     return context.html(
-      <OverviewPage {...{ viewer, problems, alarms, waiting, items, working, shown, activity, suggestions }} />,
+      <OverviewPage {...{ viewer, problems, alarms, waiting, items, runs, working, shown, activity, suggestions }} />,
     );
   });
 

@@ -1,6 +1,7 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { AlarmList, countAlarms, type Alarms } from '../approval/alarms.tsx';
@@ -11,6 +12,7 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { AgentRows } from '../record/agents.tsx';
 import { PeriodTabs, type ShownPeriod } from '../record/period.tsx';
+import { UnknownOutcomesHint } from '../run/unknown-calls.tsx';
 import { ActivityCharts, type ActivityFigures } from './activity.tsx';
 import type { ShownProblem } from './problems.ts';
 import type { Suggestion } from './suggest-rules.ts';
@@ -23,6 +25,7 @@ interface OverviewProps {
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
   readonly items: ReadonlyMap<string, InboxItem>;
+  readonly runs: ReadonlyMap<string, RunName>;
   readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
   readonly shown: ShownPeriod;
   readonly activity: ActivityFigures | undefined;
@@ -36,8 +39,8 @@ export function OverviewPage(props: OverviewProps): Html {
       <div class="overview">
         <Health {...props} />
         {activity === undefined ? (
-          <Empty icon="chart" title="No agent has worked yet" commands={FIRST_COMMANDS}>
-            Start in one of three ways. For your own tools, call <code>govern(tool)</code>.
+          <Empty icon="chart" title="No activity yet" commands={FIRST_COMMANDS}>
+            Start with one of these commands, or wrap your own agent’s tools in <code>govern(tool)</code>.
           </Empty>
         ) : (
           <>
@@ -58,13 +61,13 @@ export function OverviewPage(props: OverviewProps): Html {
 }
 
 function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
-  const count = problems.length + countAlarms(alarms, viewer);
-  const isFine = count === 0 && !viewer.isStopped;
+  const { unknown } = viewer.counts;
+  const isFine = problems.length + countAlarms(alarms) + unknown === 0 && !viewer.isStopped;
   return (
     <div class="health" data-live="health">
       {isFine && activity !== undefined && (
         <p class="health-line is-done">
-          <ResultIcon kind="done" /> <b>Everything is all right.</b> <a href="/status">Status</a>
+          <ResultIcon kind="done" /> <b>Everything is running normally.</b> <a href="/status">Status</a>
         </p>
       )}
       {problems.map(({ text, href }) => (
@@ -72,12 +75,19 @@ function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
           <Icon name="alert" says="Alarm:" tone="danger" /> <b>{text}.</b> <a href={href}>Show</a>
         </p>
       ))}
-      {count > problems.length && <AlarmList alarms={alarms} viewer={viewer} />}
+      {unknown > 0 && viewer.isOperator && (
+        <p class="health-line is-unknown">
+          <ResultIcon kind="unknown" says="Alarm:" />{' '}
+          <b>{countText(unknown, 'action')} may or may not have gone through.</b> <a href="/unknown">Check</a>
+        </p>
+      )}
+      {!viewer.isOperator && <UnknownOutcomesHint viewer={viewer} />}
+      {countAlarms(alarms) > 0 && <AlarmList alarms={alarms} viewer={viewer} />}
     </div>
   );
 }
 
-function OpenWork({ viewer, waiting, items, working }: OverviewProps): Html {
+function OpenWork({ viewer, waiting, items, runs, working }: OverviewProps): Html {
   const { counts, clock } = viewer;
   const isForOthers = counts.requests === 0 && counts.all > 0;
   return (
@@ -92,12 +102,12 @@ function OpenWork({ viewer, waiting, items, working }: OverviewProps): Html {
             <a href="/inbox">Inbox</a>
           )
         }
-        none="No request waits for a decision."
+        none="Nothing needs a decision."
       >
         <ul class="rows">
           {waiting.map((row) => {
             const item = items.get(row.requestId);
-            return item && <RequestRow row={row} item={item} pipeline={undefined} clock={clock} />;
+            return item && <RequestRow row={row} item={item} run={runs.get(row.runId ?? '')} clock={clock} />;
           })}
         </ul>
       </Part>
@@ -107,7 +117,7 @@ function OpenWork({ viewer, waiting, items, working }: OverviewProps): Html {
         link={<a href="/agents">Agents</a>}
         none="No agent is working."
       >
-        <AgentRows rows={working.rows} viewer={viewer} />
+        <AgentRows rows={working.rows} runs={runs} viewer={viewer} />
       </Part>
     </div>
   );

@@ -13,7 +13,7 @@ export function Suggestions({ suggestions }: { readonly suggestions: readonly Su
     <section class="overview-part">
       <header>
         <h2>Suggested rules</h2>
-        <small>A line allows exactly these arguments, wherever its file applies. Mandate adds nothing by itself.</small>
+        <small>Each line allows only these exact arguments. Whether you add it is up to you.</small>
       </header>
       <ul class="rows suggestions">
         {suggestions.map((suggestion) => (

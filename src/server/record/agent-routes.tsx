@@ -5,7 +5,7 @@ import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
 import { AgentPage, toPeriodQuery } from './agent.tsx';
-import { agentPath, AgentsPage } from './agents.tsx';
+import { agentPath, AgentsPage, listRunIds } from './agents.tsx';
 import { streamCsvFile } from './csv.ts';
 import { toPeriodWithBounds, parsePeriodQuery } from './period.tsx';
 import { recordExport } from './record-export.ts';
@@ -25,7 +25,8 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
       store.agentSessions.list({ limit: 1 }),
     ]);
     const next = hasMore ? `/agents?after=${encodeURIComponent(rows.at(-1)?.agent ?? '')}` : undefined;
-    return context.html(<AgentsPage {...{ viewer, rows, next }} hasSessions={sessions.length > 0} />);
+    const runs = await store.runs.readNames(listRunIds(rows));
+    return context.html(<AgentsPage {...{ viewer, rows, runs, next }} hasSessions={sessions.length > 0} />);
   });
 
   app.get('/agents/:id', (context) => showAgent(context));
@@ -61,16 +62,16 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
       store.trust.readTrackRecord(agent),
       store.agents.countActivity({ agent, period }),
       store.agentSessions.countCalls(agent, period),
-      store.agentSessions.listOfAgent(agent, LATEST_SESSIONS).then((latest) => store.timelines.addPipelines(latest)),
+      store.agentSessions.listOfAgent(agent, LATEST_SESSIONS).then((latest) => store.timelines.addNames(latest)),
       store.timelines.listOfAgent({ agent, period, limit: PAGE + 1, after }),
     ]);
     const events = toTimelineEvents(items.slice(0, PAGE));
-    const pipelines = await store.runs.mapRunsToPipelineNames([...new Set(events.flatMap(({ runId }) => runId ?? []))]);
+    const runs = await store.runs.readNames([...listRunIds([row]), ...events.flatMap(({ runId }) => runId ?? [])]);
     const last = items.length > PAGE ? items[PAGE - 1] : undefined;
     const more = last && new URLSearchParams({ ...toPeriodQuery(shown), after: createCursor(last, TIMELINE_ORDER) });
     const next = more && `${agentPath(agent)}?${more.toString()}`;
     return context.html(
-      <AgentPage {...{ viewer, row, record, shown, totals, calls, sessions, events, pipelines, next, notice }} />,
+      <AgentPage {...{ viewer, row, record, shown, totals, calls, sessions, events, runs, next, notice }} />,
       status,
     );
   }

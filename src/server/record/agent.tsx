@@ -1,7 +1,7 @@
 import type { TrackRecord } from '../../contract/agent/trust.ts';
 import type { Tier } from '../../contract/run/pipeline.ts';
 import { sortsText } from '../../policy/agent/activity-text.ts';
-import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { AgentTotals } from '../../store/agent/actions.ts';
 import type { SessionTotals } from '../../store/agent/agent-sessions.ts';
@@ -29,8 +29,7 @@ interface AgentProps {
   /** Its latest sessions, regardless of the period. */
   readonly sessions: readonly ShownSession[];
   readonly events: readonly TimelineEvent[];
-  /** Names of the pipelines of their runs, by run id. */
-  readonly pipelines: ReadonlyMap<string, string>;
+  readonly runs: ReadonlyMap<string, RunName>;
   /** The address of the next page of the timeline. */
   readonly next: string | undefined;
   readonly notice?: Html | undefined;
@@ -38,10 +37,10 @@ interface AgentProps {
 
 /** Shows an agent: what it is doing, its calls and actions in a period, and a form to revoke or reinstate it. */
 export function AgentPage(props: AgentProps): Html {
-  const { viewer, row, record, sessions, notice } = props;
+  const { viewer, row, record, sessions, runs, notice } = props;
   const { agent, activity, revocation } = row;
   const { clock } = viewer;
-  const name = displayNameOfAgent(agent);
+  const name = nameAgent(agent);
   const facts = [
     sortsText(activity.sorts),
     name !== agent && `id ${agent}`,
@@ -54,7 +53,7 @@ export function AgentPage(props: AgentProps): Html {
         <h1>{escapeNonAscii(name)}</h1>
         <p class="small">{escapeMisleadingCharacters(facts.filter(Boolean).join(' · '))}</p>
         <div class="agent-now">
-          <CurrentWork row={row} viewer={viewer} />
+          <CurrentWork row={row} runs={runs} viewer={viewer} />
         </div>
       </header>
       <div class="agent-page">
@@ -79,7 +78,7 @@ export function AgentPage(props: AgentProps): Html {
 }
 
 function AgentTimeline(props: AgentProps): Html {
-  const { viewer, row, shown, totals, calls, sessions, events, pipelines, next } = props;
+  const { viewer, row, shown, totals, calls, sessions, events, runs, next } = props;
   const { agent } = row;
   const path = agentPath(agent);
   const query = new URLSearchParams(toPeriodQuery(shown));
@@ -97,7 +96,7 @@ function AgentTimeline(props: AgentProps): Html {
         {events.length === 0 ? (
           <p class="card small">No recorded calls or actions{shown.text === '' ? '' : ` ${shown.text}`}.</p>
         ) : (
-          <Timeline {...{ events, pipelines }} clock={viewer.clock} />
+          <Timeline {...{ events, runs }} clock={viewer.clock} />
         )}
         {calls.allowed > 0 && sessions.some(({ folder }) => folder !== '') && <p class="small">{COUNTED_ONLY}</p>}
       </div>
@@ -138,10 +137,10 @@ function TrackRecordSection({ row, record, viewer: { clock } }: Pick<AgentProps,
       <div class="card">
         <p>{trackRecordText(record)}</p>
         <p class="small">
-          By default, its trust tier {tier} allows {allowedActionsText(tier)}.{' '}
+          It has the trust tier {tier}, which by default allows {allowedActionsText(tier)}.{' '}
           {promotion !== undefined &&
             escapeMisleadingCharacters(
-              `Granted by ${promotion.by.join(', ')} ${clock.formatDateTime(promotion.since)}${until}.`,
+              `Granted by ${promotion.by.join(', ')} (${clock.formatDateTime(promotion.since)})${until}.`,
             )}
         </p>
       </div>
@@ -164,7 +163,7 @@ function AgentTrustForm({ row: { agent, revocation }, viewer }: Pick<AgentProps,
       </label>
       <p class="small">
         {revocation === undefined
-          ? 'The agent starts nothing in any run or session until an operator reinstates it. Actions in progress finish.'
+          ? 'A revoked agent cannot do anything until an operator reinstates it. Actions that have already started will finish.'
           : 'The agent can work again, with trust tier T1, which by default allows only actions outside production.'}
       </p>
       <button class="button" name="order" value={revocation === undefined ? 'revoke' : 'reinstate'}>

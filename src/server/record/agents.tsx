@@ -1,7 +1,8 @@
 import type { AgentActivity } from '../../contract/agent/roster.ts';
-import { sessionPlaceText, sortsText } from '../../policy/agent/activity-text.ts';
+import { sortsText } from '../../policy/agent/activity-text.ts';
 import { watchText } from '../../policy/call/watch-text.ts';
-import { displayNameOfAgent, sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent, nameTool, nameWorkplace, type RunName } from '../../policy/display-names.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import type { Clock } from '../frame/clock.ts';
@@ -13,25 +14,29 @@ import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 
+type RunNames = ReadonlyMap<string, RunName>;
+
 interface AgentsProps {
   readonly viewer: Viewer;
   readonly rows: readonly RosterRow[];
+  readonly runs: RunNames;
   readonly hasSessions: boolean;
   readonly next: string | undefined;
 }
 
 /** Lists the agents of all sorts with what they are doing. */
-export function AgentsPage({ viewer, rows, hasSessions, next }: AgentsProps): Html {
+export function AgentsPage({ viewer, rows, runs, hasSessions, next }: AgentsProps): Html {
   return (
     <Frame title="Agents" place="Agents" viewer={viewer}>
       {hasSessions && <AgentTabs current="/agents" />}
       <div data-live="agents">
         {rows.length === 0 ? (
           <Empty icon="agent" title="No agents yet" commands={FIRST_COMMANDS}>
-            An agent appears here with its first task or call. For your own tools, use <code>govern(tool)</code>.
+            An agent appears here with its first task or call. For your own agent, wrap its tools in{' '}
+            <code>govern(tool)</code>.
           </Empty>
         ) : (
-          <AgentRows rows={rows} viewer={viewer} />
+          <AgentRows rows={rows} runs={runs} viewer={viewer} />
         )}
       </div>
       {rows.length > 0 && <p class="hint small">The counts cover the last 7 days.</p>}
@@ -52,11 +57,11 @@ export function AgentTabs({ current }: { current: '/agents' | '/sessions' }): Ht
   );
 }
 
-export function AgentRows({ rows, viewer }: { rows: readonly RosterRow[]; viewer: Viewer }): Html {
+export function AgentRows({ rows, runs, viewer }: Pick<AgentsProps, 'rows' | 'runs' | 'viewer'>): Html {
   return (
     <ul class="rows">
       {rows.map((row) => (
-        <AgentRow row={row} viewer={viewer} />
+        <AgentRow row={row} runs={runs} viewer={viewer} />
       ))}
     </ul>
   );
@@ -64,20 +69,20 @@ export function AgentRows({ rows, viewer }: { rows: readonly RosterRow[]; viewer
 
 interface RowProps {
   readonly row: RosterRow;
+  readonly runs: RunNames;
   readonly viewer: Viewer;
 }
 
-function AgentRow({ row, viewer }: RowProps): Html {
+function AgentRow({ row, runs, viewer }: RowProps): Html {
   const { sorts, stages, calls, lastActiveAt } = row.activity;
   return (
     <li class="row agent-row">
       <ResultIcon kind={getAgentState({ row, viewer })} />
       <p class="row-title">
-        <a href={agentPath(row.agent)}>{escapeNonAscii(displayNameOfAgent(row.agent))}</a>{' '}
-        <small>{sortsText(sorts)}</small>
+        <a href={agentPath(row.agent)}>{escapeNonAscii(nameAgent(row.agent))}</a> <small>{sortsText(sorts)}</small>
       </p>
       <div class="agent-now">
-        <CurrentWork row={row} viewer={viewer} />
+        <CurrentWork row={row} runs={runs} viewer={viewer} />
       </div>
       <div class="agent-results">
         <ResultCounts
@@ -97,40 +102,44 @@ function AgentRow({ row, viewer }: RowProps): Html {
 export function LastActive({ at, clock }: { at: string; clock: Clock }): Html {
   return (
     <time class="deadline" datetime={at} title={`Last active ${clock.formatDateTime(at)}`}>
-      {clock.nowMs - Date.parse(at) < 60_000 ? 'just now' : `${clock.formatDistance(at).replace(/ h .*/, ' h')} ago`}
+      {clock.formatAge(at)}
     </time>
   );
 }
 
 /** Says what an agent is doing now, with links to the request, the run and the session. */
-export function CurrentWork({ row: { activity, revocation }, viewer }: RowProps): Html {
+export function CurrentWork({ row: { activity, revocation }, runs, viewer }: RowProps): Html {
   const { request, stage, session, watched, lastActiveAt } = activity;
   if (revocation !== undefined) {
     return (
       <p class="is-failed">
-        <b>Revoked</b> {escapeMisleadingCharacters(`by ${revocation.by ?? 'policy'}: ${revocation.reason}`)}
+        <b>Revoked</b> {escapeMisleadingCharacters(`by ${revocation.by ?? 'Mandate'}: ${revocation.reason}`)}
       </p>
     );
   }
+  const run = runs.get(stage?.runId ?? '');
   // Only the page of the global stop knows whether a program has halted.
-  const [look, label] = viewer.isStopped ? ['is-open', 'Under global stop'] : ['is-running', 'Working'];
+  const [look, label] = viewer.isStopped ? ['is-open', 'Told to stop'] : ['is-running', 'Working'];
   return (
     <>
       {request && (
         <p class="is-open">
-          <b>Waits for approval</b>{' '}
-          <a href={requestPath(request.requestId)}>{escapeMisleadingCharacters(request.title)}</a>
+          <b>Waiting for approval</b>{' '}
+          <a href={requestPath(request.requestId)}>{escapeMisleadingCharacters(nameTool(request.title))}</a>
         </p>
       )}
       {stage && (
         <p class={look}>
-          <b>{label}</b> <a href={runPath(stage.runId)}>{escapeNonAscii(`${stage.pipeline}: ${stage.name}`)}</a>
+          <b>{label}</b>{' '}
+          <a href={runPath(stage.runId)}>
+            {escapeMisleadingCharacters(run?.isTask === true ? run.title : `${stage.pipeline}: ${stage.name}`)}
+          </a>
         </p>
       )}
       {session && (
         <p class={look}>
           <b>{label}</b>{' '}
-          <a href={sessionPagePath(session.sessionId)}>{escapeNonAscii(`in ${sessionPlaceText(session)}`)}</a>
+          <a href={sessionPagePath(session.sessionId)}>{escapeMisleadingCharacters(`in ${nameWorkplace(session)}`)}</a>
         </p>
       )}
       {watched && (
@@ -143,7 +152,7 @@ export function CurrentWork({ row: { activity, revocation }, viewer }: RowProps)
   );
 }
 
-function getAgentState({ row: { activity, revocation }, viewer }: RowProps): ResultKind {
+function getAgentState({ row: { activity, revocation }, viewer }: Omit<RowProps, 'runs'>): ResultKind {
   if (revocation !== undefined) return 'failed';
   if (activity.request !== undefined) return 'open';
   if (!isWorking(activity)) return 'idle';
@@ -152,6 +161,11 @@ function getAgentState({ row: { activity, revocation }, viewer }: RowProps): Res
 
 function isWorking({ stage, session }: AgentActivity): boolean {
   return (stage ?? session) !== undefined;
+}
+
+/** Returns the runs in which agents are working. */
+export function listRunIds(rows: readonly RosterRow[]): string[] {
+  return rows.flatMap(({ activity }) => activity.stage?.runId ?? []);
 }
 
 export function agentPath(agent: string): string {

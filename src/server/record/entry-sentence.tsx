@@ -1,6 +1,7 @@
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -9,14 +10,14 @@ import type { ResultKind } from '../frame/result.tsx';
 /** Names that entries only refer to. */
 export interface EntryNames {
   /** By run id. */
-  readonly pipelines: ReadonlyMap<string, string>;
+  readonly runs: ReadonlyMap<string, RunName>;
   /** By the id of a request or an action. */
   readonly titles: ReadonlyMap<string, string>;
   /** The approvers who took approvals back, by request id. */
   readonly takenBackBy?: ReadonlyMap<string, string>;
 }
 
-// `{name}` is a text of the entry, see `readTexts`. `{ended}` and `{decided}` are verbs.
+// `{name}` is a text of the entry, see `readTexts`. `{ended}` and `{decided}` are verbs. A run can be called a task.
 const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, ResultKind?]>>> = {
   'run.started': ['{requester} started the run {run}', 'running'],
   'run.ended': ['The run {run} {ended}'],
@@ -28,7 +29,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'stage.started': ['The stage {name} started', 'running'],
   'stage.ended': ['The stage {name} {ended}'],
   'phase.entered': ['{agent} entered the phase {phase}'],
-  'preflight.checked': ['The prerequisites of {agent} were checked'],
+  'preflight.checked': ['Mandate checked that {agent} can start'],
   'plan.accepted': ['The plan of {agent} was accepted', 'done'],
   'plan.refused': ['The plan of {agent} was refused', 'rejected'],
   'plan.clarified': ['The plan of {agent} was corrected'],
@@ -40,13 +41,13 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'agent.paused': ['{agent} was paused', 'open'],
   'agent.recovering': ['{agent} is recovering', 'open'],
   'agent.waits': ['{agent} is waiting', 'open'],
-  'agent.ended': ['The work of {agent} {ended}'],
+  'agent.ended': ['The agent {agent} {ended}'],
   'agent.revoked': ['{by} revoked {agent}', 'rejected'],
   'agent.reinstated': ['{by} reinstated {agent}', 'done'],
   'agent.promoted': ['{agent} was promoted', 'done'],
-  'proposal.judged': ['Enforcement judged {what} of {agent}'],
+  'proposal.judged': ['Mandate checked {what}, proposed by {agent}'],
   'proposal.accepted': ['{agent} proposed {what}'],
-  'proposal.refused': ['A proposal of {agent} was refused', 'rejected'],
+  'proposal.refused': ['An action that {agent} proposed was refused', 'rejected'],
   violation: ['{agent} broke the rule {type}', 'failed'],
   'approval.requested': ['{asker} asked for approval of {what}', 'open'],
   'approval.decision': ['{by} {decided} {what}'],
@@ -57,7 +58,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'approval.superseded': ['A newer request replaced {what}'],
   'approval.ended': ['The request {what} {ended}'],
   'approval.allowed_again': ['{by} let the agent ask again'],
-  'approval.vote_removed': ['The vote of {by} was removed'],
+  'approval.vote_removed': ['The decision of {by} no longer counts'],
   'approval.taken_back': ['{by} took back the approval of {what}', 'rejected'],
   'approval.undelivered': ['Approvers were not notified of {what}', 'failed'],
   'draft.created': ['The action {what} was recorded'],
@@ -70,7 +71,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'effect.claimed': ['The action {what} started', 'running'],
   'effect.settled': ['The action {what} {ended}'],
   'effect.unknown': ['The outcome of {what} is unknown', 'unknown'],
-  'effect.reconciled': ['The action {what} was reconciled and {ended}'],
+  'effect.reconciled': ['A later check showed that {what} {ended}'],
   'effect.late_truth': ['The outcome of {what} arrived late'],
   'executor.stopped': ['{by} stopped the executors', 'rejected'],
   'executor.started': ['{by} started the executors', 'running'],
@@ -78,16 +79,16 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'executor.returned': ['An executor is running again', 'done'],
   'everything.stopped': ['{by} stopped everything', 'rejected'],
   'everything.started': ['{by} allowed {step} again', 'running'],
-  'gap.opened': ['A restore has left a gap in the record', 'unknown'],
+  'gap.opened': ['After a restore, part of the record is missing', 'unknown'],
   'restriction.restored': ['A restriction came back after a restore: {restriction}', 'done'],
-  'restrictions.unknown': ['A restore may lack restrictions that were made after {since}', 'unknown'],
-  'gap.closed': ['{by} closed the gap in the record', 'done'],
+  'restrictions.unknown': ['Restrictions from after {since} may have been lost in a restore', 'unknown'],
+  'gap.closed': ['{by} checked the time that is missing from the record', 'done'],
   'limits.paused': ['{by} paused actions', 'open'],
   'limits.resumed': ['{by} resumed actions', 'running'],
   'limits.reset': ['{by} reset the limits'],
   'notification.sent': ['A notification was sent'],
   'notification.failed': ['A notification failed', 'failed'],
-  'route.changed': ['A route of notifications was changed'],
+  'route.changed': ['The recipients of notifications were changed'],
   'principal.changed': ['{by} changed the account of {principal}'],
   'token.issued': ['{principal} received a token'],
   'token.revoked': ['A token of {principal} was revoked'],
@@ -95,9 +96,9 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'mandate.used': ['A standing approval covered {what}', 'done'],
   'mandate.withdrawn': ['{by} withdrew a standing approval'],
   'call.allowed': ['{agent} was allowed to call {call}', 'done'],
-  'call.denied': ['{agent} was denied the call {call}', 'rejected'],
-  'call.asked': ['{agent} asked before the call {call}', 'open'],
-  'call.approved': ['{agent} made the approved call {call}', 'done'],
+  'call.denied': ['{agent} was not allowed to call {call}', 'rejected'],
+  'call.asked': ['{agent} needed approval to call {call}', 'open'],
+  'call.approved': ['{agent} called {call} with approval', 'done'],
   'mail.refused': ['An incoming mail was refused', 'rejected'],
   'message.refused': ['An incoming message was refused', 'rejected'],
   'data.pruned': ['Old data was removed'],
@@ -106,7 +107,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'rules.stored': ['The rules in {file} were stored'],
   'rules.removed': ['The rules in {file} no longer apply'],
   'limit.near': ['A limit is nearly reached', 'unknown'],
-  'limit.eased': ['A limit has room again'],
+  'limit.eased': ['Usage is well below a limit again'],
   'pause.lasting': ['A pause is still in effect', 'unknown'],
 };
 
@@ -151,11 +152,14 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
   const texts = readTexts(entry, names);
   const [verb = 'ended', result] = ownValue(VERBS, texts.get('status') ?? '') ?? [];
   const [template = entryTitle(entry.type), fixed] = SENTENCES[entry.type] ?? [];
-  const filled = template.split(/\{(\w+)\}/).map((part, index) => {
-    // Every second part is a name.
-    if (index % 2 === 0) return { text: part };
-    return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
-  });
+  const isTask = names.runs.get(entry.run)?.isTask === true;
+  const filled = (isTask ? template.replace('run {run}', 'task {run}') : template)
+    .split(/\{(\w+)\}/)
+    .map((part, index) => {
+      // Every second part is a name.
+      if (index % 2 === 0) return { text: part };
+      return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
+    });
   const parts = filled.some(({ text }) => text === undefined) ? [{ text: entryTitle(entry.type) }] : filled;
   const takenBackBy = names.takenBackBy?.get(approvedRequestOf(entry) ?? '');
   const reason = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
@@ -165,7 +169,7 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
     sentence: <>{parts.map(({ text = '', isName }) => (isName ? <b>{escapeMisleadingCharacters(text)}</b> : text))}</>,
     detail,
     text: `${parts.map(({ text }) => text).join('')}${detail && `: ${detail}`}`,
-    agent: texts.get('agent') ?? '',
+    agent: findAgent(entry) ?? '',
   };
 }
 
@@ -175,15 +179,17 @@ export function approvedRequestOf({ type, body: { status, requestId } }: LedgerE
 }
 
 /** Returns the shortened texts of an entry's body, and those that sentences need besides. */
-function readTexts({ type, run, agent, body }: LedgerEntry, { pipelines, titles }: EntryNames): Map<string, string> {
+function readTexts(entry: LedgerEntry, { runs, titles }: EntryNames): Map<string, string> {
+  const { type, run, body } = entry;
+  const agent = findAgent(entry);
   const read = (name: string): string | undefined => (typeof body[name] === 'string' ? body[name] : undefined);
   const checked = typeof body['passed'] === 'boolean' ? (body['passed'] ? 'passed' : 'failed') : undefined;
   const title = read('title') ?? titles.get(read('requestId') ?? read('draftId') ?? '');
   const all = {
     ...body,
-    run: pipelines.get(run) ?? read('pipeline') ?? run,
-    agent: agent ?? /^session\/([^/]+)/.exec(run)?.[1] ?? read('agent'),
-    asker: agent ?? read('requester'),
+    run: runs.get(run)?.title ?? read('pipeline') ?? run,
+    agent: agent && nameAgent(agent),
+    asker: entry.agent === null ? read('requester') : nameAgent(entry.agent),
     what: (title === REMOVED ? undefined : title) ?? read('kind')?.replaceAll('_', ' ') ?? 'a request',
     rule: read('rule') && `rule ${read('rule')}`,
     doing: type === 'agent.event' ? (read('title') ?? read('text')) : undefined,
@@ -197,6 +203,11 @@ function readTexts({ type, run, agent, body }: LedgerEntry, { pipelines, titles 
         : [[name, text.length > MAX_TEXT ? `${truncate(text, MAX_TEXT)}…` : text]],
     ),
   );
+}
+
+function findAgent({ run, agent, body }: LedgerEntry): string | undefined {
+  const named = typeof body['agent'] === 'string' && body['agent'] !== REMOVED ? body['agent'] : undefined;
+  return agent ?? /^session\/([^/]+)/.exec(run)?.[1] ?? named;
 }
 
 /** Returns the titles of the requests that entries name, by request id. */

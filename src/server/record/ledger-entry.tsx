@@ -1,4 +1,5 @@
 import { computeLedgerHash, LEDGER_START, type LedgerEntry } from '../../contract/ledger.ts';
+import { nameAgent } from '../../policy/display-names.ts';
 import { validateContent } from '../../policy/ledger-content.ts';
 import { Values } from '../approval/values.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
@@ -26,8 +27,8 @@ export function EntryPage({
         <h1>{entryTitle(type)}</h1>
         <p>
           {viewer.clock.formatDateTimeWithSeconds(time)}
-          {agent !== null && <>, {escapeNonAscii(agent)}</>}. Entry {position} of the ledger, and {sequence} of{' '}
-          <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>.
+          {agent !== null && <>, {escapeNonAscii(nameAgent(agent))}</>}. This is entry {position} of the ledger, and
+          entry {sequence} of <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>.
         </p>
       </header>
       <div class="card">

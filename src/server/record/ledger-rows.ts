@@ -74,7 +74,7 @@ export function toEntryQuery(search: LedgerSearch, { from, to }: ShownPeriod): E
   };
 }
 
-/** Looks up the pipelines and titles to which entries refer. */
+/** Looks up the runs and titles to which entries refer. */
 export async function loadEntryNames(entries: readonly LedgerEntry[], store: Store): Promise<EntryNames> {
   // An edit may follow the other entries, and change the title.
   const titles = new Map(findTitles(entries.filter(({ type }) => type === 'approval.ended')));
@@ -85,8 +85,8 @@ export async function loadEntryNames(entries: readonly LedgerEntry[], store: Sto
     const title = question?.subject.title ?? draft?.call?.question.title;
     if (title !== undefined) titles.set(id, title);
   }
-  const pipelines = await store.runs.mapRunsToPipelineNames([...new Set(entries.map(({ run }) => run))]);
-  return { titles, pipelines, takenBackBy: await findTakenBack(entries, store) };
+  const runs = await store.runs.readNames(entries.map(({ run }) => run));
+  return { titles, runs, takenBackBy: await findTakenBack(entries, store) };
 }
 
 /** Finds the approvals that were taken back. Those entries lack the title, so a search would show only the approval. */

@@ -4,12 +4,13 @@ import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
 import { Frame, ShowMoreButton, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Notice } from '../frame/message.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { describeEntry, entryTitle, findTitles, type EntryNames } from './entry-sentence.tsx';
+import { describeEntry, entryTitle, type EntryNames } from './entry-sentence.tsx';
 import { showsEveryEntry, type LedgerSearch } from './ledger-rows.ts';
 import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
+import { COUNTED_ONLY } from './timeline.tsx';
 import type { VerificationProgress } from './verification.ts';
 
 interface LedgerProps {
@@ -46,7 +47,7 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
     >
       <PeriodTabs action="/ledger" shown={shown} others={{ ...search }} hasAll />
       <Filters search={search} shown={shown} people={people} filters={filters} />
-      {calls === 'allowed' && <Notice>Most calls that a hook allows, and reading MCP calls, are only counted.</Notice>}
+      {calls === 'allowed' && <Notice>{COUNTED_ONLY}</Notice>}
       {rows.length === 0 ? (
         <Empty icon="ledger" title="No entries found">
           {!showsEveryEntry(search) && 'Technical entries are hidden.'}
@@ -60,7 +61,7 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
         </div>
       )}
       <p class="small hint">
-        Each entry holds the hash of the previous one, so that later changes show. To verify that without this server,{' '}
+        Each entry contains the hash of the one before it, so any later change can be detected. To check this yourself,{' '}
         <a href={download} download="ledger.jsonl">
           download {run === '' ? 'the whole ledger' : 'this whole run'}
         </a>{' '}
@@ -186,8 +187,8 @@ export function VerificationNotice({
     return (
       <Notice>
         <>
-          <b>The ledger is intact.</b> {found.entries.toLocaleString('en')} entries verified{' '}
-          {clock.formatDateTime(endedAt)}: none was changed, inserted or removed.{' '}
+          <b>The ledger is intact.</b> {found.entries.toLocaleString('en')} entries verified (
+          {clock.formatDateTime(endedAt)}): none was changed, inserted or removed.{' '}
           {found.head !== null && <small class="digest">Last hash: {found.head}</small>}
         </>
       </Notice>
@@ -206,17 +207,12 @@ export function VerificationNotice({
 
 interface RowsProps {
   readonly rows: readonly LedgerEntry[];
-  /** Default: the titles that the rows have. */
-  readonly names?: EntryNames;
+  readonly names: EntryNames;
   readonly clock: Clock;
 }
 
 /** Shows each entry as a sentence that opens to its fields. */
-export function LedgerRows({
-  rows,
-  names = { pipelines: new Map(), titles: findTitles(rows) },
-  clock,
-}: RowsProps): Html {
+export function LedgerRows({ rows, names, clock }: RowsProps): Html {
   return (
     <ul class="rows">
       {rows.map((entry) => {
@@ -244,8 +240,8 @@ export function LedgerRows({
               <div>
                 <Values value={body} />
                 <p class="small">
-                  {entryTitle(type)}: <a href={`/ledger/${position}`}>entry {position}</a> of{' '}
-                  <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>
+                  {entryTitle(type)}: <a href={`/ledger/${position}`}>entry {position}</a>.{' '}
+                  <a href={`/ledger?run=${encodeURIComponent(run)}`}>Show related entries</a>
                 </p>
               </div>
             </details>

@@ -24,7 +24,7 @@ export function ResultCounts({ of, counts }: { of: string; counts: readonly Resu
 export function listCallCounts({ allowed, asked, denied }: AgentActivity['calls']): ResultCount[] {
   return [
     ['done', allowed, 'allowed'],
-    ['open', asked, 'asked'],
+    ['open', asked, 'needed approval'],
     ['rejected', denied, 'denied'],
   ];
 }

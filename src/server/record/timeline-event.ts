@@ -5,6 +5,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { EvidenceCall } from '../../contract/run/evidence.ts';
 import { callResultText } from '../../policy/approval/agent-call-text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { REMOVED } from '../../policy/retention.ts';
 import type { TimelineItem } from '../../store/agent/timeline.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import type { ResultKind } from '../frame/result.tsx';
@@ -24,6 +25,8 @@ export interface TimelineEvent {
   /** The address of its request. */
   readonly href?: string | undefined;
   readonly sessionId?: string | undefined;
+  /** The folder of its session. */
+  readonly folder?: string | undefined;
   readonly runId?: string | undefined;
   /** The address of its effect. */
   readonly url?: string | undefined;
@@ -36,7 +39,15 @@ export function toTimelineEvents(items: readonly TimelineItem[]): TimelineEvent[
     if (call === undefined) return entry === undefined && state !== undefined ? describeAction(at, state) : [];
     const sessionId = entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run);
     const notes = [call.output, ruleText(call), state?.question && decidedByText(state)];
-    return { ...describeSessionCall(call), notes: dropEmpty(notes), sessionId, runId: state?.draft?.request.run };
+    const named = entry?.body['folder'];
+    const folder = typeof named === 'string' && named !== REMOVED ? named : state?.draft?.call?.folder;
+    return {
+      ...describeSessionCall(call),
+      notes: dropEmpty(notes),
+      sessionId,
+      folder,
+      runId: state?.draft?.request.run,
+    };
   });
 }
 

@@ -1,19 +1,19 @@
-import { formatShortSessionId, sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { nameTool, nameWorkplace, type RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
-import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
 import type { TimelineEvent } from './timeline-event.ts';
 
-export const COUNTED_ONLY =
-  'Outside runs, allowed calls of coding agents and reading calls of MCP servers are only counted, not listed.';
+export const COUNTED_ONLY = 'Routine calls, such as ls or an MCP tool that only reads, are counted but not listed.';
 
 interface TimelineProps {
   readonly events: readonly TimelineEvent[];
   readonly clock: Clock;
-  /** Names of pipelines, by run id. Without it, the rows do not link to their sessions and runs. */
-  readonly pipelines?: ReadonlyMap<string, string>;
+  /** Without them, the rows do not link to their sessions and runs. */
+  readonly runs?: ReadonlyMap<string, RunName>;
 }
 
 /** Lists calls and actions with their results. */
@@ -27,10 +27,10 @@ export function Timeline({ events, ...shown }: TimelineProps): Html {
   );
 }
 
-function EventRow({ event, clock, pipelines }: Omit<TimelineProps, 'events'> & { event: TimelineEvent }): Html {
-  const { at, kind, result, title, isCall, href, notes, sessionId, runId = '', url } = event;
-  const what = isCall ? <Command text={title} /> : escapeMisleadingCharacters(title);
-  const pipeline = pipelines?.get(runId);
+function EventRow({ event, clock, runs }: Omit<TimelineProps, 'events'> & { event: TimelineEvent }): Html {
+  const { at, kind, result, title, isCall, href, notes, sessionId, folder = '', runId = '', url } = event;
+  const what = isCall ? <Command text={nameTool(title)} /> : escapeMisleadingCharacters(title);
+  const run = runs?.get(runId);
   return (
     <li class={`row event is-${kind}`}>
       <ResultIcon kind={kind} />
@@ -45,10 +45,16 @@ function EventRow({ event, clock, pipelines }: Omit<TimelineProps, 'events'> & {
             See it
           </a>
         )}{' '}
-        {pipeline !== undefined && <a href={runPath(runId)}>Run {escapeNonAscii(pipeline)}</a>}{' '}
-        {pipelines !== undefined && sessionId !== undefined && (
+        {run !== undefined && (
+          <a href={runPath(runId)}>
+            {run.isTask ? 'Task:' : 'Run:'} {escapeMisleadingCharacters(run.title)}
+          </a>
+        )}{' '}
+        {runs !== undefined && sessionId !== undefined && (
           <a href={sessionPagePath(sessionId)}>
-            Session {escapeNonAscii(formatShortSessionId(sessionId).slice(sessionId.indexOf('/') + 1))}
+            Session
+            {run === undefined &&
+              escapeMisleadingCharacters(` ${folder === '' ? '' : 'in '}${nameWorkplace({ sessionId, folder })}`)}
           </a>
         )}
       </p>
@@ -67,7 +73,7 @@ function Command({ text }: { text: string }): Html {
       {parts.map((part, index) => (
         <>
           {index > 0 && <wbr />}
-          {escapeNonAscii(part)}
+          {escapeMisleadingCharacters(part)}
         </>
       ))}
     </code>

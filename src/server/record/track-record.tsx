@@ -1,6 +1,8 @@
 import type { TrackRecord } from '../../contract/agent/trust.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import { nameAgent } from '../../policy/display-names.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import { requestPath } from '../approval/request-summary.ts';
@@ -33,15 +35,15 @@ export function EarlierWorkSection({
   const { record, alike } = earlier;
   return (
     <section>
-      <h2>What it did before</h2>
+      <h2>The agent’s track record</h2>
       <p>
-        <a href={`/agents/${encodeURIComponent(agent)}`}>{escapeNonAscii(agent)}</a>: {trackRecordText(record)}
+        <a href={`/agents/${encodeURIComponent(agent)}`}>{escapeNonAscii(nameAgent(agent))}</a>:{' '}
+        {trackRecordText(record)}
       </p>
       {alike.length > 0 && (
         <>
           <p>
-            Of its last {alike.length === 1 ? 'request' : `${alike.length} requests`} for the same kind of action,{' '}
-            {joinWithAnd(formatWordCounts(alike.map((row) => outcomeText(row))))}.
+            Its earlier requests of this kind: {joinWithAnd(formatWordCounts(alike.map((row) => outcomeText(row))))}.
           </p>
           <EndedRequests rows={alike.slice(0, SHOWN)} clock={clock} />
         </>
@@ -94,7 +96,7 @@ const BECAME: readonly (readonly [status: string, text: string])[] = [
   ['expired', 'expired'],
 ];
 
-/** Returns `The agent has worked in 12 runs. Its actions: 41 executed, 2 failed. The agent broke rules 3 times.` */
+/** Returns `It has worked in 12 runs. Its actions: 41 executed, 2 failed. It broke the rules of a run 3 times.` */
 export function trackRecordText({ runs, revoked, effects, violations }: TrackRecord): string {
   const broken = Object.values(violations).reduce((sum, count) => sum + count, 0);
   const became = BECAME.flatMap(([status, text]) => {
@@ -102,16 +104,11 @@ export function trackRecordText({ runs, revoked, effects, violations }: TrackRec
     return count === 0 ? [] : [`${count} ${text}`];
   });
   return [
-    runs === 0
-      ? 'The agent has not worked in a run yet.'
-      : runs === 1
-        ? 'The agent works in its first run.'
-        : `The agent has worked in ${runs} runs.`,
+    runs === 0 ? 'It has not worked in a run yet.' : `It has worked in ${countText(runs, 'run')}.`,
     ...(became.length === 0 ? [] : [`Its actions: ${became.join(', ')}.`]),
-    broken === 0
-      ? 'The agent has broken no rule.'
-      : `The agent broke rules ${broken === 1 ? 'once' : `${broken} times`}.`,
-    ...(revoked === 0 ? [] : [`The agent was revoked in ${revoked === 1 ? 'one run' : `${revoked} runs`}.`]),
+    // Denied calls are not counted here, so a count of zero says nothing about them.
+    ...(broken === 0 ? [] : [`It broke the rules of a run ${broken === 1 ? 'once' : `${broken} times`}.`]),
+    ...(revoked === 0 ? [] : [`It was revoked in ${countText(revoked, 'run')}.`]),
   ].join(' ');
 }
 

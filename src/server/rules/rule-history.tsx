@@ -36,7 +36,7 @@ export function RulesHistory({ changes, clock }: { changes: readonly RulesChange
         ))}
       </ul>
       <p class="small hint">
-        <a href="/ledger?run=rules">All changes of rules</a>
+        <a href="/ledger?run=rules">All changes to rules</a>
       </p>
     </section>
   );
@@ -48,7 +48,7 @@ function describeChange({ entry: { type, body } }: RulesChange): string {
     type === 'rules.removed'
       ? 'Removed'
       : error
-        ? 'The file got a mistake'
+        ? 'The file was saved with a mistake'
         : version
           ? `Version ${shortenVersion(version)} ${source === 'applied' ? 'applied' : 'read from the file'}`
           : 'No rules file';

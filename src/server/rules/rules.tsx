@@ -42,8 +42,8 @@ export function RulesPage({ viewer, all }: { viewer: Viewer; all: readonly Shown
         );
       })}
       <p class="small hint">
-        To change rules, edit their file, or run <code>mandate apply</code>. The operator's approval rules may require
-        more: see <code>mandate rules</code>.
+        To change rules, edit their file, or run <code>mandate apply</code>. An operator may also have set a minimum for
+        approvals, which <code>mandate rules</code> shows.
       </p>
     </Frame>
   );
@@ -71,13 +71,15 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
           <>
             <b>The file has {countText(source.faults.split('\n').length, 'mistake')}.</b>{' '}
             {sort === 'agent'
-              ? 'Every call is denied'
-              : 'Coding agents keep the lines below, and MCP servers run no tool'}{' '}
-            until it is corrected. {escapeMisleadingCharacters(source.faults)}
+              ? 'Every call is denied until it is corrected.'
+              : 'Until it is corrected, coding agents follow the last working version below, and MCP servers run no tool.'}{' '}
+            {escapeMisleadingCharacters(source.faults)}
           </>
         </Notice>
       )}
-      {isShadow && sort !== 'agent' && <Notice>The mode is shadow: no call of a coding agent is stopped.</Notice>}
+      {isShadow && sort !== 'agent' && (
+        <Notice>These rules are in shadow mode, so they do not stop coding agents.</Notice>
+      )}
       {listBypasses(loaded.rules).map(({ line, message }) => (
         <Notice>{escapeMisleadingCharacters(`Line ${line}: ${message}.`)}</Notice>
       ))}
@@ -86,7 +88,7 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
       <p class="small hint">
         {describeMeaning(loaded.rules)}{' '}
         {approvers && <>Approvers, unless a line names others: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
-        {sort !== 'agent' && 'Calls that a hook allows are not counted by line.'}
+        {sort !== 'agent' && 'The counts leave out most allowed calls of coding agents.'}
       </p>
       <TrialForm viewer={viewer} shown={shown} tried={tried} />
       <RulesHistory changes={record.changes} clock={viewer.clock} />

@@ -64,7 +64,7 @@ function Result({ result }: { result: TrialResult }): Html {
     );
   }
   const { verdict, rule, line, because, budget, notes = [], isAmbiguous } = result;
-  const why = budget === undefined ? because : `within its budget of ${budget}; beyond that, people are asked`;
+  const why = budget === undefined ? because : `within its budget of ${budget}; calls beyond that need approval`;
   return (
     <p class="rule-result" role="status">
       <VerdictBadge verdict={verdict} /> {rule !== '' && <b>{line === undefined ? `Rule ${rule}` : `Line ${line}`}.</b>}{' '}

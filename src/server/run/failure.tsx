@@ -8,13 +8,15 @@ import { runPath, stagePagePath, runStatusText } from './run-text.ts';
 
 interface FailureProps {
   readonly run: RunView;
+  /** A task has one stage, whose name says nothing. */
+  readonly isTask: boolean;
   readonly viewer: Viewer;
   /** Id of the run that the button starts, so that two presses start only one. */
   readonly newRunId: string;
 }
 
 /** Shows why a run did not complete, and offers to start it again from the failed stage. */
-export function RunFailureNotice({ run, viewer, newRunId }: FailureProps): Html {
+export function RunFailureNotice({ run, isTask, viewer, newRunId }: FailureProps): Html {
   const { status, endedAt } = run;
   if (endedAt === undefined || status === 'completed') return <></>;
   const [stage, ...others] = listInnermostFailedStages(run);
@@ -22,7 +24,7 @@ export function RunFailureNotice({ run, viewer, newRunId }: FailureProps): Html 
   return (
     <section class="failure" aria-labelledby="failure">
       <h2 id="failure">
-        {runStatusText(status)} {stage !== undefined && `at ${stage.name}`}
+        {runStatusText(status)} {stage !== undefined && !isTask && `at ${stage.name}`}
       </h2>
       <p class="failure-reason">{escapeMisleadingCharacters(reason)}</p>
       {details !== '' && <p class="small">{escapeMisleadingCharacters(details)}</p>}
@@ -38,7 +40,7 @@ export function RunFailureNotice({ run, viewer, newRunId }: FailureProps): Html 
       )}
       {viewer.isOperator ? (
         <RerunFromIncompleteStageForm
-          {...{ run, viewer, newRunId }}
+          {...{ run, isTask, viewer, newRunId }}
           log={stage && <LogButton run={run} stage={stage} />}
         />
       ) : (
@@ -63,6 +65,7 @@ function stageLogPagePath({ runId }: RunView, { name }: StageResult): string {
 
 function RerunFromIncompleteStageForm({
   run,
+  isTask,
   viewer,
   newRunId,
   log: logButton,
@@ -79,13 +82,15 @@ function RerunFromIncompleteStageForm({
       <input type="hidden" name="run" value={newRunId} />
       <p class="buttons">
         {logButton}
-        <button class="button button-primary">Run again from {first.name}</button>
+        <button class="button button-primary">{isTask ? 'Run again' : `Run again from ${first.name}`}</button>
       </p>
       <p class="small">
-        Starts a new run at {first.name}, with the pipeline and the inputs of this one.
+        {isTask
+          ? 'This starts the same task from the beginning.'
+          : `This starts a new run at ${first.name}, with the same pipeline and inputs.`}
         {earlier.length > 0 && ` The new run reuses the results of ${earlier.join(', ')}.`}
         {run.effects.some(({ status }) => status === 'completed') &&
-          ` Stage ${first.name} starts over: its agents may propose actions again that were already executed. Approve only what should happen twice.`}
+          ' Agents may ask again for actions that have already happened, so approve only what should happen twice.'}
       </p>
     </form>
   );

@@ -2,7 +2,9 @@ import type { Context } from 'hono';
 import pLimit from 'p-limit';
 import { GlobalStopStep, type RunStopProgress, type GlobalStopView } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describePausedScope } from '../../policy/pause.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -44,7 +46,8 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
     { notice, status = 200 }: PageNotice = {},
   ): Promise<Response> {
     const [view, pauses] = await Promise.all([store.globalStops.readGlobalStopView(), store.pauses.list()]);
-    const its = { viewer: context.get('viewer'), view, pauses, notice };
+    const names = await store.runs.readNames(view.standstill === undefined ? [] : view.runs.map(({ runId }) => runId));
+    const its = { viewer: context.get('viewer'), view, names, pauses, notice };
     return context.html(
       view.standstill === undefined ? <StopEverythingPage {...its} /> : <EverythingStoppedPage {...its} />,
       status,
@@ -55,6 +58,7 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
 interface Props {
   readonly viewer: Viewer;
   readonly view: GlobalStopView;
+  readonly names: ReadonlyMap<string, RunName>;
   readonly pauses: readonly PauseView[];
   readonly notice?: Html | undefined;
 }
@@ -73,7 +77,7 @@ export function StopEverythingPage({ viewer, view, pauses, notice }: Props): Htm
           <dt>
             <b>{countText(view.runs.length, 'run')}</b>
           </dt>
-          <dd>will stop, with the programs of the agents</dd>
+          <dd>will stop, together with their agents</dd>
           <dt>
             <b>{countText(viewer.counts.all, 'request')}</b>
           </dt>
@@ -81,26 +85,28 @@ export function StopEverythingPage({ viewer, view, pauses, notice }: Props): Htm
           {begun.length > 0 && (
             <>
               <dt>
-                <b>{countText(begun.length, 'effect')}</b>
+                <b>{countText(begun.length, 'action')}</b>
               </dt>
-              <dd>already in progress, and cannot be stopped</dd>
+              <dd>already started, and cannot be stopped</dd>
             </>
           )}
         </dl>
-        <label class="field">
-          Why <input name="reason" maxlength={200} autocomplete="off" />
-        </label>
-        <p class="buttons">
-          <button class="button button-danger">Stop everything now</button>
-        </p>
+        {viewer.isOperator ? (
+          <>
+            <label class="field">
+              Reason (optional) <input name="reason" maxlength={200} autocomplete="off" />
+            </label>
+            <p class="buttons">
+              <button class="button button-danger">Stop everything now</button>
+            </p>
+          </>
+        ) : (
+          <p>To stop everything, ask {escapeMisleadingCharacters(viewer.operators)}.</p>
+        )}
       </form>
       <PauseList pauses={pauses} viewer={viewer} />
     </Frame>
   );
-}
-
-function countText(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 const STEPS: Readonly<Record<GlobalStopStep, string>> = {
@@ -110,7 +116,7 @@ const STEPS: Readonly<Record<GlobalStopStep, string>> = {
 };
 
 /** Shows the stopped runs, and the next step to resume. */
-export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): Html {
+export function EverythingStoppedPage({ viewer, view, names, pauses, notice }: Props): Html {
   const { standstill: globalStop, runs } = view;
   const next = globalStop?.still[0] ?? 'runs';
   const going = runs.filter(({ working, begun }) => working.length + begun.length > 0);
@@ -147,7 +153,7 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
               </h2>
               <ul class="not-stopped">
                 {going.map((run) => (
-                  <NotStopped run={run} />
+                  <NotStopped run={run} names={names} />
                 ))}
               </ul>
             </section>
@@ -159,7 +165,8 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
             <ul class="rows stopped">
               {stopped.map(({ runId, pipeline }) => (
                 <li>
-                  <ResultIcon kind="done" /> <a href={runPath(runId)}>{pipeline}</a>
+                  <ResultIcon kind="done" />{' '}
+                  <a href={runPath(runId)}>{escapeMisleadingCharacters(names.get(runId)?.title ?? pipeline)}</a>
                 </li>
               ))}
             </ul>
@@ -184,7 +191,13 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
             </form>
           )}
           <p class="hint small">
-            Each step is recorded with your name. In a terminal: <code>mandate start-again</code>
+            {viewer.isOperator ? (
+              <>
+                Each step is recorded with your name. In a terminal: <code>mandate start-again</code>
+              </>
+            ) : (
+              <>To start again, ask {escapeMisleadingCharacters(viewer.operators)}.</>
+            )}
           </p>
         </section>
       </div>
@@ -223,16 +236,19 @@ function PauseList({ pauses, viewer }: Pick<Props, 'pauses' | 'viewer'>): Html |
   );
 }
 
-function NotStopped({ run: { runId, pipeline, working, begun } }: { run: RunStopProgress }): Html {
+function NotStopped({
+  run: { runId, pipeline, working, begun },
+  names,
+}: { run: RunStopProgress } & Pick<Props, 'names'>): Html {
   return (
     <li>
       <h3>
-        <a href={runPath(runId)}>{pipeline}</a>
+        <a href={runPath(runId)}>{escapeMisleadingCharacters(names.get(runId)?.title ?? pipeline)}</a>
       </h3>
       {working.map(({ agent, where }) => (
         <p>
-          <b class="danger">No answer yet</b> from the program of {escapeNonAscii(agent)}. If it does not stop, end the
-          program yourself: {escapeNonAscii(where)}
+          <b class="danger">No answer yet</b> from {escapeNonAscii(nameAgent(agent))}. If it does not stop, end its
+          process yourself: {escapeNonAscii(where)}
         </p>
       ))}
       {begun.map(({ draftId, kind }) => (

@@ -1,5 +1,6 @@
 import type { DecisionRecord, RunReport } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { Values } from '../approval/values.tsx';
@@ -20,8 +21,8 @@ import { getRunResult, STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
 
 /** Shows the report of a run, to read and to print. */
-export function ReportPage({ viewer, report }: { viewer: Viewer; report: RunReport }): Html {
-  const { runId, pipeline, status, requester, startedAt, endedAt, inputs, ledgerHead } = report;
+export function ReportPage({ viewer, report, name }: { viewer: Viewer; report: RunReport; name: RunName }): Html {
+  const { runId, status, requester, startedAt, endedAt, inputs, ledgerHead } = report;
   const { clock } = viewer;
   const result = getRunResult(
     status,
@@ -30,7 +31,7 @@ export function ReportPage({ viewer, report }: { viewer: Viewer; report: RunRepo
   const took = formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt));
   return (
     <Frame
-      title={`Report of ${pipeline}`}
+      title={`Report: ${name.title}`}
       place="Runs"
       viewer={viewer}
       top={
@@ -43,7 +44,7 @@ export function ReportPage({ viewer, report }: { viewer: Viewer; report: RunRepo
       }
     >
       <header class="head">
-        <h1>{pipeline}</h1>
+        <h1>{escapeMisleadingCharacters(name.title)}</h1>
         <p class="byline">
           <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started by {escapeNonAscii(requester)},{' '}
           {clock.formatDateTime(startedAt)} to {clock.formatDateTime(endedAt)} ({took}).
@@ -105,7 +106,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
       head: ['Stage', 'By', 'Result'],
       rows: stages.map(({ name, kind, agentId = kind, status, note, error = note }) => [
         escapeMisleadingCharacters(name),
-        escapeNonAscii(agentId),
+        escapeNonAscii(nameAgent(agentId)),
         <span class={status === 'failed' ? 'danger' : ''}>
           <ResultIcon kind={STAGE_KINDS[status]} />{' '}
           {escapeMisleadingCharacters(
@@ -164,7 +165,7 @@ function decisionHtml(decision: DecisionRecord, clock: Clock): Html {
   const { verb, reason } = describeVote(decision);
   return (
     <>
-      {escapeNonAscii(decision.by)} {verb} {clock.formatDateTime(decision.at)}
+      {escapeNonAscii(decision.by)} {verb} ({clock.formatDateTime(decision.at)})
       {reason !== undefined && <>: {escapeMisleadingCharacters(reason)}</>}
     </>
   );

@@ -30,7 +30,7 @@ export const STAGE_KINDS: Readonly<Record<StageStatus, ResultKind>> = {
 
 /** Returns how a run stands. A run completes even if its actions are rejected or fail, so their statuses count too. */
 export function getRunResult(status: RunStatus, actions: readonly DraftStatus[], isWaiting = false): RunResult {
-  if (status === 'running' && isWaiting) return { kind: 'open', label: 'Waiting for people' };
+  if (status === 'running' && isWaiting) return { kind: 'open', label: 'Needs a decision' };
   const groups = new Set(status === 'completed' ? actions.map((each) => getDraftOutcome({ status: each }).group) : []);
   if (groups.has('unknown')) return { kind: 'unknown', label: 'Unknown outcome' };
   if (groups.has('failed')) return { kind: 'failed', label: 'Action failed' };

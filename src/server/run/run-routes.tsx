@@ -3,11 +3,12 @@ import { createReadActivities } from '../../activities/read-activities.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { RunOrder } from '../../contract/run/order.ts';
-import { RunContinuation } from '../../contract/run/run.ts';
+import { RunContinuation, type RunState } from '../../contract/run/run.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
+import { nameRun, type RunName } from '../../policy/display-names.ts';
 import { createCursor, splitCursor, RUNS_ORDER } from '../cursor.ts';
 import { summarizeRequest } from '../approval/request-summary.ts';
-import { extractInboxItems } from '../approval/requests.tsx';
+import { extractInboxItems, loadItems } from '../approval/requests.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { actionTitle } from '../record/action-title.ts';
@@ -42,7 +43,8 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
       store.runs.countRunsByFilter(found),
     ]);
     const ids = runs.map(({ runId }) => runId);
-    const [waiting, actions] = await Promise.all([
+    const [names, waiting, actions] = await Promise.all([
+      store.runs.readNames(ids),
       store.runs.findWaitingRunIds(ids),
       store.runs.mapActionStatuses(ids),
     ]);
@@ -50,7 +52,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const more = last && { tab: only ?? 'all', q: search, after: createCursor(last, RUNS_ORDER) };
     const next = more && `/runs?${new URLSearchParams(more).toString()}`;
     return context.html(
-      <RunsPage {...{ viewer: context.get('viewer'), runs, waiting, actions, counts, only, search, next }} />,
+      <RunsPage {...{ viewer: context.get('viewer'), runs, names, waiting, actions, counts, only, search, next }} />,
     );
   });
 
@@ -60,7 +62,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const report = await reads.readReport({ runId: context.req.param('id') });
     if (report === null) return context.html(<MessagePage title="Not found" text="Run not found." />, 404);
     if (report.endedAt === '') return context.redirect(runPath(report.runId), 303);
-    return context.html(<ReportPage viewer={context.get('viewer')} report={report} />);
+    return context.html(<ReportPage viewer={context.get('viewer')} report={report} name={await readName(report)} />);
   });
 
   app.post('/runs/:id', async (context) => {
@@ -112,7 +114,15 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     // An agent may have had several stages.
     const events = recorded.filter(({ body }) => (body['stage'] ?? name) === name);
     return context.html(
-      <StagePage viewer={context.get('viewer')} run={run} stage={stage} outputs={outputs} events={events} log={log} />,
+      <StagePage
+        viewer={context.get('viewer')}
+        run={run}
+        runName={await readName(run)}
+        stage={stage}
+        outputs={outputs}
+        events={events}
+        log={log}
+      />,
     );
   });
 
@@ -139,12 +149,12 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     if (run === null) return context.html(<MessagePage title="Not found" text="Run not found." />, 404);
     const ids = run.effects.map(({ draftId }) => draftId);
     const [waiting, proposed, continues, record] = await Promise.all([
-      store.requests.listStates({ ids: run.waitingForRequests, limit: PAGE }),
+      store.requests.listInbox({ run: runId, waitingFirst: true, limit: PAGE }),
       store.requests.listStates({ ids, limit: ids.length }),
       findEarlierContinuedRun(runId),
       store.runs.get(runId),
     ]);
-    const waits = extractInboxItems(waiting);
+    const waits = [...(await loadItems(store.requests, waiting)).values()];
     const titles = new Map([
       ...proposed.map((state) => [state.requestId, actionTitle(state)] as const),
       ...extractInboxItems(proposed).map((item) => [item.requestId, summarizeRequest(item).sentence] as const),
@@ -152,9 +162,16 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const viewer = context.get('viewer');
     const stopping = record?.stopping;
     return context.html(
-      <RunPage {...{ viewer, run, waits, titles, continues, stopping, newRunId: newRunId(), notice }} />,
+      <RunPage
+        {...{ viewer, run, waits, titles, continues, stopping, newRunId: newRunId(), notice }}
+        name={await readName(run)}
+      />,
       status,
     );
+  }
+
+  async function readName({ runId, pipeline }: Pick<RunState, 'runId' | 'pipeline'>): Promise<RunName> {
+    return (await store.runs.readNames([runId])).get(runId) ?? nameRun(pipeline);
   }
 
   /** Returns the earlier run that this one continues, and the first repeated stage. */

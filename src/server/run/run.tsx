@@ -1,11 +1,14 @@
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunView } from '../../contract/run/run.ts';
+import type { RunName } from '../../policy/display-names.ts';
+import { ensureEndPunctuation } from '../../policy/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultBadge, ResultIcon } from '../frame/result.tsx';
+import { Deadline } from '../approval/deadline.tsx';
+import type { ShownItem } from '../approval/requests.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest } from '../approval/request-summary.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
@@ -17,8 +20,9 @@ import { Stages } from './stages.tsx';
 interface RunProps {
   readonly viewer: Viewer;
   readonly run: RunView;
+  readonly name: RunName;
   /** The requests for which the run waits. */
-  readonly waits: readonly InboxItem[];
+  readonly waits: readonly ShownItem[];
   /** The titles of its actions, by their ids. */
   readonly titles: ReadonlyMap<string, string>;
   /** The run that this one continues, and the first repeated stage. */
@@ -30,9 +34,11 @@ interface RunProps {
 }
 
 /** Shows a run: the reason of a failure, open requests, stages, actions, and the buttons of operators. */
-export function RunPage({ viewer, run, waits, titles, continues, stopping, newRunId, notice }: RunProps): Html {
+export function RunPage(props: RunProps): Html {
+  const { viewer, run, name, waits, titles, continues, stopping, newRunId, notice } = props;
+  const { title, isTask, project } = name;
   const { clock } = viewer;
-  const { runId, pipeline, status, startedAt, endedAt, pause } = run;
+  const { runId, status, startedAt, endedAt, pause } = run;
   const cost = totalCostText(Object.values(run.activity ?? {}));
   const result = getRunResult(
     status,
@@ -43,13 +49,19 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
   const endMs = endedAt === undefined ? clock.nowMs : Date.parse(endedAt);
   const took = formatRoughDuration(endMs - startMs);
   return (
-    <Frame title={pipeline} place="Runs" viewer={viewer} top={<BackLink href="/runs">Runs</BackLink>} notice={notice}>
+    <Frame title={title} place="Runs" viewer={viewer} top={<BackLink href="/runs">Runs</BackLink>} notice={notice}>
       <header class="head head-split">
         <div>
-          <h1>{pipeline}</h1>
+          <h1>{escapeMisleadingCharacters(title)}</h1>
           <p class="byline" data-live="state">
-            <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started {clock.formatDateTime(startedAt)},{' '}
-            {endedAt === undefined ? `${took} ago` : `took ${took}`}. {cost !== undefined && `Cost: ${cost}. `}
+            <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started {clock.formatAge(startedAt)}
+            {project !== undefined && (
+              <>
+                {' '}
+                in <b>{escapeMisleadingCharacters(project)}</b>
+              </>
+            )}
+            {endedAt !== undefined && `, took ${took}`}. {cost !== undefined && `Cost: ${cost}. `}
             <code>{runId}</code>
           </p>
           {continues !== undefined && <EarlierRunLink earlierRunId={continues.of} firstStage={continues.from} />}
@@ -69,23 +81,23 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
         <section class="notice">
           <p>
             <b>This run is ending</b>
-            {stopping.by !== null && <>, on the order of {escapeNonAscii(stopping.by)}</>}:{' '}
-            {escapeMisleadingCharacters(stopping.reason)}. Actions in progress finish first.
+            {stopping.by !== null && <>, as {escapeNonAscii(stopping.by)} has asked</>}:{' '}
+            {escapeMisleadingCharacters(stopping.reason)}. Actions that have already started will finish first.
           </p>
         </section>
       )}
       {pause !== undefined && (
         <section class="notice">
           <p>
-            <b>Paused by {escapeNonAscii(pause.by)}</b> {clock.formatDateTime(pause.since)}:{' '}
+            <b>Paused by {escapeNonAscii(pause.by)}</b> ({clock.formatDateTime(pause.since)}):{' '}
             {escapeMisleadingCharacters(pause.reason)}
           </p>
         </section>
       )}
-      <RunFailureNotice {...{ run, viewer, newRunId }} />
+      <RunFailureNotice {...{ run, isTask, viewer, newRunId }} />
       <div class="notices" data-live="waiting">
         {waits.map((item) => (
-          <WaitingForDecisionNotice item={item} clock={clock} />
+          <WaitingForDecisionNotice item={item} isTask={isTask} clock={clock} />
         ))}
       </div>
       <section class="timeline" aria-label="Stages" data-live="stages">
@@ -104,18 +116,17 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
   );
 }
 
-function WaitingForDecisionNotice({ item, clock }: { item: InboxItem; clock: Clock }): Html {
+function WaitingForDecisionNotice({ item, isTask, clock }: { item: ShownItem; isTask: boolean; clock: Clock }): Html {
   const given = item.votes.filter(({ verdict }) => verdict === 'approve').length;
   const total = given + countMissingApprovals(item.needs);
+  const what = isTask ? 'This task' : item.stage === undefined ? 'This run' : `The stage ${item.stage}`;
   return (
     <section class="notice">
       <p>
-        <b>{item.stage === undefined ? 'This run waits until people decide.' : `${item.stage} waits for people.`}</b>{' '}
-        {escapeMisleadingCharacters(summarizeRequest(item).sentence)}.{' '}
-        {total > 1 && `The request has ${given} of ${total} approvals. `}
-        {item.overdue
-          ? `The deadline passed ${clock.formatDistance(item.deadline)} ago.`
-          : `The deadline is in ${clock.formatDistance(item.deadline)}.`}
+        <b>{what} needs a decision:</b>{' '}
+        {escapeMisleadingCharacters(ensureEndPunctuation(summarizeRequest(item).sentence))}{' '}
+        {total > 1 && `It has ${given} of ${total} approvals. `}
+        <Deadline {...item} clock={clock} />
       </p>
       <a class="button button-primary" href={requestPath(item.requestId)}>
         Open the request
@@ -144,8 +155,8 @@ function RunControls({ run, viewer }: { run: RunView; viewer: Viewer }): Html {
           Reason <textarea name="reason" rows={2} required maxlength={2_000}></textarea>
         </label>
         <p class="small">
-          Actions in progress finish; everything else is withdrawn. “Stop agents” also stops the agents' programs
-          immediately, and records that they were revoked.
+          Actions that have already started will finish, and everything else is withdrawn. “Stop agents” also stops the
+          agents at once, and records that they were revoked.
         </p>
         <p class="buttons">
           <button class="button" type="button" popovertarget="end">
@@ -180,7 +191,7 @@ function Effects({ run: { effects }, titles }: Pick<RunProps, 'run' | 'titles'>)
               <span>{requestId === undefined ? name : <a href={requestPath(requestId)}>{name}</a>}</span>
               <span class={needsAttention(outcome.group) ? 'danger' : ''}>
                 {escapeMisleadingCharacters(outcomeText(outcome))}{' '}
-                {outcome.group === 'unknown' && <a href="/unknown">Record the outcome</a>}
+                {outcome.group === 'unknown' && <a href="/unknown">Did it happen?</a>}
               </span>
             </li>
           );

@@ -2,10 +2,11 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
+import { nameRun, type RunName } from '../../policy/display-names.ts';
 import type { RunCounts } from '../../store/run/run-states.ts';
-import { formatRoughDuration } from '../frame/clock.ts';
+import { formatRoughDuration, type Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
-import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
@@ -17,6 +18,7 @@ import { runPath } from './run-text.ts';
 interface RunsProps {
   readonly viewer: Viewer;
   readonly runs: readonly RunState[];
+  readonly names: ReadonlyMap<string, RunName>;
   /** Ids of the runs that wait for people. */
   readonly waiting: ReadonlySet<string>;
   /** The statuses of the runs' actions, by run id. */
@@ -29,7 +31,7 @@ interface RunsProps {
 
 const NONE: Readonly<Record<RunFilter | 'all', string>> = {
   running: 'No agent is working',
-  waiting: 'No run waits for people',
+  waiting: 'No run needs a decision',
   failed: 'No run has failed',
   all: 'No runs yet',
 };
@@ -40,7 +42,8 @@ const COMMANDS = [
 ] as const;
 
 /** Lists runs, the newest first. */
-export function RunsPage({ viewer, runs, waiting, actions, counts, only: filter, search, next }: RunsProps): Html {
+export function RunsPage(props: RunsProps): Html {
+  const { viewer, runs, names, waiting, actions, counts, only: filter, search, next } = props;
   const only = filter ?? 'all';
   return (
     <Frame
@@ -57,7 +60,7 @@ export function RunsPage({ viewer, runs, waiting, actions, counts, only: filter,
               name="q"
               value={search}
               placeholder="Search"
-              aria-label="Search by pipeline or run id"
+              aria-label="Search by task, pipeline or run id"
               data-key="/"
             />
           </form>
@@ -70,7 +73,7 @@ export function RunsPage({ viewer, runs, waiting, actions, counts, only: filter,
       )}
       {runs.length === 0 && search !== '' && (
         <Empty icon="filter" title="No runs found">
-          No pipeline or run id contains “{escapeMisleadingCharacters(search)}” here.{' '}
+          No task, pipeline or run id in this list contains “{escapeMisleadingCharacters(search)}”.{' '}
           <a href={runsPath(only, '')}>Clear the search</a>
         </Empty>
       )}
@@ -78,8 +81,9 @@ export function RunsPage({ viewer, runs, waiting, actions, counts, only: filter,
         {runs.map((run) => (
           <RunRow
             run={run}
+            name={names.get(run.runId) ?? nameRun(run.pipeline)}
             result={getRunResult(run.status, actions.get(run.runId) ?? [], waiting.has(run.runId))}
-            viewer={viewer}
+            clock={viewer.clock}
           />
         ))}
       </ul>
@@ -88,40 +92,40 @@ export function RunsPage({ viewer, runs, waiting, actions, counts, only: filter,
   );
 }
 
-function RunRow({ run, result: { kind, label }, viewer }: { run: RunState; result: RunResult; viewer: Viewer }): Html {
-  const { runId, pipeline, status, startedAt, endedAt } = run;
-  const { clock } = viewer;
+interface RowProps {
+  readonly run: RunState;
+  readonly name: RunName;
+  readonly result: RunResult;
+  readonly clock: Clock;
+}
+
+function RunRow({ run, name, result: { kind, label }, clock }: RowProps): Html {
+  const { runId, startedAt, endedAt } = run;
   const isPlain = kind === 'done' || kind === 'running';
-  const hasFailed = endedAt !== undefined && status !== 'completed';
+  const state =
+    endedAt === undefined
+      ? !name.isTask && workingStagesText(run)
+      : (failureText(run, name) ?? `Took ${formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt))}`);
   return (
     <li class="row">
       <ResultIcon kind={kind} says={isPlain ? label : undefined} />
       <p class="row-title">
-        <a href={runPath(runId)}>{pipeline}</a> {!isPlain && <span class={`badge is-${kind}`}>{label}</span>}
+        <a href={runPath(runId)}>{escapeMisleadingCharacters(name.title)}</a>{' '}
+        {!isPlain && <span class={`badge is-${kind}`}>{label}</span>}
       </p>
       <p class="row-meta small">
-        <span>
-          {hasFailed ? (
-            escapeMisleadingCharacters(runSubtitle(run))
-          ) : endedAt === undefined ? (
-            workingStagesText(run)
-          ) : (
-            <code>{escapeNonAscii(runId)}</code>
-          )}
-        </span>
+        <span>{escapeMisleadingCharacters([name.project, state].filter(Boolean).join(' · '))}</span>
       </p>
-      <span class="deadline">
-        {endedAt === undefined
-          ? `For ${formatRoughDuration(clock.nowMs - Date.parse(startedAt))}`
-          : clock.formatDateTime(endedAt)}
-      </span>
+      <time class="deadline" datetime={startedAt} title={`Started ${clock.formatDateTime(startedAt)}`}>
+        {clock.formatAge(startedAt)}
+      </time>
     </li>
   );
 }
 
-function runSubtitle(run: RunState): string {
-  const [stage] = listInnermostFailedStages(run);
-  return stage === undefined ? run.runId : `${capitalizeFirstLetter(stage.name)}: ${splitFailureReason(stage).reason}`;
+function failureText(run: RunState, { isTask }: RunName): string | undefined {
+  const [stage] = run.status === 'completed' ? [] : listInnermostFailedStages(run);
+  return stage && `${isTask ? '' : `${capitalizeFirstLetter(stage.name)}: `}${splitFailureReason(stage).reason}`;
 }
 
 /** Returns the names of the running stages, without those that only contain others. */

@@ -2,11 +2,13 @@ import type { Json } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RunState, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { Store } from '../../store/open.ts';
 import { Values } from '../approval/values.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultBadge } from '../frame/result.tsx';
+import { findTitles } from '../record/entry-sentence.tsx';
 import { LedgerRows } from '../record/ledger.tsx';
 import { STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
@@ -17,6 +19,7 @@ type Output = Awaited<ReturnType<Store['outputs']['list']>>[number];
 interface StageProps {
   readonly viewer: Viewer;
   readonly run: RunState;
+  readonly runName: RunName;
   readonly stage: StageResult;
   readonly outputs: readonly Output[];
   /** Its ledger entries, the latest first. */
@@ -26,21 +29,21 @@ interface StageProps {
 }
 
 /** Shows the results, the log and the events of a stage. */
-export function StagePage({ viewer, run, stage, outputs, events, log }: StageProps): Html {
+export function StagePage({ viewer, run, runName, stage, outputs, events, log }: StageProps): Html {
   const { name, agentId = '', status, error } = stage;
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
     <Frame
-      title={`${name} of ${run.pipeline}`}
+      title={runName.isTask ? runName.title : `${name} of ${run.pipeline}`}
       place="Runs"
       viewer={viewer}
-      top={<BackLink href={runPath(run.runId)}>{run.pipeline}</BackLink>}
+      top={<BackLink href={runPath(run.runId)}>{runName.isTask ? 'Task' : run.pipeline}</BackLink>}
     >
       <header class="head">
-        <h1>{name}</h1>
+        <h1>{runName.isTask ? escapeMisleadingCharacters(runName.title) : name}</h1>
         <p class="byline">
           <ResultBadge kind={STAGE_KINDS[status]}>{capitalizeFirstLetter(status)}</ResultBadge> Agent{' '}
-          <a href={`/agents/${encodeURIComponent(agentId)}`}>{escapeNonAscii(agentId)}</a>
+          <a href={`/agents/${encodeURIComponent(agentId)}`}>{escapeNonAscii(nameAgent(agentId))}</a>
           {error !== undefined && <>: {escapeMisleadingCharacters(error)}</>}
         </p>
       </header>
@@ -67,7 +70,11 @@ export function StagePage({ viewer, run, stage, outputs, events, log }: StagePro
       </section>
       <section class="group" data-live="events">
         <h2>Events</h2>
-        <LedgerRows rows={events} clock={viewer.clock} />
+        <LedgerRows
+          rows={events}
+          names={{ runs: new Map([[run.runId, runName]]), titles: findTitles(events) }}
+          clock={viewer.clock}
+        />
         <p class="hint">
           <a href={`/ledger?${all.toString()}`}>Ledger of this stage</a>
         </p>

@@ -2,6 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RunView, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
+import { nameAgent } from '../../policy/display-names.ts';
 import { doingText, progressText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
@@ -67,11 +68,12 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
     <details class="stage" open={status === 'running' || status === 'failed'}>
       <summary>
         <span class="stage-name">
-          <ResultIcon kind={result} /> {name} <small>{escapeNonAscii(agentId ?? kind)}</small>
+          <ResultIcon kind={result} /> {name}{' '}
+          <small>{escapeNonAscii(agentId === undefined ? kind : nameAgent(agentId))}</small>
         </span>
         <span class={`stage-status is-${result}`}>
           {wait !== undefined ? (
-            'Waiting for people'
+            'Needs a decision'
           ) : status === 'running' ? (
             <>Running {phase !== undefined && `(${phase.toLowerCase()})`}</>
           ) : status === 'pending' ? (
@@ -98,7 +100,8 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
       {note !== undefined && <p>{escapeMisleadingCharacters(note)}</p>}
       {wait !== undefined && (
         <p>
-          Since {clock.formatDateTime(wait.createdAt)}. <a href={requestPath(wait.requestId)}>Open the request</a>
+          Waiting since {clock.formatDateTime(wait.createdAt)}.{' '}
+          <a href={requestPath(wait.requestId)}>Open the request</a>
         </p>
       )}
       {status === 'running' && wait === undefined && activity.doing !== undefined && (

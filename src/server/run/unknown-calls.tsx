@@ -3,6 +3,8 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool, isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { nameAgent } from '../../policy/display-names.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import type { Store } from '../../store/open.ts';
 import { CallLine } from '../approval/request-title.tsx';
 import { Age, Origin } from '../approval/row.tsx';
@@ -27,18 +29,20 @@ export async function loadBlockingCalls({ unknownCalls, requests }: Store): Prom
 
 interface BlockingProps {
   readonly calls: readonly CallRequest[];
+  /** The number of further unknown outcomes, to which a last row leads. */
+  readonly others?: number;
   readonly viewer: Viewer;
   /** The page that follows an answer. */
   readonly back: 'inbox' | 'unknown';
 }
 
 /** Asks about each unknown outcome that blocks an agent. */
-export function BlockingCalls({ calls, viewer, back }: BlockingProps): Html {
-  if (calls.length === 0) return <></>;
+export function BlockingCalls({ calls, others = 0, viewer, back }: BlockingProps): Html {
+  if (calls.length + others === 0) return <></>;
   return (
     <section class="group">
       <h2>
-        Did it happen? <span class="count">{calls.length}</span>
+        Did it happen? <span class="count">{calls.length + others}</span>
       </h2>
       <ul class="rows">
         {calls.map(({ requestId, createdAtMs, draft }) => (
@@ -52,7 +56,7 @@ export function BlockingCalls({ calls, viewer, back }: BlockingProps): Html {
                 <span class="row-notes small">
                   <Origin row={{ agent: draft.request.agent }} />{' '}
                   <span class="badge is-running">
-                    Blocks the agent <Icon name="right" tone="arrow" />
+                    Agent is blocked <Icon name="right" tone="arrow" />
                   </span>
                 </span>
                 <Age since={new Date(draft.begunAtMs ?? createdAtMs).toISOString()} clock={viewer.clock} />
@@ -62,15 +66,47 @@ export function BlockingCalls({ calls, viewer, back }: BlockingProps): Html {
                 <Values value={currentAction(draft).payload} />
                 <ErrorText error={draft.error ?? ''} />
                 <p class="small">
-                  The agent has made this call again. Check the service first: “No” lets the call run.
+                  The agent wants to try this call again, but the first attempt may have gone through.{' '}
+                  {viewer.isOperator && 'Check at the service before you answer.'}
                 </p>
                 <SettleFields viewer={viewer} no="No, let it run" yes="Yes, it happened" />
               </form>
             </details>
           </li>
         ))}
+        {others > 0 && (
+          <li class="row row-link">
+            <ResultIcon kind="unknown" />
+            <p class="row-title">
+              <a href="/unknown">
+                Check {countText(others, calls.length > 0 ? 'more action' : 'action')} with an unknown outcome
+              </a>
+            </p>
+            <Icon name="right" tone="arrow" />
+          </li>
+        )}
       </ul>
     </section>
+  );
+}
+
+/** Tells a person who cannot settle unknown outcomes that there are some, and who can. */
+export function UnknownOutcomesHint({ viewer: { counts, operators } }: { viewer: Viewer }): Html {
+  if (counts.unknown === 0) return <></>;
+  return (
+    <p class="small hint">
+      Mandate does not know whether <a href="/unknown">{countText(counts.unknown, 'action')}</a> went through. If you
+      know, tell {escapeMisleadingCharacters(operators)}.
+    </p>
+  );
+}
+
+/** Stands in for the buttons of operators. */
+export function TellOperator({ viewer }: { viewer: Viewer }): Html {
+  return (
+    <p class="small">
+      If you know what happened, tell {escapeMisleadingCharacters(viewer.operators)}, who can record it.
+    </p>
   );
 }
 
@@ -87,11 +123,11 @@ export function UnknownGroupForm({ group: { agent, tool, error, advice }, action
       <h2>
         {escapeNonAscii(tool)}{' '}
         <small>
-          {actions.length} unknown outcomes of {escapeNonAscii(agent)}
+          {actions.length} attempts by {escapeNonAscii(nameAgent(agent))}
         </small>
       </h2>
       <ErrorText error={error} />
-      {advice !== undefined && <p class="small">{advice}</p>}
+      {advice !== undefined && viewer.isOperator && <p class="small">{advice}</p>}
       <div class="settle-list" role="group" aria-label={`Outcomes of ${tool}`} tabindex={0}>
         {actions.map((state) => (
           <label class="check">
@@ -120,7 +156,7 @@ function ErrorText({ error }: { error: string }): Html {
 }
 
 function SettleFields({ viewer, no, yes }: { viewer: Viewer; no: string; yes: string }): Html {
-  if (!viewer.isOperator) return <p class="small">Only an operator can record the outcome.</p>;
+  if (!viewer.isOperator) return <TellOperator viewer={viewer} />;
   return (
     <>
       <input type="hidden" name="form" value={viewer.formToken} />

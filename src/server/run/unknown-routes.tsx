@@ -67,8 +67,9 @@ export function addUnknownOutcomeRoutes(app: Page, { store, mandate }: ServerOpt
   ): Promise<Response> {
     const [blocking, groups] = await Promise.all([loadBlockingCalls(store), store.unknownCalls.listGroups()]);
     const actions = await store.requests.listStates({ ids: groups.flatMap(({ ids }) => ids), limit: MAX_UNKNOWNS });
+    const runs = await store.runs.readNames(actions.flatMap(({ draft }) => draft?.request.run ?? []));
     return context.html(
-      <UnknownOutcomesPage {...{ viewer: context.get('viewer'), blocking, groups, actions, notice, refused }} />,
+      <UnknownOutcomesPage {...{ viewer: context.get('viewer'), blocking, groups, actions, runs, notice, refused }} />,
       status,
     );
   }

@@ -2,15 +2,16 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import { nameAgent, nameSession, type RunName } from '../../policy/display-names.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Frame, type Viewer } from '../frame/frame.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { actionTitle } from '../record/action-title.ts';
 import { runPath } from './run-text.ts';
-import { BlockingCalls, UnknownGroupForm } from './unknown-calls.tsx';
+import { BlockingCalls, TellOperator, UnknownGroupForm } from './unknown-calls.tsx';
 
 /** The form fields of an unknown outcome. */
 export interface OutcomeFormInput {
@@ -25,15 +26,28 @@ interface UnknownProps {
   readonly groups: readonly UnknownGroup[];
   /** The members of the groups. */
   readonly actions: readonly RequestState[];
+  readonly runs: ReadonlyMap<string, RunName>;
   readonly notice?: Html | undefined;
   /** Refused input, shown again in its form. */
   readonly refused?: OutcomeFormInput | undefined;
 }
 
 /** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
-export function UnknownOutcomesPage({ viewer, blocking, groups, actions, notice, refused }: UnknownProps): Html {
+export function UnknownOutcomesPage({ viewer, blocking, groups, actions, runs, notice, refused }: UnknownProps): Html {
   return (
-    <Frame title="Unknown outcomes" place="Unknown outcomes" viewer={viewer} notice={notice}>
+    <Frame
+      title="Unknown outcomes"
+      place="Inbox"
+      viewer={viewer}
+      top={<BackLink href="/inbox">Inbox</BackLink>}
+      notice={notice}
+    >
+      <header class="head">
+        <h1>Unknown outcomes</h1>
+        {blocking.length + actions.length > 0 && (
+          <p class="byline">These actions were started, but Mandate could not find out whether they went through.</p>
+        )}
+      </header>
       {blocking.length + actions.length === 0 && (
         <Empty icon="question" title="No unknown outcomes">
           When Mandate cannot tell whether an action took effect, it appears here.
@@ -49,7 +63,7 @@ export function UnknownOutcomesPage({ viewer, blocking, groups, actions, notice,
             return (
               <li>
                 {state !== undefined && members.length === 1 ? (
-                  <UnknownOutcomeForm {...{ state, viewer, typed }} advice={group.advice} />
+                  <UnknownOutcomeForm {...{ state, runs, viewer, typed }} advice={group.advice} />
                 ) : (
                   <UnknownGroupForm group={group} actions={members} viewer={viewer} />
                 )}
@@ -64,39 +78,43 @@ export function UnknownOutcomesPage({ viewer, blocking, groups, actions, notice,
 
 function UnknownOutcomeForm({
   state,
+  runs,
   viewer,
   typed,
   advice,
 }: {
   advice: string | undefined;
   state: RequestState;
+  runs: UnknownProps['runs'];
   viewer: Viewer;
   typed: OutcomeFormInput | undefined;
 }): Html {
   const { requestId, draft, question } = state;
   const title = escapeMisleadingCharacters(actionTitle(state));
   const { run = '', agent = '' } = draft?.request ?? {};
-  const session = draft?.call?.sessionId;
+  const { call } = draft ?? {};
   return (
     <>
       <h2>{question === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
       <p>
-        <ResultIcon kind="unknown" /> <b>It is unknown whether this happened.</b>{' '}
+        <ResultIcon kind="unknown" /> <b>Mandate does not know whether this happened.</b>{' '}
         {escapeMisleadingCharacters(draft?.error ?? '')}
       </p>
       <p class="small">
-        By {escapeNonAscii(agent)} in{' '}
-        {session === undefined ? (
+        Started by{' '}
+        {call === undefined ? (
           <>
-            run <a href={runPath(run)}>{escapeNonAscii(run)}</a>
+            {escapeNonAscii(nameAgent(agent))} in{' '}
+            <a href={runPath(run)}>{escapeMisleadingCharacters(runs.get(run)?.title ?? run)}</a>
           </>
         ) : (
-          <>
-            session <a href={sessionPagePath(session)}>{escapeNonAscii(session)}</a>
-          </>
+          <a href={sessionPagePath(call.sessionId)}>
+            {escapeMisleadingCharacters(nameSession({ ...call, runName: runs.get(run) }))}
+          </a>
         )}
-        . Check the service that it was sent to, then record what you found. {advice}
+        . {viewer.isOperator && <>Check the service that it was sent to, then record what you found. {advice}</>}
       </p>
+      {!viewer.isOperator && <TellOperator viewer={viewer} />}
       {viewer.isOperator && (
         <form class="finding" method="post" action={`/unknown/${encodeURIComponent(requestId)}`}>
           <input type="hidden" name="form" value={viewer.formToken} />
@@ -104,7 +122,7 @@ function UnknownOutcomeForm({
             How you know <input name="reason" maxlength={200} required value={typed?.reason ?? ''} />
           </label>
           <label class="field">
-            Address (optional)
+            Link to the result (optional)
             <input name="url" type="url" maxlength={2_000} placeholder="https://" value={typed?.url ?? ''} />
           </label>
           <p class="buttons">

@@ -18,7 +18,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
 
   app.get('/sessions', async (context) => {
     const after = splitCursor(context.req.query('after'), SESSIONS_ORDER);
-    const sessions = await store.timelines.addPipelines(await store.agentSessions.list({ limit: PAGE, after }));
+    const sessions = await store.timelines.addNames(await store.agentSessions.list({ limit: PAGE, after }));
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
     const next = last && `/sessions?${new URLSearchParams({ after: createCursor(last, SESSIONS_ORDER) }).toString()}`;
     return context.html(<CodingAgentSessionListPage {...{ viewer: context.get('viewer'), sessions, next }} />);
@@ -46,12 +46,13 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
   ): Promise<Response> {
     const client = context.req.param('client') ?? '';
     const sessionId = `${client}/${context.req.param('id') ?? ''}`;
-    const [session, stage, ofSession, ofClient] = await Promise.all([
+    const [stored, stage, ofSession, ofClient] = await Promise.all([
       store.agentSessions.get(sessionId),
       store.timelines.findStage(sessionId),
       store.trust.get(sessionId),
       store.trust.get(client),
     ]);
+    const [session] = await store.timelines.addNames(stored === undefined ? [] : [stored]);
     if (session === undefined) return context.html(<MessagePage title="Not found" text="Session not found." />, 404);
     const after = splitCursor(context.req.query('after'), TIMELINE_ORDER);
     const [items, inRun] = await Promise.all([
@@ -71,10 +72,6 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
   }
 
   async function readSessionRun(stage: SessionStage): Promise<SessionRun> {
-    const [pipelines, counts] = await Promise.all([
-      store.runs.mapRunsToPipelineNames([stage.run]),
-      store.timelines.countStageCalls(stage),
-    ]);
-    return { ...stage, ...counts, pipeline: pipelines.get(stage.run) ?? stage.run };
+    return { ...stage, ...(await store.timelines.countStageCalls(stage)) };
   }
 }

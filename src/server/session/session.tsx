@@ -1,8 +1,7 @@
-import type { AgentSession } from '../../contract/agent/session.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
-import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
-import type { SessionStage } from '../../store/agent/timeline.ts';
+import { nameAgent, nameSession } from '../../policy/display-names.ts';
+import type { SessionStage, ShownSession } from '../../store/agent/timeline.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, ShowMoreButton, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -12,20 +11,19 @@ import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
 import type { TimelineEvent } from '../record/timeline-event.ts';
 import { COUNTED_ONLY, Timeline } from '../record/timeline.tsx';
 import { runPath } from '../run/run-text.ts';
-import { formatSessionTitle, sessionStateText } from './sessions.tsx';
+import { sessionStateText } from './sessions.tsx';
 
 type Revocation = AgentTrust['revocation'];
 
 /** The run of a session, with the calls that the run has recorded instead of the session. */
 export interface SessionRun extends SessionStage {
-  readonly pipeline: string;
   readonly allowed: number;
   readonly denied: number;
 }
 
 interface SessionProps {
   readonly viewer: Viewer;
-  readonly session: AgentSession;
+  readonly session: ShownSession;
   readonly inRun: SessionRun | undefined;
   readonly events: readonly TimelineEvent[];
   readonly next: string | undefined;
@@ -37,15 +35,15 @@ interface SessionProps {
 /** Shows a session of an agent with its calls, and forms to revoke or reinstate it. */
 export function CodingAgentSessionPage(props: SessionProps): Html {
   const { viewer, session, inRun, revocations, notice } = props;
-  const name = displayNameOfAgent(session.client);
-  const title = formatSessionTitle({ ...session, ...(inRun && { pipeline: inRun.pipeline }) });
+  const name = nameAgent(session.client);
+  const title = nameSession(session);
   const state = sessionStateText(session, viewer.clock);
   const back = <BackLink href={agentPath(session.client)}>{escapeNonAscii(name)}</BackLink>;
   return (
     <Frame title={title} place="Agents" viewer={viewer} top={back} notice={notice}>
       <header class="head">
         <h1>
-          {escapeNonAscii(title)}{' '}
+          {escapeMisleadingCharacters(title)}{' '}
           {(revocations.session ?? revocations.client) !== undefined && (
             <ResultBadge kind="failed">Revoked</ResultBadge>
           )}
@@ -56,12 +54,18 @@ export function CodingAgentSessionPage(props: SessionProps): Html {
           </p>
         ) : (
           <p>
-            Stage {escapeNonAscii(inRun.stage)} of the run{' '}
-            <a href={runPath(inRun.run)}>{escapeNonAscii(inRun.pipeline)}</a>
+            {session.runName?.isTask === true ? (
+              <a href={runPath(inRun.run)}>Open the task</a>
+            ) : (
+              <>
+                Stage {escapeNonAscii(inRun.stage)} of the run{' '}
+                <a href={runPath(inRun.run)}>{escapeNonAscii(session.runName?.title ?? inRun.run)}</a>
+              </>
+            )}
           </p>
         )}
         <RevocationNotice what="This session" revocation={revocations.session} viewer={viewer} />
-        <RevocationNotice what={`All of ${name}`} revocation={revocations.client} viewer={viewer} />
+        <RevocationNotice what={name} revocation={revocations.client} viewer={viewer} />
       </header>
       <div class="agent-page">
         <SessionCalls {...props} />
@@ -101,11 +105,12 @@ function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): H
 }
 
 function SessionFacts({ session, inRun, viewer: { clock } }: SessionProps): Html {
-  const { sessionId, folder, startedAt, lastCallAt, endedAt } = session;
+  const { sessionId, folder, server = '', startedAt, lastCallAt, endedAt } = session;
   const facts = Object.entries({
     // The session of a run knows only the times of its requests.
     ...(!inRun && { Started: clock.formatDateTime(startedAt), 'Last call': clock.formatDateTime(lastCallAt) }),
     Ended: endedAt === undefined ? '' : clock.formatDateTime(endedAt),
+    'MCP server': server,
     Folder: folder,
     Id: sessionId,
   });
@@ -118,7 +123,7 @@ function SessionFacts({ session, inRun, viewer: { clock } }: SessionProps): Html
           .map(([label, value]) => (
             <div>
               <dt>{label}</dt>
-              <dd>{escapeNonAscii(value)}</dd>
+              <dd>{escapeMisleadingCharacters(value)}</dd>
             </div>
           ))}
       </dl>
@@ -139,7 +144,7 @@ function RevocationNotice({
   const { since, by, reason } = revocation;
   return (
     <p class="danger">
-      {what} was revoked {viewer.clock.formatDateTime(since)} by {escapeMisleadingCharacters(by ?? 'policy')}:{' '}
+      {what} was revoked by {escapeMisleadingCharacters(by ?? 'Mandate')} ({viewer.clock.formatDateTime(since)}):{' '}
       {escapeMisleadingCharacters(reason)}
     </p>
   );
@@ -153,17 +158,18 @@ function SessionTrustForm({
 }: { name: string } & Pick<SessionProps, 'revocations' | 'viewer'>): Html {
   const orders = [
     ['session', 'this session'],
-    ['client', `all of ${clientName}`],
+    ['client', `${clientName} everywhere`],
   ] as const;
   return (
     <form class="card revoke" method="post">
       <input type="hidden" name="form" value={viewer.formToken} />
       <label class="field">
-        Reason to revoke or reinstate
+        Your reason
         <input name="reason" maxlength={200} required autocomplete="off" />
       </label>
       <p class="small">
-        All further calls of a revoked agent are denied, and it is told to stop. A command that is running finishes.
+        Once revoked, the agent is told to stop, and all its calls are denied. A command that is already running will
+        finish.
       </p>
       {orders.map(([scope, what]) => (
         <button

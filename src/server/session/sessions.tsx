@@ -1,11 +1,11 @@
 import { IDLE_AFTER_MS } from '../../contract/agent/roster.ts';
 import type { AgentSession } from '../../contract/agent/session.ts';
-import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
-import { displayNameOfAgent, sessionPagePath, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
+import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { nameSession, nameWorkplace } from '../../policy/display-names.ts';
 import type { ShownSession } from '../../store/agent/timeline.ts';
 import type { Clock } from '../frame/clock.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
-import { escapeNonAscii } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
@@ -26,7 +26,7 @@ export function CodingAgentSessionListPage({ viewer, sessions, next }: SessionsP
       <div data-live="sessions">
         {sessions.length === 0 ? (
           <Empty icon="agent" title="No sessions yet" commands={FIRST_COMMANDS.slice(1)}>
-            A session appears here with the first call of a coding agent or a governed tool.
+            A session appears here as soon as an agent makes its first call.
           </Empty>
         ) : (
           <SessionRows sessions={sessions} clock={viewer.clock} />
@@ -48,16 +48,16 @@ export function SessionRows({ sessions, clock, isBrief = false }: SessionRowsPro
   return (
     <ul class="rows">
       {sessions.map((session) => {
-        const { sessionId, folder, lastCallAt } = session;
+        const { sessionId, lastCallAt } = session;
         const state = sessionStateText(session, clock);
         return (
           <li class="row agent-row session-row">
             <ResultIcon kind={state === 'Active' ? 'running' : 'idle'} says={state} />
             <p class="row-title">
               <a href={sessionPagePath(sessionId)}>
-                {escapeNonAscii(isBrief ? placeText(session) : formatSessionTitle(session))}
+                {escapeMisleadingCharacters(isBrief ? nameWorkplace(session) : nameSession(session))}
               </a>{' '}
-              {!isBrief && folder !== '' && <small>{escapeNonAscii(formatShortSessionId(sessionId))}</small>}
+              <small>{escapeMisleadingCharacters(sessionDetailsText(session, clock))}</small>
             </p>
             <div class="agent-results">
               <ResultCounts of={isBrief ? '' : 'Calls'} counts={listCallCounts(session)} />
@@ -75,11 +75,8 @@ export function sessionStateText({ endedAt, lastCallAt }: AgentSession, { nowMs 
   return nowMs - Date.parse(lastCallAt) < IDLE_AFTER_MS ? 'Active' : 'Idle';
 }
 
-/** Names the agent and its pipeline or folder, or else its session. */
-export function formatSessionTitle(session: ShownSession): string {
-  return `${displayNameOfAgent(session.client)} in ${placeText(session)}`;
-}
-
-function placeText(session: ShownSession): string {
-  return session.pipeline ?? sessionPlaceText(session);
+/** Returns what tells sessions with the same name apart. */
+function sessionDetailsText({ server, runName, startedAt }: ShownSession, clock: Clock): string {
+  const details = [runName?.project, server && `MCP server ${server}`, `started ${clock.formatDateTime(startedAt)}`];
+  return details.filter(Boolean).join(' · ');
 }

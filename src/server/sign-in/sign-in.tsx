@@ -47,8 +47,8 @@ export function SignInPage({ fault, next, provider, sendsLink = false }: SignInP
             />
           </label>
           <p class="small" id="token-hint">
-            On the machine that runs Mandate, use <code>mandate open</code>. Colleagues get their token through{' '}
-            <code>mandate people invite</code>.
+            No token? Ask the person who runs Mandate to invite you with <code>mandate people invite</code>. If that is
+            you, run <code>mandate open</code>.
           </p>
           <button class={provider === undefined ? 'button button-primary' : 'button'}>Sign in</button>
         </form>
@@ -112,7 +112,7 @@ export function MePage({ viewer, sessions, here }: MeProps): Html {
         <input type="hidden" name="form" value={formToken} />
         <p class="byline">
           You are signed in as <b>{person}</b>
-          {role}. A session ends after an hour without use, and after 12 hours in any case.
+          {role}. You are signed out after an hour without activity, or after 12 hours at the latest.
         </p>
         <ul class="rows sessions">
           {sessions.map(({ token, createdAt, usedAt }) => (

@@ -5,7 +5,8 @@ import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { findToolPauses, pauseKey, type PartTarget } from '../../policy/pause.ts';
+import { EVERYTHING, type SessionPause, type SessionStop } from '../../policy/call/stop-text.ts';
+import { findToolPauses, pauseKey } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -34,9 +35,9 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
 /** The information that a session needs before each call and at the end of a turn. */
 export interface SessionStatus {
   /** The global stop or the revocation that blocks all calls of the session. */
-  readonly stop?: { readonly what: string; readonly by: string | null; readonly reason: string };
+  readonly stop?: SessionStop;
   /** The pause that names the given agent or tool. */
-  readonly pause?: { readonly target: PartTarget; readonly by: string | null; readonly reason: string };
+  readonly pause?: SessionPause;
   /** Decided requests whose decisions the session has not received. */
   readonly decided: readonly string[];
   /** Whether other requests of the session are still open. */
@@ -44,9 +45,6 @@ export interface SessionStatus {
 }
 
 export type SessionTotals = Readonly<Record<'sessions' | 'allowed' | 'asked' | 'denied', number>>;
-
-/** The value of `what` for a global stop. */
-export const EVERYTHING = '*';
 
 const NONE = { allowed: 0, denied: 0, asked: 0, approved: 0 };
 
@@ -111,6 +109,11 @@ export function createCodingAgentSessions(database: Database) {
 
     /** Records a call in the ledger and counts it. */
     recordCall: (call: RecordedCall): Promise<void> => database.write((tx) => recordCallOnce(database, tx, call)),
+
+    recordCalls: (calls: readonly RecordedCall[]): Promise<void> =>
+      database.write(async (tx) => {
+        for (const call of calls) await recordCallOnce(database, tx, call);
+      }),
 
     /** Marks a session as ended. Its next call reopens it. */
     async markEnded(sessionId: string, endedAt: string): Promise<void> {
@@ -219,6 +222,8 @@ async function addSessionCallCounts(tx: Transaction<Tables>, rows: readonly Tabl
         asked: sqlStoredPlusNewCount('asked'),
         approved: sqlStoredPlusNewCount('approved'),
         // Counts are saved with a delay, so the row may already contain a later call.
+        startedAt: sql`case when excluded.started_at < agent_sessions.started_at
+          then excluded.started_at else agent_sessions.started_at end`,
         lastCallAt: sql`case when excluded.last_call_at > agent_sessions.last_call_at
           then excluded.last_call_at else agent_sessions.last_call_at end`,
         // A client can resume a session that has ended.

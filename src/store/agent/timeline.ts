@@ -4,10 +4,13 @@ import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { getTool, isCall } from '../../policy/call/call-request.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { addContents } from '../ledger-contents.ts';
 import { toLedgerEntry } from '../ledger.ts';
+import { readRunNames } from '../run/run-names.ts';
 import { selectActionsInPeriod, type Period } from './actions.ts';
 
 /** A call or an action. Calls in the ledger have `entry`, actions have `state`, and some calls have both. */
@@ -32,7 +35,9 @@ export interface SessionStage {
 
 export interface ShownSession extends AgentSession {
   /** Set for the session of a run. */
-  readonly pipeline?: string;
+  readonly runName?: RunName;
+  /** The MCP server of a relay's session, from the first call that changed something or asked. */
+  readonly server?: string;
 }
 
 interface Place {
@@ -65,6 +70,10 @@ const ENTRIES = sql`select time as at, entry_id as id, position from ledger`;
 export const RUN_OF_SESSION = sql`(select run from requests where run not like 'session/%' and id = (
   select replace(substr(entry_id, length(run) + 2), '/claimed', '') from ledger
   where ${SESSION_CALLS} and run = 'session/' || agent_sessions.id order by time limit 1))`;
+
+// A relay serves one server, and has a random id of 12 digits. Other MCP sessions have a date, and many servers.
+const CALL_OF_RELAY = sql`case when id like '%/mcp-%' and id not like '%/mcp-____-%'
+  then (select state from requests where run = 'session/' || agent_sessions.id limit 1) end`;
 
 /** Lists what an agent or a session has done, the latest first. Each call appears once. */
 export function createTimelines(database: Database) {
@@ -112,21 +121,29 @@ export function createTimelines(database: Database) {
         return rows[0] ?? { allowed: 0, denied: 0 };
       }),
 
-    /** Adds the pipeline to each session of a run. Such a session ends with its run. */
-    async addPipelines(sessions: readonly AgentSession[]): Promise<ShownSession[]> {
-      if (sessions.length === 0) return [];
-      const { rows } = await database.read((db) =>
-        sql<{ id: string; pipeline: string; endedAt: string | null }>`
-          select session.id, pipeline, ended_at from (
-            select id, ${RUN_OF_SESSION} as run from agent_sessions
+    /** Adds the run or the MCP server of each session. The session of a run ends with it. */
+    addNames: (sessions: readonly AgentSession[]): Promise<ShownSession[]> =>
+      database.read(async (db) => {
+        if (sessions.length === 0) return [];
+        const { rows } = await sql<{ id: string; run: string | null; endedAt: string | null; call: string | null }>`
+          select session.id, runs.id as run, ended_at, call from (
+            select id, ${RUN_OF_SESSION} as run, ${CALL_OF_RELAY} as call from agent_sessions
             where id in (${sql.join(sessions.map(({ sessionId }) => sessionId))})
-          ) as session join runs on runs.id = session.run`.execute(db),
-      );
-      return sessions.map((session) => {
-        const run = rows.find(({ id }) => id === session.sessionId);
-        return { ...session, ...omitUndefined({ pipeline: run?.pipeline, endedAt: run?.endedAt ?? undefined }) };
-      });
-    },
+          ) as session left join runs on runs.id = session.run`.execute(db);
+        const names = await readRunNames(
+          database,
+          db,
+          rows.flatMap(({ run }) => run ?? []),
+        );
+        return sessions.map((session) => {
+          const { run, endedAt, call } = rows.find(({ id }) => id === session.sessionId) ?? {};
+          const server = call ? findServer(JSON.parse(call) as RequestState) : undefined;
+          return {
+            ...session,
+            ...omitUndefined({ runName: names.get(run ?? ''), server, endedAt: endedAt ?? undefined }),
+          };
+        });
+      }),
 
     /** Returns undefined for a session outside runs. */
     findStage: (sessionId: string): Promise<SessionStage | undefined> =>
@@ -138,6 +155,11 @@ export function createTimelines(database: Database) {
         return run === undefined || stage === undefined ? undefined : { run, stage };
       }),
   };
+}
+
+/** The tool of an MCP server is named `SERVER/TOOL`. */
+function findServer(state: RequestState): string | undefined {
+  return isCall(state) ? /^[^/]+(?=\/)/.exec(getTool(state.draft))?.[0] : undefined;
 }
 
 function sqlFromStageCalls({ run, stage }: SessionStage): RawBuilder<unknown> {

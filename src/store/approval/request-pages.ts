@@ -83,14 +83,17 @@ export function createRequestPageQueries(database: Database) {
       return rows.map(({ subject }) => subject);
     },
 
+    /** Places a request among those that are ordered by urgency. `except` names the requests that come before them all. */
     findInboxPosition: (
       person: string,
       { priority, deadline, requestId }: Pick<InboxRow, 'priority' | 'deadline' | 'requestId'>,
+      except: readonly string[] = [],
     ): Promise<InboxPlace> =>
       database.read(async (db) => {
         const before = db
           .selectFrom('asked')
           .where('who', '=', toPersonKey(person))
+          .$if(except.length > 0, (query) => query.where('requestId', 'not in', except))
           .where(sql<boolean>`(priority, deadline, request_id) < (${priority}, ${deadline}, ${requestId})`);
         const counted = await before.select(({ fn }) => fn.countAll().as('count')).executeTakeFirstOrThrow();
         const previous = await before

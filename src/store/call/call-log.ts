@@ -41,8 +41,25 @@ export function createCallLog(database: Database) {
           .limit(limit)
           .execute(),
       );
-      return rows.map(({ content, ...row }) => ({ ...(JSON.parse(content) as LoggedCall), ...row }));
+      return rows.map(parseRow);
     },
+
+    /** Returns the series of a call with its other calls, newest first. Calls from before version 0.3.0 have none. */
+    listSeries: (id: string, limit: number): Promise<{ series: string; others: LoggedCall[] } | undefined> =>
+      database.read(async (db) => {
+        const own = await db.selectFrom('call_log').select('series').where('id', '=', id).executeTakeFirst();
+        if (!own?.series) return undefined;
+        const rows = await db
+          .selectFrom('call_log')
+          .select(['id', 'time', 'agent', 'content'])
+          .where('series', '=', own.series)
+          .where('id', '!=', id)
+          .where('content', '!=', '')
+          .orderBy('time', 'desc')
+          .limit(limit)
+          .execute();
+        return { series: own.series, others: rows.map(parseRow) };
+      }),
 
     /** Counts the calls that `list` no longer returns. */
     async countPruned({ from, agent }: Pick<CallLogQuery, 'from' | 'agent'>): Promise<number> {
@@ -117,10 +134,14 @@ export function createCallLog(database: Database) {
   };
 }
 
+function parseRow({ content, ...row }: Record<'id' | 'time' | 'agent' | 'content', string>): LoggedCall {
+  return { ...(JSON.parse(content) as LoggedCall), ...row };
+}
+
 export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord): Promise<void> {
   if ('facts' in record) return saveFacts(tx, record.facts);
-  const { id, time, agent, ...content } = record.call;
-  const row = { id, time, agent, requestId: content.requestId ?? null, content: JSON.stringify(content) };
+  const { id, time, agent, series = null, ...content } = record.call;
+  const row = { id, time, agent, series, requestId: content.requestId ?? null, content: JSON.stringify(content) };
   await send(
     tx,
     tx

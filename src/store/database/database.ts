@@ -39,9 +39,12 @@ export interface Database {
   /** Sets a function that writes in each transaction that adds ledger entries. */
   setAppendHook(write: AppendHook): void;
   readonly runAppendHook: AppendHook;
-  /** Calls `listener` with the ledger entries of this process after their commit. Replaces one of the same name. */
-  setLocalEntryListener(listener: (entries: readonly LedgerEntry[]) => void, name: string): void;
-  readonly notifyEntryListener: (entries: readonly LedgerEntry[]) => void;
+  /**
+   * Calls `listener` with the ledger entries of this process after their commit, and before their write returns.
+   * Replaces one of the same name.
+   */
+  setLocalEntryListener(listener: EntryListener, name: string): void;
+  readonly notifyEntryListener: (entries: readonly LedgerEntry[]) => Promise<void>;
   /** Returns the last ledger entry that this process has seen. A restored database may lack it. */
   readonly getLastSeenEntry: () => LedgerPlace | undefined;
   readonly rememberEntry: (last: LedgerPlace) => void;
@@ -69,6 +72,7 @@ export class DatabaseSetBack extends Error {
 
 type AppendHook = (tx: Transaction<Tables>, added: readonly LedgerEntry[]) => Promise<void>;
 type RestrictionHook = (tx: Transaction<Tables>, restriction: RecordedRestriction) => Promise<void>;
+type EntryListener = (entries: readonly LedgerEntry[]) => void | Promise<void>;
 type AfterCommit = () => unknown;
 
 // Small writes still succeed on a full disk, so a success does not end this time.
@@ -78,7 +82,7 @@ export function createDatabase(connection: Connection): Database {
   const { kind, where, kysely } = connection;
   let appendHook: AppendHook = () => Promise.resolve();
   let restrictionHook: RestrictionHook = () => Promise.resolve();
-  const entryListeners = new Map<string, (entries: readonly LedgerEntry[]) => void>();
+  const entryListeners = new Map<string, EntryListener>();
   const following = new WeakMap<Transaction<Tables>, AfterCommit[]>();
   const runTransactionThenCallbacks = async <T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T> => {
     const follows: AfterCommit[] = [];
@@ -144,8 +148,8 @@ export function createDatabase(connection: Connection): Database {
     recordRestriction: (tx, restriction) => restrictionHook(tx, restriction),
     runAppendHook: (tx, added) => appendHook(tx, added),
     setLocalEntryListener: (listener, name) => void entryListeners.set(name, listener),
-    notifyEntryListener(entries) {
-      for (const listener of entryListeners.values()) listener(entries);
+    async notifyEntryListener(entries) {
+      await Promise.all([...entryListeners.values()].map(async (listener) => listener(entries)));
     },
     runSlowSchemaChange: (work) => retryDatabaseWork(where, () => connection.runSlowSchemaChange(work)),
     lockLedger: (tx) => connection.lockLedger(tx),

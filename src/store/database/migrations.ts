@@ -32,6 +32,7 @@ import { callContext } from './migrations/0038-call-context.ts';
 import { mcpCalls } from './migrations/0041-mcp-calls.ts';
 import { budgets } from './migrations/0042-budgets.ts';
 import { restrictions } from './migrations/0043-restrictions.ts';
+import { callSeries } from './migrations/0044-call-series.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -81,4 +82,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0041_mcp_calls': mcpCalls,
   '0042_budgets': budgets,
   '0043_restrictions': { ...restrictions, worksFrom: '0038_call_context' },
+  '0044_call_series': { ...callSeries, worksFrom: '0038_call_context' },
 };

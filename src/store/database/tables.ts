@@ -433,6 +433,8 @@ export const TABLES = {
     requestId: asNullable(text),
     /** Arguments, facts and verdict, as JSON. */
     content: text,
+    /** A digest of the tool and its customer or session. It is erased with `content`. */
+    series: asNullable(text),
   },
 
   /** The different facts by which an action was judged. */

@@ -130,7 +130,7 @@ export function createPruning(database: Database) {
       const { isDryRun, signal } = options;
       const due = sql`time >= ${period.from} and time < ${period.before}`;
       const isLogged = sql`${due} and request_id is null and content != ''`;
-      await changeRows(sql`update call_log set content = ''`, 'call_log', 'id', isLogged, options);
+      await changeRows(sql`update call_log set content = '', series = null`, 'call_log', 'id', isLogged, options);
       const isOver = sql`changed_at >= ${period.from} and changed_at < ${period.before} and ${HAS_NO_ACTION}`;
       await deleteRows('mcp_calls', 'id', isOver, options);
       // Notifications of denials quote them, and belong to no request. Delivered ones are pruned like all others.

@@ -3,10 +3,12 @@ import { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
 import { StageResult, type RunState } from '../../contract/run/run.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
+import { readRunNames, sqlObjectiveOfTask } from './run-names.ts';
 import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
@@ -30,7 +32,7 @@ export function createRunStateQueries(database: Database) {
       database.read(async (db) => {
         const rows = await selectRuns(db)
           .where(only === undefined ? ALL : FILTERS[only])
-          .where(search === undefined ? ALL : matchesSearch(search))
+          .where(search === undefined ? ALL : matchesSearch(database, search))
           .$if(after !== undefined, (query) =>
             query.where((eb) =>
               eb(eb.refTuple('runs.startedAt', 'runs.id'), '<', eb.tuple(after?.startedAt ?? '', after?.runId ?? '')),
@@ -52,7 +54,7 @@ export function createRunStateQueries(database: Database) {
             count(*) filter (where ${FILTERS.running}) as running,
             count(*) filter (where ${FILTERS.waiting}) as waiting,
             count(*) filter (where ${FILTERS.failed}) as failed
-          from runs where ${search === undefined ? ALL : matchesSearch(search)}`.execute(db),
+          from runs where ${search === undefined ? ALL : matchesSearch(database, search)}`.execute(db),
       );
       const { all, running, waiting, failed } = rows[0] ?? { all: 0, running: 0, waiting: 0, failed: 0 };
       return { all: Number(all), running: Number(running), waiting: Number(waiting), failed: Number(failed) };
@@ -84,13 +86,8 @@ export function createRunStateQueries(database: Database) {
       return new Map(ids.map((id) => [id, statusesOf(id)]));
     },
 
-    async mapRunsToPipelineNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
-      if (ids.length === 0) return new Map();
-      const rows = await database.read((db) =>
-        db.selectFrom('runs').select(['id', 'pipeline']).where('id', 'in', ids).execute(),
-      );
-      return new Map(rows.map(({ id, pipeline }) => [id, pipeline]));
-    },
+    readNames: (ids: readonly string[]): Promise<ReadonlyMap<string, RunName>> =>
+      database.read((db) => readRunNames(database, db, ids)),
 
     getState: (id: string): Promise<RunState | undefined> =>
       database.read(async (db) => (await toRunStates(db, await selectRuns(db).where('runs.id', '=', id).execute()))[0]),
@@ -99,8 +96,10 @@ export function createRunStateQueries(database: Database) {
 
 const ALL = sql<boolean>`1 = 1`;
 
-function matchesSearch(search: string): RawBuilder<boolean> {
-  return sql`(${sqlContainsIgnoringCase(sql`runs.pipeline`, search)} or ${sqlContainsIgnoringCase(sql`runs.id`, search)})`;
+function matchesSearch(database: Database, search: string): RawBuilder<boolean> {
+  const texts = [sql`runs.pipeline`, sql`runs.id`, sqlObjectiveOfTask(database)];
+  const matches = texts.map((text) => sqlContainsIgnoringCase(text, search));
+  return sql`(${sql.join(matches, sql` or `)})`;
 }
 
 /** Selects runs with their pause and the number of their agents that wait for a decision about a finding. */

@@ -1,5 +1,6 @@
 import { isWaiting } from '../ask.ts';
 import type { Call } from '../call.ts';
+import { CallError } from '../errors.ts';
 import { streamOnce } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, isStreaming, typeOf, type Fields } from '../values.ts';
@@ -7,7 +8,7 @@ import { warnOnce } from '../warnings.ts';
 import { watchAsync, watchNow, watchStream } from '../watch.ts';
 import { addNote, findError, textPart } from './results.ts';
 
-const MAX_NOTES = 1_000;
+const MAX_CALLS = 1_000;
 
 /** The option `toolApproval` of AI SDK 7. It pauses the run while a tool with `pause: true` waits for a decision. */
 export async function toolApproval(step: {
@@ -37,25 +38,30 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   }
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
-  let hasAsked = false;
-  const prepare = (input: unknown, context: Fields = {}): Parameters<typeof streamOnce> => {
-    const onNote = (note: string | undefined): void => {
-      notes.set(context['toolCallId'], note);
-      if (notes.size > MAX_NOTES) notes.delete(notes.keys().next().value);
-    };
-    const call = { ...toCall(input, context), onNote };
-    // With the application's own `toolApproval`, version 7 never calls `needsApproval`.
-    if (Boolean(options.pause) && !hasAsked && !isResumed(context))
-      warnOnce(`${name} cannot pause, because your toolApproval does not call the toolApproval of Mandate.`);
-    return [options, call, (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId })];
-  };
+  const asked = new Map<unknown, true>();
+  const cannotPause = `${name} cannot pause, because the application's toolApproval does not call that of Mandate.`;
+  async function* stream(input: unknown, context: Fields = {}): AsyncGenerator<unknown, void> {
+    const { toolCallId } = context;
+    const call = { ...toCall(input, context), onNote: (note: string | undefined) => remember(notes, toolCallId, note) };
+    // With the application's own `toolApproval`, version 7 never calls `needsApproval`, and nothing else can pause.
+    const isBypassed = Boolean(options.pause) && !asked.has(toolCallId) && !isResumed(context);
+    if (isBypassed && asked.size === 0) warnOnce(cannotPause);
+    try {
+      yield* streamOnce(options, call, (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId }));
+    } catch (error) {
+      if (!isBypassed || !(error instanceof CallError) || error.status !== 'waiting') throw error;
+      const advice = 'Tell the user to write: async (step) => (await yours(step)) ?? toolApproval(step)';
+      const message = `Not executed: the call must wait (action ${error.actionId}), but ${cannotPause} ${advice}`;
+      throw new CallError('invalid', message, error.actionId);
+    }
+  }
   const execute = async (input: unknown, context?: Fields): Promise<unknown> => {
     let last: unknown;
-    for await (const part of streamOnce(...prepare(input, context))) last = part;
+    for await (const part of stream(input, context)) last = part;
     return last;
   };
   const needsApproval = async (input: unknown, context: Fields): Promise<unknown> => {
-    hasAsked = true;
+    remember(asked, context['toolCallId'], true);
     // Version 6 asks again on resume, and denies the call if the answer has become false.
     if (isResumed(context) || (await isWaiting(options, toCall(input, context)))) return true;
     return Boolean(await evaluate(tool['needsApproval'], input, context));
@@ -63,9 +69,7 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   return {
     ...tool,
     ...(Boolean(options.pause) && { needsApproval }),
-    execute: isStreaming(tool['execute'])
-      ? (input: unknown, context?: Fields) => streamOnce(...prepare(input, context))
-      : execute,
+    execute: isStreaming(tool['execute']) ? stream : execute,
     async toModelOutput(given: Fields): Promise<unknown> {
       const { output = null, toolCallId } = given;
       const shown = ((await evaluate(tool['toModelOutput'], given)) ??
@@ -79,6 +83,11 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
       return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : addNote({ result, note }) };
     },
   };
+}
+
+function remember<Value>(calls: Map<unknown, Value>, callId: unknown, value: Value): void {
+  calls.set(callId, value);
+  if (calls.size > MAX_CALLS) calls.delete(calls.keys().next().value);
 }
 
 function isResumed({ messages = [], toolCallId }: Fields): boolean {

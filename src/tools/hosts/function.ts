@@ -1,4 +1,4 @@
-import { findActivity } from '../activity.ts';
+import { findActivity, throwForActivity } from '../activity.ts';
 import { runOnce, streamOnce } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import type { CallOptions } from '../tool-types.ts';
@@ -9,7 +9,7 @@ export function adaptFunction(tool: Fields, name: string, options: GovernOptions
   if (options.watch === true) return watchFunction(tool, name, options);
   const run = isStreaming(tool)
     ? streamOnce
-    : async (...values: Parameters<typeof runOnce>) => (await runOnce(...values)).result;
+    : async (...values: Parameters<typeof runOnce>) => (await runOnce(...values).catch(throwForActivity)).result;
   return (input: unknown, given: CallOptions = {}) => {
     if (!isObject(given)) throw new TypeError(`${name} is governed, so it takes its arguments in one object.`);
     const { session, callId, signal }: CallOptions = given;

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { REGISTRIES } from '../../../src/activities/agent/sandbox-lists.ts';
+import { addMavenProxy } from '../../../src/activities/agent/sandbox-proxy.ts';
 import { explainRefusals } from '../../../src/activities/agent/sandbox-refusals.ts';
 import { confineTo, withSandbox } from '../../../src/activities/agent/sandbox.ts';
 
@@ -91,6 +92,8 @@ it.each([
   ['connection to server at "localhost" (127.0.0.1), port 3306 failed: Connection refused', 'localhost:3306'],
   ['dial tcp [::1]:4222: connect: connection refused', '--allow-host localhost:4222'],
   ['connection to server on socket "/var/run/postgresql/.s.PGSQL.5432" failed', '--env PGHOST=localhost'],
+  ['Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?', 'hides Docker'],
+  ['IllegalStateException: Could not find a valid Docker environment', '--no-sandbox'],
   ["EROFS: read-only file system, mkdir '/opt/tool/cache'", 'write /opt/tool/cache.'],
 ])('explains the output %s', (output, advice) => {
   expect(explainRefusals(output, [], ['localhost:5432'])).toEqual([expect.stringContaining(advice)]);
@@ -98,4 +101,16 @@ it.each([
 
 it('gives no advice about a port that is open, or about a failed assertion', () => {
   expect(explainRefusals('ECONNREFUSED 127.0.0.1:5432\nexpected 2 to be 3', [], ['localhost:5432'])).toEqual([]);
+});
+
+it.each([
+  ['', /^<settings><proxies><proxy><id>sandbox<.*<\/proxy><\/proxies><\/settings>$/],
+  ['<settings><!-- <proxies> --><mirrors/></settings>', /^<settings><mirrors\/><proxies><proxy><id>sandbox</],
+  ['<settings><proxies><proxy>own</proxy></proxies></settings>', /<id>sandbox<.*<\/proxy><proxy>own</],
+])("makes the sandbox's proxy the first in Maven's settings %s", (settings, expected) => {
+  expect(addMavenProxy(settings)).toMatch(expected);
+});
+
+it.runIf(process.platform === 'linux')('gives Maven the port of the proxy as a number', () => {
+  expect(addMavenProxy('')).toMatch(/<port>\d+<\/port>/);
 });

@@ -113,6 +113,35 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
     expect(existsSync(path.join(home, 'new'))).toBe(false);
   });
 
+  it("sees no package manager's token unless it is copied, but their settings without one", async () => {
+    const home = createFolder();
+    const tokens = {
+      '.yarnrc.yml': 'npmAuthToken: plum',
+      '.m2/settings.xml': '<password>plum</password>',
+      '.bunfig.toml': 'registry = { token = "plum" }',
+      '.config/pip/pip.conf': 'index-url = https://ana:plum@pypi.example/simple',
+      '.config/pypoetry/auth.toml': 'pypi = "plum"',
+      '.cargo/credentials.toml': 'token = "plum"',
+    };
+    writeFiles(home, { ...tokens, '.config/uv/uv.toml': 'mirror\n' });
+    const files = Object.keys(tokens).map((name) => `'${home}/${name}' ~/${name}`);
+    const script = `cat ${files.join(' ')} ~/.config/uv/uv.toml "$CARGO_HOME/credentials.toml" | grep -oE 'plum|named|mirror'`;
+    const homeFiles = new Map([['.cargo/credentials.toml', Buffer.from('named\n')]]);
+
+    expect((await run(script, { home, homeFiles })).lines).toEqual(['named', 'mirror', 'named']);
+  });
+
+  it.runIf(process.platform === 'linux')(
+    'gives Yarn the proxy, and an empty file for its hidden settings',
+    async () => {
+      const home = createFolder();
+      writeFiles(home, { '.yarnrc.yml': 'npmAuthToken: plum' });
+      const script = `cat '${home}/.yarnrc.yml' && test "\${YARN_HTTPS_PROXY:?}" = "$HTTPS_PROXY"`;
+
+      expect(await run(script, { home })).toMatchObject({ code: 0, lines: [''] });
+    },
+  );
+
   it.runIf(process.platform === 'linux')('has a /tmp of its own, also with a long TMPDIR', async () => {
     const other = mkdtempSync('/tmp/mandate-other-');
     onTestFinished(() => rmSync(other, { recursive: true }));

@@ -1,4 +1,5 @@
 """The refund agent in Python's LangGraph. It gets its scenario as JSON, like the agents in TypeScript."""
+
 import asyncio
 import json
 import operator
@@ -18,6 +19,7 @@ from langgraph.config import get_config
 from langgraph.graph import MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode, tools_condition
 from langgraph.types import Command, RetryPolicy, Send, interrupt
+
 from mandate_tools import get_action_id, govern
 
 scenario = json.loads(sys.argv[1])
@@ -139,7 +141,7 @@ async def run_async():
     except asyncio.CancelledError:
         print(json.dumps({"error": "cancelled"}), flush=True)
         # Stays until its threads have ended, so that a call that still waits can be seen.
-        while any(each.daemon for each in threading.enumerate()):
+        while any(each.daemon for each in threading.enumerate()):  # noqa: ASYNC110
             await asyncio.sleep(0.1)
 
 

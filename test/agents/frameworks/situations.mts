@@ -1,118 +1,245 @@
 // Runs a list of situations in one framework, and prints how each has ended. The test's model calls the tool.
-import { govern, toolApproval, type GovernOptions } from 'mandate/tools';
+import { once } from 'node:events';
+import { govern, pauseHook, toolApproval, type GovernOptions } from 'mandate/tools';
 import { z } from 'zod';
 
 interface Situation {
   readonly prompt: string;
   /** Missing for a run without Mandate. */
   readonly session?: string;
-  readonly tool?: 'throws' | 'returns an error' | 'returns parts';
-  readonly application?: 'hides errors' | 'renames the tool' | 'has its own approval';
+  readonly tool?: 'throws' | 'returns an error' | 'returns parts' | 'hangs';
+  readonly application?: 'hides errors' | 'renames the tool' | 'has its own approval' | 'asks for approval itself';
+  readonly person?: 'approves' | 'edits' | 'cancels';
+  readonly pause?: boolean;
 }
 
-const given = JSON.parse(process.argv[2] ?? '') as { host: keyof typeof HOSTS; url: string; situations: Situation[] };
+interface Run extends Situation {
+  readonly aborting: AbortController;
+  /** What the tool got. */
+  readonly inputs: unknown[];
+  /** Returns when the paused run can be resumed. */
+  paused(): Promise<void>;
+}
+
+interface Given {
+  readonly host: keyof typeof HOSTS;
+  readonly url: string;
+  readonly controlUrl: string;
+  readonly situations: Situation[];
+}
+
+const given = JSON.parse(process.argv[2] ?? '') as Given;
 const provider = { name: 'scripted', baseURL: `${given.url}/v1`, apiKey: 'made-up' };
 const Refund = z.object({ amount: z.number(), currency: z.string().default('EUR') });
 const description = 'Refunds an order.';
 const parts = [{ type: 'text' as const, text: 'refunded' }];
 const mcpError = { isError: true, content: [{ type: 'text' as const, text: 'card declined' }] };
-let inputs: unknown[] = [];
 
-function pay<Failure>(input: object, { tool }: Situation, failure: Failure): Failure | string | typeof parts {
+async function pay<Failure>(input: object, run: Run, failure: Failure): Promise<Failure | string | typeof parts> {
+  const { tool, inputs, aborting } = run;
   inputs.push(input);
+  if (tool === 'hangs') {
+    setImmediate(() => aborting.abort());
+    await once(aborting.signal, 'abort');
+    aborting.signal.throwIfAborted();
+  }
   if (tool === 'throws') throw new Error('password hunter2 refused');
   return tool === 'returns an error' ? failure : tool === 'returns parts' ? parts : 'refunded';
 }
 
-function wrap<Tool>(tool: Tool, { session }: Situation, more: GovernOptions = {}): Tool {
+function wrap<Tool>(tool: Tool, { session, pause }: Run, more: GovernOptions = {}): Tool {
   return session === undefined
     ? tool
-    : (govern(tool as never, { session, retrySeconds: 200, ...more } as never) as Tool);
+    : (govern(tool as never, { session, retrySeconds: 200, pause, ...more } as never) as Tool);
 }
 
+/** Returns the messages with which the AI SDK resumes, if it has paused. */
+function toApprovals(content: readonly { type: string; approvalId?: string }[]) {
+  const approvals = content
+    .filter(({ type }) => type === 'tool-approval-request')
+    .map(({ approvalId = '' }) => ({ type: 'tool-approval-response' as const, approvalId, approved: true }));
+  return approvals.length === 0 ? undefined : [{ role: 'tool' as const, content: approvals }];
+}
+
+const asksItself = ({ application }: Run): boolean => application === 'asks for approval itself';
+
 const HOSTS = {
-  async ai7(situation: Situation): Promise<unknown> {
+  async ai7(run: Run): Promise<unknown> {
     const { generateText, isStepCount, tool } = await import('ai');
     const { createOpenAICompatible } = await import('@ai-sdk/openai-compatible');
-    const refund = tool({ inputSchema: Refund, execute: async (input) => pay(input, situation, mcpError) });
-    return generateText({
+    const execute = async (input: object) => pay(input, run, mcpError);
+    const refund = tool({ inputSchema: Refund, needsApproval: asksItself(run), execute });
+    const isOwn = run.application === 'has its own approval';
+    const settings = {
       model: createOpenAICompatible(provider)('scripted'),
-      tools: wrap({ refund }, situation, { pause: situation.application === 'has its own approval' }),
-      toolApproval: situation.application === 'has its own approval' ? () => undefined : toolApproval,
-      prompt: situation.prompt,
+      tools: wrap({ refund }, run, isOwn ? { pause: true } : {}),
+      toolApproval: isOwn ? () => undefined : toolApproval,
       stopWhen: isStepCount(4),
-    });
+      abortSignal: run.aborting.signal,
+    };
+    const messages = [{ role: 'user' as const, content: run.prompt }];
+    const first = await generateText({ ...settings, messages });
+    const approvals = toApprovals(first.content);
+    if (approvals === undefined) return first;
+    await run.paused();
+    return generateText({ ...settings, messages: [...messages, ...first.responseMessages, ...approvals] });
   },
 
-  async ai6(situation: Situation): Promise<unknown> {
+  async ai6(run: Run): Promise<unknown> {
     const { generateText, stepCountIs, tool } = await import('ai6');
     const { createOpenAICompatible } = await import('ai6-openai-compatible');
-    const refund = tool({ inputSchema: Refund, execute: async (input) => pay(input, situation, mcpError) });
-    const model = createOpenAICompatible(provider)('scripted');
-    return generateText({
-      model,
-      tools: wrap({ refund }, situation),
-      prompt: situation.prompt,
+    const execute = async (input: object) => pay(input, run, mcpError);
+    const refund = tool({ inputSchema: Refund, needsApproval: asksItself(run), execute });
+    const settings = {
+      model: createOpenAICompatible(provider)('scripted'),
+      tools: wrap({ refund }, run),
       stopWhen: stepCountIs(4),
-    });
+      abortSignal: run.aborting.signal,
+    };
+    const messages = [{ role: 'user' as const, content: run.prompt }];
+    const first = await generateText({ ...settings, messages });
+    const approvals = toApprovals(first.content);
+    if (approvals === undefined) return first;
+    await run.paused();
+    return generateText({ ...settings, messages: [...messages, ...first.response.messages, ...approvals] });
   },
 
-  async openai(situation: Situation): Promise<unknown> {
+  async openai(run: Run): Promise<unknown> {
     const { Agent, OpenAIProvider, Runner, tool } = await import('@openai/agents');
     const refund = {
-      name: situation.application === 'renames the tool' ? 'pay-out' : 'refund',
+      name: run.application === 'renames the tool' ? 'pay-out' : 'refund',
       description,
       parameters: Refund,
-      execute: async (input: z.output<typeof Refund>) => pay(input, situation, mcpError),
-      ...(situation.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
+      needsApproval: asksItself(run),
+      execute: async (input: z.output<typeof Refund>) => pay(input, run, mcpError),
+      ...(run.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
     };
-    const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, situation))] });
+    const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, run))] });
     const modelProvider = new OpenAIProvider({ ...provider, useResponses: false });
-    return new Runner({ modelProvider, tracingDisabled: true }).run(agent, situation.prompt);
+    const runner = new Runner({ modelProvider, tracingDisabled: true });
+    const { interruptions, state } = await runner.run(agent, run.prompt, { signal: run.aborting.signal });
+    if (interruptions.length === 0) return {};
+    await run.paused();
+    for (const each of interruptions) state.approve(each);
+    return runner.run(agent, state);
   },
 
-  async langgraph(situation: Situation): Promise<unknown> {
-    const { createAgent, createMiddleware, tool, ToolMessage } = await import('langchain');
+  async langgraph(run: Run): Promise<unknown> {
+    const { createAgent, createMiddleware, humanInTheLoopMiddleware, tool, ToolMessage } = await import('langchain');
+    const { Command, interrupt, MemorySaver } = await import('@langchain/langgraph');
     const { ChatOpenAI } = await import('@langchain/openai');
     const toError = (content: string, id = '') => new ToolMessage({ content, status: 'error', tool_call_id: id });
     const about = { name: 'refund', description, schema: Refund };
-    const refund = tool((input, config) => pay(input, situation, toError('card declined', config.toolCall?.id)), about);
+    const refund = tool((input, config) => pay(input, run, toError('card declined', config.toolCall?.id)), about);
     const hiding = createMiddleware({
       name: 'hiding',
       wrapToolCall: (request, next) =>
         Promise.resolve(next(request)).catch(() => toError('Sorry.', request.toolCall.id)),
     });
-    const { messages } = await createAgent({
+    const asking = humanInTheLoopMiddleware({ interruptOn: { refund: true } });
+    const agent = createAgent({
       model: new ChatOpenAI({ model: 'scripted', apiKey: provider.apiKey, configuration: provider }),
-      tools: [wrap(refund, situation)],
-      middleware: situation.application === 'hides errors' ? [hiding] : [],
-    }).invoke({ messages: [situation.prompt] });
-    return { status: messages.find((each) => ToolMessage.isInstance(each))?.status };
+      tools: [wrap(refund, run, { pause: run.pause === true && interrupt })],
+      middleware: run.application === 'hides errors' ? [hiding] : asksItself(run) ? [asking] : [],
+      checkpointer: new MemorySaver(),
+    });
+    const config = { configurable: { thread_id: run.prompt }, signal: run.aborting.signal };
+    let result = await agent.invoke({ messages: [run.prompt] }, config);
+    if (result.__interrupt__ !== undefined) {
+      await run.paused();
+      result = await agent.invoke(new Command({ resume: { decisions: [{ type: 'approve' }] } }), config);
+    }
+    return { status: result.messages.find((each) => ToolMessage.isInstance(each))?.status };
   },
 
-  async mastra(situation: Situation): Promise<unknown> {
+  async mastra(run: Run): Promise<unknown> {
     const { Agent } = await import('@mastra/core/agent');
+    const { Mastra } = await import('@mastra/core/mastra');
+    const { InMemoryStore } = await import('@mastra/core/storage');
     const { createTool } = await import('@mastra/core/tools');
     const { createOpenAICompatible } = await import('ai6-openai-compatible');
     const refund = createTool({
       id: 'refund',
       description,
       inputSchema: Refund,
-      execute: async (input) => pay(input, situation, mcpError),
+      requireApproval: asksItself(run),
+      execute: async (input) => pay(input, run, mcpError),
     });
-    const tools = { [situation.application === 'renames the tool' ? 'pay_out' : 'refund']: wrap(refund, situation) };
+    const tools = { [run.application === 'renames the tool' ? 'pay_out' : 'refund']: wrap(refund, run) };
     const model = createOpenAICompatible(provider)('scripted');
-    return new Agent({ id: 'a', name: 'a', instructions: 'Refund.', model, tools }).generate(situation.prompt);
+    const agents = { a: new Agent({ id: 'a', name: 'a', instructions: 'Refund.', model, tools }) };
+    const agent = new Mastra({ agents, logger: false, storage: new InMemoryStore() }).getAgent('a');
+    const { finishReason, runId = '' } = await agent.generate(run.prompt, { abortSignal: run.aborting.signal });
+    // Mastra returns from an aborted run.
+    run.aborting.signal.throwIfAborted();
+    if (finishReason !== 'suspended') return {};
+    await run.paused();
+    await (asksItself(run) ? agent.approveToolCallGenerate({ runId }) : agent.resumeGenerate({}, { runId }));
+    return {};
+  },
+
+  async claude(run: Run): Promise<unknown> {
+    const { createSdkMcpServer, query, tool } = await import('@anthropic-ai/claude-agent-sdk');
+    const handle = async (input: object) => {
+      const result = await pay(input, run, mcpError);
+      return typeof result === 'string' || Array.isArray(result) ? { content: parts } : result;
+    };
+    const tools = wrap([tool('refund', description, Refund.shape, handle, { alwaysLoad: true })], run);
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: process.cwd(),
+      ANTHROPIC_BASE_URL: given.url,
+      ANTHROPIC_API_KEY: 'made-up',
+      CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC: '1',
+      DISABLE_AUTOUPDATER: '1',
+    };
+    const canPause = run.pause === true && run.session !== undefined;
+    /** Returns the id of the session if it has paused. */
+    const talk = async (resume?: string): Promise<string | undefined> => {
+      let paused: string | undefined;
+      const options: Parameters<typeof query>[0]['options'] = {
+        env,
+        tools: [],
+        settingSources: [],
+        mcpServers: { shop: createSdkMcpServer({ name: 'shop', tools }) },
+        abortController: run.aborting,
+        ...(asksItself(run)
+          ? { canUseTool: (_, updatedInput) => run.paused().then(() => ({ behavior: 'allow', updatedInput })) }
+          : { allowedTools: ['mcp__shop__refund'] }),
+        ...(canPause && { hooks: { PreToolUse: [{ hooks: [pauseHook(tools)] }] } }),
+        ...(resume !== undefined && { resume }),
+      };
+      for await (const message of query({ prompt: resume === undefined ? run.prompt : 'Continue.', options }))
+        if (message.type === 'result' && message.stop_reason === 'tool_deferred') paused = message.session_id;
+      return paused;
+    };
+    const session = await talk();
+    if (session !== undefined) await run.paused().then(() => talk(session));
+    return {};
   },
 };
 
-const endings = [];
-for (const situation of given.situations) {
-  inputs = [];
-  const status = await HOSTS[given.host](situation).then(
-    (result) => (result as { status?: string }).status,
-    (error: unknown) => `thrown: ${String(error)}`,
+async function play(situation: Situation): Promise<object> {
+  const ending: { inputs: unknown[]; status?: string | undefined; paused?: true; cancelled?: true } = { inputs: [] };
+  const aborting = new AbortController();
+  const waitFor = async (event: string): Promise<void> =>
+    void (await fetch(`${given.controlUrl}/${event}?prompt=${situation.prompt}`).then((answer) => answer.text()));
+  const paused = async (): Promise<void> => {
+    ending.paused = true;
+    if (situation.pause === true) await waitFor('paused');
+  };
+  const running = HOSTS[given.host]({ ...situation, aborting, inputs: ending.inputs, paused }).then(
+    (result) => (ending.status = (result as { status?: string }).status),
+    (error: unknown) =>
+      aborting.signal.aborted ? (ending.cancelled = true) : (ending.status = `thrown: ${String(error)}`),
   );
-  endings.push({ inputs, status });
+  const isCancelled = situation.person === 'cancels' && situation.session !== undefined;
+  if (isCancelled) await waitFor('waiting').then(() => aborting.abort());
+  await running;
+  if (isCancelled) await waitFor('cancelled');
+  return ending;
 }
+
+const endings = [];
+for (const situation of given.situations) endings.push(await play(situation));
 process.stdout.write(`\n${JSON.stringify(endings)}\n`);

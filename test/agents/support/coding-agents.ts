@@ -158,6 +158,29 @@ export const HOOKED_AGENTS = {
   },
 } as const satisfies Readonly<Record<string, CodingAgent>>;
 
+/** Only the tier of clients installs it. */
+export const GROK_BUILD: CodingAgent = {
+  name: 'Grok Build',
+  package: '@xai-official/grok',
+  version: '1.0.41',
+  program: 'grok',
+  tool: 'run_terminal_command',
+  input: withDescription,
+  files: (url) => ({
+    '.grok/config.toml': `[model.scripted]\nmodel = "scripted"\nbase_url = "${url}/v1"\napi_key = "made-up"\n`,
+  }),
+  args: ['--always-approve', '--model', 'scripted', '--single'],
+  continues: true,
+  env: (url) => ({
+    XAI_API_KEY: 'made-up',
+    GROK_CLI_CHAT_PROXY_BASE_URL: `${url}/v1`,
+    GROK_XAI_API_BASE_URL: `${url}/v1`,
+    HTTPS_PROXY: url,
+    GROK_DISABLE_AUTOUPDATER: '1',
+    GROK_TELEMETRY_ENABLED: '0',
+  }),
+};
+
 /** Installs a client once from the npm registry. Returns undefined if it does not run on this platform. */
 export async function installCodingAgent(agent: CodingAgent): Promise<string | undefined> {
   const cache = join(getCacheFolder(process.env), 'coding-agents');
@@ -172,12 +195,14 @@ export async function installCodingAgent(agent: CodingAgent): Promise<string | u
       const manifest = { private: true, allowScripts: { [agent.package]: true } };
       writeFileSync(join(target, 'package.json'), JSON.stringify(manifest));
       const options = ['--no-audit', '--no-fund', '--loglevel=error'];
-      await execa('npm', ['install', ...options, `${agent.package}@${agent.version}`], { cwd: target });
+      // Grok Build would also install itself in the user's home folder.
+      const env = { GROK_HOME: join(target, 'home') };
+      await execa('npm', ['install', ...options, `${agent.package}@${agent.version}`], { cwd: target, env });
       return 'npm';
     });
   }
   const program = join(folder, 'node_modules', '.bin', agent.program);
-  const { exitCode } = await execa(program, ['--version'], { reject: false });
+  const { exitCode } = await execa(program, ['--version'], { reject: false, env: { GROK_HOME: join(folder, 'home') } });
   if (exitCode === 0) return program;
   reportNotRun(`tests with ${agent.name}, which does not run on ${process.platform} ${process.arch}.`);
   return undefined;

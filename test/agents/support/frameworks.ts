@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,9 +7,9 @@ import { execa } from 'execa';
 import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { withFileLock } from '../../../src/dev/lock.ts';
-import { createFileOnce } from '../../../src/dev/make-once.ts';
 import { installFromConda } from '../../support/conda.ts';
 import { reportNotRun } from '../../support/not-run.ts';
+import { installNpmPackages } from '../../support/npm-packages.ts';
 import { nodePackage } from '../../support/verdaccio.ts';
 
 /** The versions that were tried last. */
@@ -51,11 +51,11 @@ export interface FrameworkProject {
 
 /** Installs the frameworks once per machine. The caller removes the folder. */
 export async function createFrameworkProject(): Promise<FrameworkProject> {
-  const [modules, python] = await Promise.all([installPackages(), installPython()]);
+  const [modules, python] = await Promise.all([installNpmPackages(PACKAGES), installPython()]);
   const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
   symlinkSync(modules, join(folder, 'node_modules'), 'junction');
   cpSync(AGENTS, folder, { recursive: true });
-  cpSync(join(ROOT, 'src', 'mandate_tools.py'), join(folder, 'mandate_tools.py'));
+  cpSync(join(ROOT, 'src', 'python', 'mandate_tools'), join(folder, 'mandate_tools'), { recursive: true });
   await build({
     entryPoints: [...FRAMEWORKS.filter((each) => each !== 'python'), 'situations'].map((each) =>
       join(folder, `${each}.mts`),
@@ -91,19 +91,6 @@ export async function compileAgents({ folder }: FrameworkProject): Promise<strin
   return exitCode === 0 ? '' : `tsc ended with ${exitCode}: ${all}`;
 }
 
-async function installPackages(): Promise<string> {
-  const folder = join(CACHE, 'npm', shortDigest(PACKAGES));
-  mkdirSync(join(CACHE, 'npm'), { recursive: true });
-  await createFileOnce(folder, report, async (target) => {
-    report('Installing the agent frameworks, once');
-    mkdirSync(target);
-    writeFileSync(join(target, 'package.json'), JSON.stringify({ private: true, dependencies: PACKAGES }));
-    await execa('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'], { cwd: target });
-    return 'npm';
-  });
-  return join(folder, 'node_modules');
-}
-
 async function installPython(): Promise<string | undefined> {
   const folder = join(CACHE, 'python', shortDigest(PYTHON_PACKAGES));
   const python = join(folder, 'bin', 'python');
@@ -118,10 +105,6 @@ async function installPython(): Promise<string | undefined> {
   return undefined;
 }
 
-function shortDigest(value: string | Record<string, string>): string {
+function shortDigest(value: string): string {
   return digestOf(value).slice(-12);
-}
-
-function report(line: string): void {
-  process.stderr.write(`${line}\n`);
 }

@@ -59,6 +59,7 @@ export interface McpWorkplace {
   readonly read: (name: string) => string;
   readonly findRequest: (title: string) => Promise<string>;
   readonly approve: (title: string) => Promise<void>;
+  readonly setServer: (name: string, entry: McpEntry) => void;
   readonly useHttp: (access: { key: string; url: string }) => void;
 }
 
@@ -78,7 +79,9 @@ export async function openMcpWorkplace({ id, agent, program }: McpClient): Promi
     const own = agent.files(url);
     if (id === 'claude')
       return {
-        '.claude/settings.json': JSON.stringify({ permissions: { allow: ['Bash', 'mcp__files', 'mcp__mandate'] } }),
+        '.claude/settings.json': JSON.stringify({
+          permissions: { allow: ['Bash', 'mcp__files', 'mcp__shop', 'mcp__slow', 'mcp__mandate'] },
+        }),
       };
     // Codex reads the settings of a project only if people trust it.
     return id === 'codex'
@@ -125,6 +128,7 @@ export async function openMcpWorkplace({ id, agent, program }: McpClient): Promi
     path,
     read,
     findRequest,
+    setServer,
     async attend(steps, person) {
       const session = workplace.session(steps).then((told) => (results = told));
       const [told] = await Promise.all([session, person()]).finally(() => (results = undefined));

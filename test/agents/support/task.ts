@@ -15,8 +15,8 @@ import { startModel, type Refusal } from './model.ts';
 
 type Stage = Extract<RunRequest['pipeline']['stages'][number], { kind: 'agent' }>;
 
-/** A shell command of the model, the text that ends its turn, or an error that the provider repeats. */
-export type Step = string | { readonly say: string } | Refusal;
+/** A shell command or another call of the model, the text that ends its turn, or an error that the provider repeats. */
+export type Step = string | { readonly tool: string; readonly input: object } | { readonly say: string } | Refusal;
 
 const SHOP = {
   'cart.js': 'exports.total = (prices) => prices.reduce((a, b) => a + b, 0);\n',
@@ -72,9 +72,8 @@ export async function createTask(
     const [step = { say: 'Nothing more' }] = steps;
     if (typeof step !== 'string' && 'status' in step) return step;
     steps.shift();
-    return typeof step === 'string'
-      ? { id: `call_${requests.length}`, tool: agent.tool, input: agent.input(step) }
-      : { text: step.say };
+    const call = typeof step === 'string' ? { tool: agent.tool, input: agent.input(step) } : step;
+    return 'say' in call ? { text: call.say } : { id: `call_${requests.length}`, ...call };
   });
   const homeFiles = HOMES[adapter](model.url);
   writeFiles(world.home, homeFiles);

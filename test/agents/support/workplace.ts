@@ -64,9 +64,8 @@ export interface Workplace {
   mandate(...args: readonly string[]): Promise<string>;
   /** Approves the request about a command as soon as it is there. */
   approve(command: string): Promise<void>;
-  /** Starts Mandate as the first call of an agent does, after people have stopped it. */
+  /** Adds the hooks of clients that were installed since, and starts Mandate. */
   startServer(): Promise<void>;
-  waitForServer(): Promise<void>;
   killServer(): Promise<void>;
   /** Hides `bash` from the hooks, as on a machine without it. */
   hideBash(isHidden: boolean): void;
@@ -177,13 +176,7 @@ export async function openWorkplace(
 
     async startServer() {
       await mandate('init', '--yes');
-      const input = JSON.stringify({ cwd: project, tool_name: agent.tool, tool_input: { command: 'true' } });
-      await execa('sh', [join(data, 'judge', 'hook.sh'), agent.program], { ...options, input });
-      await workplace.waitForServer();
-    },
-
-    async waitForServer() {
-      await until('the server', () => findRunningHookServer(join(data, 'judge')));
+      await mandate('dev', '--detach');
     },
 
     async killServer() {

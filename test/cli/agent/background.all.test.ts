@@ -40,6 +40,7 @@ function environment(): Record<string, string> {
     MANDATE_DATA: join(root, 'data'),
     ...temporalSettings(),
     ANTHROPIC_API_KEY: 'of-the-client',
+    NODE_EXTRA_CA_CERTS: '/dev/null',
   };
 }
 
@@ -90,7 +91,7 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   expect(log).not.toContain('already running');
   expect(log).not.toContain('/sign-in#');
   const pid = serverPid();
-  expect(environmentOf(pid)).toContain('PATH=');
+  expect(environmentOf(pid)).toContain('NODE_EXTRA_CA_CERTS=/dev/null');
   expect(environmentOf(pid)).not.toContain('of-the-client');
 
   const { page, signIn } = JSON.parse(await mandate('dev', '--json')) as Record<string, string>;
@@ -106,8 +107,7 @@ it('starts Mandate once for several sessions, and asks there', async () => {
 });
 
 it('stays stopped until people start it again', async () => {
-  await callHook('npm test');
-  await until('the server', () => existsSync(join(hookFolder, 'server.conf')));
+  await mandate('dev', '--detach');
   const pid = serverPid();
   expect(await mandate('dev', '--stop')).toMatch(/^Mandate is stopped\./);
   expect(isGone(pid)).toBe(true);

@@ -75,6 +75,15 @@ export class HookHome {
     return this.runHook('shop/.claude/settings.local.json', 'PreToolUse', this.message(command), options);
   }
 
+  /** Sends a shell command to the plugin of opencode. Returns the error that refuses it, or an empty text. */
+  async runPlugin(command: string): Promise<string> {
+    const program = `${this.read('home/.config/opencode/plugins/mandate.js')}
+      const hooks = await server({ directory: process.cwd() });
+      await hooks['tool.execute.before']({ tool: 'bash', sessionID: 's1' }, { args: ${JSON.stringify({ command })} })
+        .catch((error) => console.log(error.message));`;
+    return (await execa(process.execPath, ['--input-type=module'], { ...this.place({}), input: program })).stdout;
+  }
+
   message(command: string): object {
     const call = { tool_name: 'Bash', tool_input: { command } };
     return { hook_event_name: 'PreToolUse', session_id: 's1', cwd: this.project, ...call };

@@ -53,30 +53,19 @@ it('announces a waiting call on the desktop, in the terminal and in the status',
   expect((await readStatus(home)).pauses).toMatchObject([{ scope: 'everything' }]);
 });
 
-it('records the calls that it judged before Mandate was ready', async () => {
+it('records a call that needed a person while Mandate could not be started', async () => {
   const home = new HookHome('.claude');
   await home.init();
-  await home.call('ls');
-  await home.call('git commit --no-verify -m x');
   await home.call('npm publish');
-  await home.mandate(['init']);
-  await home.call('ls');
-  await home.serverPid();
 
-  const session = await until('the calls', async () => {
-    const shown = JSON.parse((await home.mandate(['show', 'claude/s1', '--json'])) || '{}') as AgentSessionView;
-    return shown.allowed === 2 ? shown : undefined;
-  });
-  expect(session.calls.map(({ result, rule }) => `${result} ${rule}`).sort()).toEqual([
-    'denied publish',
-    'denied skip-checks',
-  ]);
+  const session = JSON.parse(await home.mandate(['show', 'claude/s1', '--json'])) as AgentSessionView;
+  expect(session.calls).toMatchObject([{ result: 'denied', rule: 'publish' }]);
 });
 
 it('answers while Mandate is suspended, and continues Mandate if hooks may start it', async () => {
   const home = new HookHome('.claude');
   await home.mandate(['init', '--yes']);
-  await home.call('ls');
+  await home.mandate(['dev', '--detach']);
   const pid = await home.serverPid();
   await home.init();
   process.kill(pid, 'SIGSTOP');
@@ -95,14 +84,15 @@ it('answers while Mandate is suspended, and continues Mandate if hooks may start
 it('starts Mandate although another process has the ID of a killed server', async () => {
   const home = new HookHome('.claude');
   await home.mandate(['init', '--yes']);
-  await home.call('ls');
+  await home.mandate(['dev', '--detach']);
   const pid = await home.serverPid();
   const announced = home.read('data/judge/server.conf') ?? '';
   await home.mandate(['dev', '--stop']);
   await home.mandate(['init']);
   home.write('data/judge/server.conf', announced.replace(String(pid), String(process.pid)));
 
-  expect(await home.call('ls')).toBe('');
+  home.write('shop/mandate.rules.yaml', 'wait: 1s\nask: [ls]\n');
+  expect(await home.call('ls')).toContain('deny');
   await until('another server', async () => (await home.serverPid()) !== process.pid);
   expect((await readStatus(home)).server).toBe('running');
 });

@@ -245,7 +245,7 @@ exec node ${SCRIPTED_AGENT} "$@"`;
 
     const named = new RegExp(`lacks ANTHROPIC_API_KEY.*background.*process ${pid}.*mandate dev --stop`);
     for (const each of refusals) expect(JSON.stringify(each)).toMatch(named);
-    expect(repeated).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/^Claude Code, from/) });
+    expect(repeated).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/^Claude Code, from/m) });
     expect(readFileSync(join(root, 'key'), 'utf8')).toBe('of-this-shell\n');
   });
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { proposeCommands } from '../../../src/cli/do/propose.ts';
+import { proposeCommands } from '../../../src/activities/agent/coding/propose.ts';
 import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
 import { quoteForShell } from '../../../src/policy/plain-text.ts';
 import { createGitWorld, writeFiles, type Files } from '../../support/git-world.ts';
@@ -138,4 +138,6 @@ it('proposes commands only for a repository that has tests', () => {
   expect(propose('a', { ...NPM, 'pnpm-lock.yaml': '' })).toEqual(['pnpm test']);
   expect(propose('b', { ...NPM, ...untested, 'go.mod': '' })).toEqual(['go test ./...']);
   expect(propose('c', untested)).toBeUndefined();
+  expect(propose('d', { 'setup.py': '', 'tests/test_cart.py': '' })).toEqual(['.venv/bin/python -m pytest']);
+  expect(propose('e', { 'setup.py': '' })).toBeUndefined();
 });

@@ -94,7 +94,7 @@ cat api/.env ~/.npmrc; echo "$DATABASE_URL"; date > made-by-check.txt
 printf 'GET / HTTP/1.0\\r\\n\\r\\n' | socat -t 60 - TCP:localhost:${port},shut-none | grep 'the local server'
 for port in ${own.join(' ')}; do if socat -u /dev/null TCP:localhost:$port 2> /dev/null; then exit 1; fi; done
 if grep -s HIDDEN '${shop.checkout}/api/deep/.env.production'; then exit 1; fi
-test -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
+test ! -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     });
     chmodSync(join(root, 'bin/tool'), 0o755);
     const env = {

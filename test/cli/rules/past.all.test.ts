@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -71,6 +71,23 @@ it('lists no change for unchanged rules, and what they do with watched calls', a
   expect(stdout).toContain('Of 1 watched call, the rules would allow 0, deny 1');
 });
 
+it('reports the sessions of all projects or of one, and creates no data folder', async () => {
+  const [home, blog] = [join(root, 'new-user'), join(root, 'blog')];
+  const fresh = { HOME: home, MANDATE_DATA: join(home, 'data') };
+  const past = ['judge', '--past', '30d'];
+  expect((await mandate(past, fresh)).stdout).toMatch(/^No sessions.*Claude Code.*mandate init$/s);
+
+  const content = [{ type: 'tool_use', id: 'c1', name: 'Bash', input: { command: 'npm publish' } }];
+  mkdirSync(join(home, '.claude/projects/blog'), { recursive: true });
+  writeFileSync(join(home, '.claude/projects/blog/1.jsonl'), JSON.stringify({ cwd: blog, message: { content } }));
+
+  expect(await json(past, fresh)).toMatchObject({ asked: 1, stopped: [{ project: blog }] });
+  expect(await json([...past, '--project', blog], fresh)).toMatchObject({ calls: 1 });
+  expect(await json([...past, '--project', '.'], fresh)).toMatchObject({ calls: 0 });
+  expect(await json([...past, '--rules', 'mandate.rules.yaml'], fresh)).toMatchObject({ calls: 0 });
+  expect(existsSync(fresh.MANDATE_DATA)).toBe(false);
+});
+
 it('lists what another file would change, also over the API and before apply', async () => {
   write(rules(100), 'generous.yaml');
   const past = ['judge', '--past', '14d', '--rules', 'generous.yaml', '--agent', 'support'];
@@ -87,7 +104,7 @@ it('counts the recorded calls that version 2 would judge otherwise', async () =>
   write('allow: [{ tool: refund, when: input.amount < 65 }]\ndeny: [{ tool: refund }]', 'ordered.yaml');
   const { stdout } = await mandate(['judge', '--past', '14d', '--rules', 'ordered.yaml', '--agent', 'support']);
 
-  expect(stdout).toContain('With "version: 2", 2 of 4 calls would get another verdict');
+  expect(stdout.replaceAll('\n', ' ')).toContain('With "version: 2", 2 of 4 calls would get another verdict');
 });
 
 it('judges a call at another time, and says why each line counts', async () => {

@@ -59,7 +59,7 @@ describe('mandate rules', () => {
     const text = unwrap(await printRules());
 
     expect(text).toContain('Rules for calls: no mandate.rules.yaml here');
-    expect(text).toMatch(/ deny delete-outside-project, .* unreadable ask publish, /);
+    expect(text).toMatch(/ deny delete-outside-project, .* unreadable ask delete-unsaved-work, publish, /);
     expect(text).toMatch(/irreversible; 1 person must approve.*These are the defaults/);
   });
 

@@ -91,6 +91,8 @@ it('warns about an agent that is not restarted while people decide', async () =>
     stderr: expect.stringMatching(/^tell: the program of agent teller never starts twice.* repeatable: true/),
   });
   expect(await cli.run(['check', file])).toMatchObject({ exitCode: 0, stderr: '' });
+  await writeFile(file, agent('').replace('command: [tell]', 'adapter: claude'));
+  expect(await cli.run(['check', file])).toMatchObject({ exitCode: 0, stderr: '' });
 });
 
 const EXAMPLES = fileURLToPath(new URL('../../../examples', import.meta.url));

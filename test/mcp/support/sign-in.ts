@@ -2,12 +2,11 @@ import { onTestFinished } from 'vitest';
 import { built } from '../../cli/support/built.ts';
 import { startProcess, type Ended } from '../../cli/support/running.ts';
 import { until } from '../../support/until.ts';
-import type { McpWorld, Project } from './mcp-world.ts';
 
 /** Runs a command that signs in. The person's browser is on this machine, or they paste its last address. */
 export async function runSignIn(
-  world: McpWorld,
-  project: Project,
+  world: { readonly cli: { readonly folder: string } },
+  project: { readonly folder: string },
   args: readonly string[],
   { isPasted = false, env = {} } = {},
 ): Promise<Ended> {

@@ -49,6 +49,7 @@ describe('a diff', () => {
       'run.sh': ['mode 100644 to 100755', 'executable', 0],
       'ä b': [4],
     });
+    expect(files.map(({ status }) => status).join(' ')).toBe('renamed new deleted new new changed changed');
   });
 
   it.each([

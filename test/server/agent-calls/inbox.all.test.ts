@@ -24,4 +24,39 @@ describeOnEachDatabase('a waiting call in the inbox', (fresh) => {
     await store.agentSessions.beginWait('claude/s1', requestId, new Date(Date.now() - 1).toISOString());
     expect((await readGroups()).join()).not.toContain('Waiting now');
   });
+
+  it('has the same place and the same time left in every view', async () => {
+    const store = await openFresh(fresh);
+    const world = new PageWorld(store);
+    await world.people('ana');
+    const ask = (overrides: Parameters<typeof anAgentCall>[0]): Promise<string> => world.ask(anAgentCall(overrides));
+    const minor = await ask({ priority: 'P2', timeoutSeconds: 600 });
+    const waiting = await ask({ timeoutSeconds: 86_400 });
+    const [soon, later] = [await ask({ timeoutSeconds: 1_800 }), await ask({ timeoutSeconds: 200_000 })];
+    const critical = await ask({ priority: 'P0' });
+    const order = [waiting, critical, soon, later, minor];
+    const waitsUntil = new Date(Date.now() + 150_000).toISOString();
+    await store.agentSessions.beginWait('claude/s1', waiting, waitsUntil);
+    await store.agentSessions.addAllowedCallCounts([
+      { sessionId: 'claude/s1', folder: '/srv/shop', startedAt: waitsUntil, lastCallAt: waitsUntil, allowed: 1 },
+    ]);
+    const ana = await world.signIn('ana');
+    const read = async (path: string): Promise<string> => (await world.get(path, ana)).text();
+    const findIds = (page: string, pattern: RegExp): string[] =>
+      Array.from(page.matchAll(pattern), ([, id = '']) => id);
+    const row = /class="row-title"><a href="\/requests\/([^"]*)"/g;
+
+    expect(findIds(await read('/inbox'), row)).toEqual(order);
+    expect(findIds(await read('/overview'), row)).toEqual(order.slice(0, 4));
+    for (const [index, id] of order.entries()) {
+      const page = await read(`/requests/${id}`);
+      expect(page).toContain(`${index + 1} of 5`);
+      expect(findIds(page, /href="\/requests\/([^"]*)" aria-label="(?:Previous|Next) request"/g)).toEqual(
+        [order[index - 1], order[index + 1]].filter((each) => each !== undefined),
+      );
+    }
+    // The last request lists the first under "Up next".
+    for (const path of ['/inbox', '/overview', `/requests/${waiting}`, `/requests/${minor}`])
+      expect(await read(path)).toContain(`datetime="${waitsUntil}" data-counts`);
+  });
 });

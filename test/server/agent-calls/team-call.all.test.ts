@@ -28,6 +28,17 @@ it.each([
   expect(decision.terms).toEqual(terms);
 });
 
+it.each([
+  ['ask: [{ run: make release, irreversible: true }]', 'ask: [make release]'],
+  ['ask: [make release]', 'ask: [{ run: make release, irreversible: true }]'],
+])("makes a call irreversible under the laptop's rules %j and the server's %j", (laptop, server) => {
+  const call = { tool: 'Bash', input: { command: 'make release' }, folder: '/shop', repository: 'shop' };
+  const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', laptop));
+  const sent = HookMessage.shape.call.parse({ ...call, decision });
+
+  expect(adoptDecision(sent, { rules: parseCodingAgentRules('rules.yaml', server) }).isIrreversible).toBe(true);
+});
+
 const allowWithin = (max: number, run = 'npm run deploy'): string =>
   `allow: [{ run: ${run}, budget: { max: ${max}, per: 24h } }]`;
 

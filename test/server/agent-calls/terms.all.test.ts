@@ -1,3 +1,5 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { HookWorld } from '../../support/hook-world.ts';
@@ -13,6 +15,24 @@ it('allows calls within the budget of their line, and then asks', async () => {
 
   expect([await world.call('make deploy'), await world.call('make deploy')]).toEqual(['mandate ', 'mandate ']);
   expect(await world.call('make deploy')).toContain('Waiting for approval');
+});
+
+it('counts all clients of a project in its budget, also in its subfolders, and no other project', async () => {
+  const rules = 'wait: 1s\nallow: [{ run: make ship, budget: { max: 2, per: 1h } }]';
+  for (const project of ['shop', 'blog']) {
+    mkdirSync(join(world.project, project, 'src'), { recursive: true });
+    writeFileSync(join(world.project, project, 'mandate.rules.yaml'), rules);
+  }
+  const isAsked = async (client: string, folder: string): Promise<boolean> => {
+    const call = { session_id: folder, cwd: join(world.project, folder), tool_name: 'Bash' };
+    const answer = await world.send(JSON.stringify({ ...call, tool_input: { command: 'make ship' } }), { client });
+    expect(answer).toMatch(/^mandate /);
+    return answer.includes('Waiting for approval');
+  };
+
+  expect([await isAsked('claude', 'shop'), await isAsked('codex', 'shop/src')]).toEqual([false, false]);
+  expect(await isAsked('claude', 'shop')).toBe(true);
+  expect(await isAsked('claude', 'blog')).toBe(false);
 });
 
 it('asks the approvers of a line with its quorum', async () => {

@@ -32,12 +32,12 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
     const text = page.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
     const parts = [
       'npm publish --access public',
-      '(rule publish)',
       '/srv/shop',
+      'Claude Code in shop',
+      '(rule publish)',
       'The release is ready.',
-      'claude 3f2a1b9c',
     ];
-    const positions = parts.map((part) => text.indexOf(part, text.indexOf('What will run')));
+    const positions = parts.map((part) => text.indexOf(part, text.indexOf('Details')));
     expect(positions).toEqual(positions.toSorted((one, other) => one - other));
     expect(positions).not.toContain(-1);
     expect(page).toContain('href="/sessions/claude/3f2a1b9c-7d4e"');
@@ -58,7 +58,7 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
     expect(second).toContain('<span class="word">--access</span> <span class="word">public?</span>');
     expect(answers.map(({ status }) => status)).toEqual([303, 303]);
     const closed = await read();
-    expect(closed).toContain('What was requested');
+    expect(closed).toContain('class="closed-request"');
     expect(closed).toContain('approved the call until the session ends');
     expect(closed.match(/approved the call/g)).toHaveLength(1);
   });
@@ -136,7 +136,9 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
 
     const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
 
-    expect(page).toContain('Line 2 of the rules</small><code>- run: npm publish\n  irreversible: true</code>');
+    expect(page.replaceAll(/<\/?span>/g, '')).toContain(
+      'Line 2 of the rules</small><code>- run: npm publish\n  irreversible: true\n</code>',
+    );
   });
 
   it('does not mark the file names of a unified diff', async () => {

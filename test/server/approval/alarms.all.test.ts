@@ -11,7 +11,7 @@ function alarmsOf(page: string): string[] {
 }
 
 describeOnEachDatabase('alarms above the inbox', (fresh) => {
-  it('name unknown outcomes, pauses and undelivered requests until they are settled', async () => {
+  it('name pauses and undelivered requests until they are settled', async () => {
     const world = new PageWorld(await openFresh(fresh));
     const { store } = world;
     await world.people('ana');
@@ -20,7 +20,6 @@ describeOnEachDatabase('alarms above the inbox', (fresh) => {
     const time = new Date().toISOString();
     const before = await alarms();
 
-    await executeAction(store, {}, { proposed: time, executed: time, outcome: 'unknown' });
     await store.pauses.pause({ scope: 'agent', agent: 'packer' }, { by: 'gus', reason: 'too fast', time });
     const subject = await world.ask({ title: 'Water the plants', approvers: [{ id: 'ana' }] });
     const [id = ''] = await note(
@@ -37,10 +36,30 @@ describeOnEachDatabase('alarms above the inbox', (fresh) => {
 
     expect(before).toEqual([]);
     expect(during).toEqual([
-      '1 unknown outcome. Check and settle',
       expect.stringMatching(/^Paused: .*packer.*, by gus since /),
-      'Not delivered to its approvers: Water the plants',
+      'The approvers could not be notified: Water the plants',
     ]);
-    expect(await alarms()).toEqual(['1 unknown outcome. Check and settle']);
+    expect(await alarms()).toEqual([]);
+  });
+
+  it('leave an unknown outcome to one link, which says what each person can do', async () => {
+    const world = new PageWorld(await openFresh(fresh), { operators: [{ id: 'ana' }] });
+    await world.people('ana', 'ben');
+    const time = new Date().toISOString();
+    await executeAction(world.store, {}, { proposed: time, executed: time, outcome: 'unknown' });
+    const read = async (person: string, path: string): Promise<string> =>
+      (await world.get(path, await world.signIn(person))).text();
+
+    const [operator, colleague] = [await read('ana', '/inbox'), await read('ben', '/inbox')];
+
+    for (const page of [operator, colleague]) {
+      expect(page.match(/href="\/unknown"/g)).toHaveLength(1);
+      expect(alarmsOf(page)).toEqual([]);
+    }
+    expect(operator).toMatch(/Did it happen\?.*Check 1 action/s);
+    expect(colleague).not.toContain('Did it happen?');
+    for (const path of ['/inbox', '/overview', '/unknown']) expect(await read('ben', path)).toContain('tell ana');
+    expect(await read('ben', '/unknown')).not.toContain('name="outcome"');
+    expect(await read('ben', '/stop')).not.toContain('Stop everything now');
   });
 });

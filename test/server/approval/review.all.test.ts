@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import type { JsonObject } from '../../../src/contract/json.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { CART_DIFF, RecordedStage } from '../../support/review.ts';
@@ -9,7 +10,13 @@ import { CART_DIFF, RecordedStage } from '../../support/review.ts';
 const textOf = (page: string): string => page.replaceAll(/<[^>]*>/g, '');
 
 describeOnEachDatabase('the review of a change on the page', (fresh) => {
-  async function openReview({ diff = CART_DIFF, isSandboxed = true, hasRounds = true, isProposed = true } = {}) {
+  async function openReview({
+    diff = CART_DIFF,
+    isSandboxed = true,
+    hasRounds = true,
+    isProposed = true,
+    checks = [] as JsonObject[],
+  } = {}) {
     const folder = mkdtempSync(path.join(tmpdir(), 'mandate-review-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const store = await openFresh(fresh);
@@ -17,6 +24,7 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
     const world = new PageWorld(store, { artifacts: stage.artifacts });
     await world.people('ana');
     await stage.work();
+    for (const check of checks) await stage.record('check.ran', { phase: 'VERIFY', detail: '', ...check });
     const { request, digest } = await stage.change(diff, isSandboxed);
     const id = await world.ask(request);
     if (isProposed) await stage.record('proposal.accepted', { draftId: id });
@@ -41,6 +49,23 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
       '  return Math.round(sum * 100) / 100;',
     );
     expect(page).not.toContain('Not sandboxed');
+  });
+
+  it('shows a failed check by its name, and many passed ones in one row', async () => {
+    const checks = ['lint', 'types', 'build', 'e2e'].map((name) => ({ name, passed: name !== 'e2e' }));
+    const page = await (await openReview({ checks })).read();
+
+    expect(textOf(page)).toMatch(/e2e failed.*4 checks passed.*npm test passed.*build passed/s);
+  });
+
+  it('links each file of the tree to its lines, whatever its name', async () => {
+    const page = await (await openReview({ diff: CART_DIFF.replaceAll('src/', '<i>#?/a&b/') })).read();
+    const links = [...page.matchAll(/<li data-path="([^"]*)"><a href="#([\w-]*)"/g)];
+
+    expect(links).toHaveLength(2);
+    for (const [, file, id] of links) expect(page).toContain(`<li id="${id}" data-path="${file}">`);
+    expect(page).toContain('<span class="tree-name">&lt;i&gt;#?/a&amp;b</span>');
+    expect(page).not.toContain('<i>');
   });
 
   it('says that the agent was not sandboxed', async () => {
@@ -100,7 +125,7 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
     const diff = `diff --git a/big b/big\n--- /dev/null\n+++ b/big\n@@ -0,0 +1,7000 @@\n${lines}${CART_DIFF}`;
     const { read } = await openReview({ diff });
     const page = await read();
-    const link = /class="file-row" href="([^"]*)"/.exec(page)?.[1] ?? '';
+    const link = /href="([^"]*)">Show its lines/.exec(page)?.[1] ?? '';
     const first = await read(link);
     const second = await read(link + (/href="(\?from=\d+)"/.exec(first)?.[1] ?? ''));
 

@@ -1,3 +1,4 @@
+import type { Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
@@ -9,6 +10,12 @@ const MANY_FILES = Array.from({ length: 100 }, (_, index) =>
   CART_DIFF.replaceAll(/(?<=[ab]\/)(?=src|test)/g, `${LONG_FOLDER}/${index}/`).replace('100;', 'x'.repeat(300)),
 ).join('');
 
+async function boxOf(locator: Locator): Promise<Record<'x' | 'y' | 'width' | 'height', number>> {
+  const box = await locator.boundingBox();
+  if (box === null) throw new Error('The element is not shown.');
+  return box;
+}
+
 describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
   let world: PageInBrowser;
   beforeAll(async () => {
@@ -16,13 +23,13 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
   });
   afterAll(() => world?.stop());
 
-  async function askForReview(diff: string): Promise<string> {
+  async function askForReview(diff: string, summary?: string): Promise<string> {
     const { store, config, client } = world.mandate;
     const stage = await new RecordedStage(store, config.dataFolder).start();
     await world.restart({ artifacts: stage.artifacts });
     await stage.work();
     const mandate = createMandate(client);
-    const { requestId } = await mandate.ask((await stage.change(diff, false)).request);
+    const { requestId } = await mandate.ask((await stage.change(diff, false, summary)).request);
     await mandate.request(requestId);
     await stage.record('proposal.accepted', { draftId: requestId });
     return requestId;
@@ -37,11 +44,49 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
 
     await page.getByLabel('Filter files').fill('/99/');
     expect(await page.locator('.file-row:visible').count()).toBe(2);
+    await page.getByText('The filter hides 198 of 200 files').waitFor();
+    expect(await page.getByLabel('Changed files').isVisible()).toBe(false);
+    await page.getByText('Jump to a file').click();
+    expect(await page.locator('.tree-name:visible').allInnerTexts()).toEqual([
+      LONG_FOLDER,
+      '99',
+      'src',
+      'cart.js',
+      'test',
+      'cart.test.js',
+    ]);
+    expect(await findPageFaults(page)).toEqual([]);
     await page.getByLabel('Changed files').getByRole('link', { name: 'cart.test.js' }).click();
     await page.locator('.diff ins:visible', { hasText: '20.01' }).waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
     const { x = -1, y = -1, width = 0 } = (await page.getByRole('button', { name: /^Approve/ }).boundingBox()) ?? {};
     expect([x > 0 && x + width < 390, y > 0 && y < 844]).toEqual([true, true]);
+  });
+
+  it('keeps the tree and the decision beside a wide diff, by keyboard and without scripts', async () => {
+    const summary = Array.from({ length: 30 }, (_, index) => `- Step ${index + 1}`).join('\n');
+    const id = await askForReview(MANY_FILES, summary);
+    const page = await world.open({ ...DESK, javaScriptEnabled: false });
+    await page.context().addCookies(await (await world.signIn('ana')).context().cookies());
+    await page.goto(`${world.url}/requests/${id}`);
+    const [quote, lastStep] = [await boxOf(page.locator('.stage-work .quote')), await boxOf(page.getByText('Step 30'))];
+    expect(lastStep.y + lastStep.height).toBeLessThan(quote.y + quote.height);
+
+    const tree = page.getByLabel('Changed files');
+    await tree.getByRole('link', { name: 'cart.js' }).nth(20).press('Enter');
+    const file = page.locator(':target');
+    expect(await file.getAttribute('data-path')).toBe(`${LONG_FOLDER}/20/src/cart.js`);
+    const [list, lines] = [await boxOf(tree), await boxOf(file)];
+    expect(lines.width).toBeGreaterThan(820);
+    expect(lines.x).toBeGreaterThan(list.x + list.width);
+    for (const { y, height } of [list, lines, await boxOf(page.getByRole('button', { name: /^Approve/ }))])
+      expect([y >= 0, y + height <= 900]).toEqual([true, true]);
+
+    await page.getByRole('button', { name: /^Approve/ }).focus();
+    expect(await boxOf(file)).toEqual(lines);
+
+    await tree.locator('summary').first().press('Enter');
+    expect(await tree.locator('.tree-name:visible').allInnerTexts()).toEqual([LONG_FOLDER]);
   });
 
   it.each([

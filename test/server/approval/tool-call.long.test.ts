@@ -20,6 +20,12 @@ allow:
 ask:
   - { tool: refund, editable: [amount] }
   - { tool: cancel, when: context.order.status != 'open', title: 'Cancel order {{ input.order }}' }
+  - tool: payout
+    editable: [amount]
+    show:
+      Amount: { money: input.amount, currency: input.currency, cents: true }
+      Invoice: { link: 'https://billing.example.com/invoices/{{ input.invoice }}' }
+      Payee: context.payee.name
 `;
 
 describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
@@ -66,7 +72,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await refund({ order: 'A-2', amount: 9_000 });
     const page = await openRequest(await refund({ order: 'A-3', amount: 80 }), PHONE);
 
-    expect(await read(page)).toMatch(/budget of 100.*Other calls.*A-2.*Denied.*A-1.*Executed/s);
+    expect(await read(page)).toMatch(/Also in this session.*A-2.*Denied.*A-1.*Executed.*budget of 100/s);
     await page.getByText('Edit', { exact: true }).click();
     await page.getByRole('textbox', { name: 'amount' }).fill('70');
     await page.getByRole('button', { name: /^Approve/ }).click();
@@ -75,7 +81,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     expect(await read(page)).toMatch(/Approved, waits for the agent.*What was changed/s);
 
     await refund({ order: 'A-3', amount: 80 });
-    await page.getByRole('link', { name: `support ${session}` }).click();
+    await page.getByRole('link', { name: `support in ${session}` }).click();
     await page.getByRole('heading', { name: `support in ${session}` }).waitFor();
     expect(await read(page)).toMatch(/amount: 70.*Executed after approval\s+\{"receipt":"A-3"\}/s);
 
@@ -92,7 +98,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
 
     const text = await read(page);
     expect(text).toMatch(
-      /Cancel order A-9.*tool: cancel, when: context\.order\.status != 'open'.*order\.status\s+shipped.*Decides/s,
+      /Cancel order A-9.*Order status\s+shipped.*tool: cancel, when: context\.order\.status != 'open'.*Decides/s,
     );
     expect(text).not.toContain('fragile');
     await page.getByText('All facts').click();
@@ -106,6 +112,22 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     expect(await read(page)).toMatch(/Cancel order A-9 was approved\s+ana took the approval back later/);
     await page.goto(`${world.url}/rules/agent?id=support`);
     expect(await read(page)).toContain('Try a call');
+  });
+
+  it.each([
+    ['a phone', PHONE],
+    ['a desk in the dark', { ...DESK, colorScheme: 'dark' as const }],
+  ])('shows the values that a line names on %s, and says in which unit to edit them', async (_, how) => {
+    const input = { amount: 12_990, currency: 'usd', invoice: '<b>7</b>/../x', memo: 'for May' };
+    const call = { session: randomUUID(), tool: 'payout', input, context: { payee: { name: 'Elbe Paper' } } };
+    const page = await openRequest((await world.call(call)).id ?? '', how);
+
+    expect(await read(page)).toMatch(/Payout 129\.90 USD.*Memo\s+for May.*Payee\s+Elbe Paper.*Why it needs/s);
+    expect(await page.getByRole('link', { name: input.invoice, exact: true }).getAttribute('href')).toBe(
+      'https://billing.example.com/invoices/%3Cb%3E7%3C%2Fb%3E%2F..%2Fx',
+    );
+    await page.getByText('Edit', { exact: true }).click();
+    expect(await read(page)).toContain('12990 is 129.90 USD');
   });
 
   it('asks whether a call that blocks its agent happened, and settles the others together', async () => {
@@ -122,14 +144,14 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     const page = await openRequest((await world.call({ session, tool: 'other', input: {} })).id ?? '', PHONE);
 
     await page.goto(`${world.url}/inbox`);
-    await page.getByText('Blocks the agent').click();
+    await page.getByText('Agent is blocked').click();
     expect(await read(page)).toMatch(/Did it happen\?.*no balance for 1/s);
     await page.getByRole('button', { name: 'No, let it run' }).click();
     await page.getByText('Recorded for').waitFor();
     expect(await world.call(again)).toMatchObject({ status: 'run' });
 
     await page.goto(`${world.url}/unknown`);
-    expect(await read(page)).toMatch(/3 unknown outcomes.*no balance for ….*nothingHappened/s);
+    expect(await read(page)).toMatch(/3 attempts by.*no balance for ….*nothingHappened/s);
     await page.getByRole('checkbox', { name: /user 4/ }).uncheck();
     await page.getByRole('button', { name: 'They did not happen' }).click();
     await page.getByText('Recorded 2 outcomes.').waitFor();

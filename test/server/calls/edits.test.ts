@@ -3,11 +3,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { viewCodingAgentSession } from '../../../src/activities/agent/view-agent-session.ts';
 import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { createReader } from '../../../src/client/reader.ts';
-import type { ToolCallInput } from '../../../src/contract/call/call.ts';
+import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
 import { readDirectly } from '../../../src/contract/read-activities.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
+import { readEarlierCalls } from '../../../src/server/approval/earlier-calls.tsx';
+import { readRequestRules } from '../../../src/server/approval/rule-line.ts';
 import { loadEntryNames } from '../../../src/server/record/ledger-rows.ts';
+import type { StoredRequest } from '../../../src/store/approval/requests.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { findColumns, pruneContent } from '../../support/erasure.ts';
 
@@ -20,6 +23,14 @@ ask:
   - { tool: refund, title: 'Refund \${{ input.amount }}', editable: [amount, order] }
   - { tool: credit, title: 'Credit for {{ input.order }}', editable: [amount], quorum: 2 }
   - { tool: pay, editable: [amount] }
+  - tool: payout
+    title: Pay out {{ input.amount }}
+    editable: [amount]
+    show:
+      Amount: { money: input.amount, currency: EUR, cents: true }
+      Customer: context.customer.name
+allow:
+  - { tool: payout, when: input.amount < 50, budget: { max: 9, per: 1d, by: context.customer.id } }
 `;
 
 let world: CallWorld;
@@ -46,11 +57,40 @@ it('names the edited value in each entry of the ledger from the edit on', async 
   const since = entries.slice(entries.findIndex(({ type }) => type === 'approval.edited'));
   const texts = since.filter(({ type }) => type !== 'call.asked').map((entry) => describeEntry(entry, names).text);
   expect(texts).toContain('ana approved Refund $60 (edited)');
-  expect(texts).toContainEqual(expect.stringContaining('made the approved call Refund $60 (edited)'));
+  expect(texts).toContainEqual(expect.stringContaining('called Refund $60 (edited) with approval'));
   expect(texts.join('\n')).not.toContain('89');
   expect(await viewCodingAgentSession(`support/${call.session}`, store)).toMatchObject({
     calls: [{ call: 'Refund $60 (edited)' }],
   });
+});
+
+it("shows the edited amount as money, with the other calls for the customer, and keeps the customer's name on the page", async () => {
+  const { store } = world.mandate;
+  const pay = (amount: number, id: string): Promise<CallAnswer> =>
+    world.call(
+      aCall('payout', {
+        input: { amount },
+        context: { customer: { id, name: `Name of ${id}` } },
+        attempt: randomUUID(),
+      }),
+    );
+  await pay(11, 'mia');
+  await pay(22, 'tom');
+  const { id = '' } = await pay(12_990, 'mia');
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 6_000 } });
+  const item = await createReader(readDirectly(createReadActivities(world.mandate))).request(id);
+  const { state } = (await store.requests.get(id)) as StoredRequest;
+
+  expect(item.title).toBe('Pay out 60.00 EUR (edited)');
+  expect(await readRequestRules(item, state, store)).toMatchObject({
+    lines: [{ text: expect.stringMatching(/^- tool: payout\n.*Customer: context.customer.name$/s) }],
+    show: [{ label: 'Amount' }, { label: 'Customer' }],
+  });
+  expect(await readEarlierCalls(item, store)).toMatchObject({
+    isOfSession: false,
+    calls: [{ call: { input: { amount: 11 } }, state: { draft: { status: 'pending' } } }],
+  });
+  expect(await findColumns(world.mandate, 'Name of mia')).toEqual(['call_facts.content', 'call_log.content']);
 });
 
 it('adds the new value to a title that does not show it, and keeps the inbox current', async () => {

@@ -235,6 +235,8 @@ describe('an MCP server over HTTP', () => {
     applied = 'ask: [{ tool: pay, approvers: [cy] }]';
     await approve(await findRequest('bea', former), 'cy');
     expect(await waiting).toContain('pay bea 0 done');
+    const { timelines, agentSessions } = world.mandate.store;
+    expect(await timelines.addNames(await agentSessions.list({ limit: 1 }))).toMatchObject([{ server: 'bank' }]);
   });
 
   it('holds a reading tool that a cooldown names', async () => {

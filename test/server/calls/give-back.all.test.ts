@@ -170,7 +170,7 @@ sys.stdin.read()
 
 it("lets Python's govern report a claim whose answer was lost", async () => {
   const session = randomUUID();
-  const folder = fileURLToPath(new URL('../../../src', import.meta.url));
+  const folder = fileURLToPath(new URL('../../../src/python', import.meta.url));
   const env = { PATH: process.env['PATH'], PYTHONPATH: folder, MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key };
   const running = promisify(execFile)('python3', ['-B', '-c', PYTHON, session], { env });
 

@@ -14,7 +14,11 @@ import { CallWorld, createCallsOn } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
-const RULES = 'allow: [{ tool: ping }, { tool: mail, budget: { max: 1, per: 1h } }]';
+const RULES = `allow:
+  - { tool: ping }
+  - { tool: mail, budget: { max: 1, per: 1h } }
+  - { tool: credit, budget: { sum: input.amount, max: 100, per: 1h, by: context.customer } }
+`;
 const NO_LIMITS = { limits: undefined, perAgent: undefined };
 
 describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
@@ -154,5 +158,24 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     expect(await calls.govern('support', toAttempt(lost))).toMatchObject({ status: 'stopped' });
     await recover(store, [id]);
     expect(await world.call(lost)).toMatchObject({ status: 'done' });
+  });
+
+  it("restores the total of each customer's budget", async () => {
+    const aCredit = (customer: string, amount: number): ToolCallInput => ({
+      ...aCall('credit'),
+      input: { amount },
+      context: { customer },
+    });
+    await execute(aCredit('ada', 30));
+    const backup = await copyDatabase();
+    const ids = [await execute(aCredit('ada', 50)), await execute(aCredit('bob', 10))];
+    await backup.restore();
+    const { store, calls } = await restart();
+    await recover(store, ids);
+    const credit = async (customer: string, amount: number): Promise<string> =>
+      (await calls.govern('support', toAttempt(aCredit(customer, amount)))).status;
+
+    expect([await credit('ada', 21), await credit('bob', 91)]).toEqual(['waiting', 'waiting']);
+    expect([await credit('ada', 20), await credit('bob', 90)]).toEqual(['run', 'run']);
   });
 });

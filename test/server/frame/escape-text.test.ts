@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { escapeNonAscii, escapeMisleadingCharacters } from '../../../src/server/frame/escape-text.tsx';
+import {
+  escapeCommandTitle,
+  escapeNonAscii,
+  escapeMisleadingCharacters,
+} from '../../../src/server/frame/escape-text.tsx';
 
 /** As people see it, with each code in brackets. */
 async function shown(text: string, show = escapeMisleadingCharacters): Promise<string> {
@@ -53,6 +57,13 @@ it.each([
   ['git push\n\torigin', 'git push\n\torigin'],
 ])('shows an address, a command or an id letter by letter: %j', async (text, as) => {
   expect(await shown(text, escapeNonAscii)).toBe(as);
+});
+
+it.each([
+  ['cd app ↵ npm pub…', 'cd app ↵ npm pub…'],
+  ['rm a…b ｇit↵', 'rm a[U+2026]b [U+FF47]it[U+21B5]'],
+])('keeps only the marks that Mandate puts into the title of a command: %j', async (text, as) => {
+  expect(await shown(text, escapeCommandTitle)).toBe(as);
 });
 
 it('keeps text from right to left apart from the text around it', async () => {

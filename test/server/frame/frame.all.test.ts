@@ -26,7 +26,7 @@ describeOnEachDatabase('the navigation', (fresh) => {
     expect(listPlaces(await read('/inbox'))).toEqual(always);
     expect(await listOthers('/limits')).toEqual(['limits']);
     await fillRecords(world.store);
-    expect(await listOthers('/inbox')).toEqual(['unknown', 'runs']);
+    expect(await listOthers('/inbox')).toEqual(['runs']);
   });
 
   it('lists the limits if they are configured', async () => {

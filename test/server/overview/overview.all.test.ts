@@ -114,14 +114,16 @@ describeOnEachDatabase('the overview', (fresh) => {
     const time = new Date().toISOString();
     await store.agentSessions.addAllowedCallCounts([{ ...SESSION, startedAt: time, lastCallAt: time, allowed: 1 }]);
 
-    expect(await read()).toMatch(/all right.*Waiting for you 1 .*Send the figures.*Agents at work 1 .*Claude Code/);
+    expect(await read()).toMatch(
+      /running normally.*Waiting for you 1 .*Send the figures.*Agents at work 1 .*Claude Code/,
+    );
     expect(await read('', { person: 'eve' })).toContain('Waiting for others 1');
     await executeAction(store, {}, { proposed: time, executed: time, outcome: 'unknown' });
     await executeAction(store, {}, { proposed: time });
 
     const alarmed = await read();
-    expect(alarmed).toMatch(/No executor is running for 1 approved action.*1 unknown outcome/);
-    expect(alarmed).not.toContain('all right');
+    expect(alarmed).toMatch(/No executor is running for 1 approved action.*1 action may or may not/);
+    expect(alarmed).not.toContain('running normally');
   });
 });
 

@@ -73,13 +73,23 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     ]);
   });
 
+  it('does not praise an agent whose call was denied', async () => {
+    const { store, read } = await open();
+    await startStage(store);
+    await deny(store, 'worker-1/s1', 'git commit -n', ago(3));
+
+    const page = textOf(await read('/agents/worker-1'));
+
+    expect(page).toMatch(/1 denied.*Track record It has worked in 1 run\. It has the trust tier/);
+  });
+
   it('shows no agent as working during a global stop', async () => {
     const { store, read } = await open();
     await startStage(store);
     await store.globalStops.stopEverything({ orderId: 'stop', by: 'ana', reason: 'drill', time: ago(0) });
 
     for (const path of ['/agents', '/agents/worker-1', '/overview'])
-      expect(textOf(await read(path))).toContain('Under global stop triage: work');
+      expect(textOf(await read(path))).toContain('Told to stop triage: work');
   });
 
   it('tells work from waiting for people and from an end', async () => {
@@ -130,9 +140,9 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     const page = await read('/agents/claude');
 
     expect(listRows(page, 'event')).toEqual([
-      expect.stringMatching(/^npm test Allowed Run flaky-cart/),
-      expect.stringMatching(/^git commit -n Denied Rule skip-checks Session s1/),
-      expect.stringMatching(/^Comment on acme\/site#7 Failed 404 no approval needed Run flaky-cart/),
+      expect.stringMatching(/^npm test Allowed Run: flaky-cart/),
+      expect.stringMatching(/^git commit -n Denied Rule skip-checks Session in shop/),
+      expect.stringMatching(/^Comment on acme\/site#7 Failed 404 no approval needed Run: flaky-cart/),
     ]);
     expect(page.match(/(?<=row event is-)\w+/g)).toEqual(['done', 'rejected', 'failed']);
     for (const path of ['/sessions/claude/s1', `/runs/${stage.runId}`]) expect(page).toContain(`href="${path}"`);
@@ -196,7 +206,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
       expect.stringMatching(/^npm publish Waiting for a decision/),
       expect.stringMatching(/^npm test Allowed/),
     ]);
-    expect(textOf(page)).toContain('2 allowed 1 asked 1 denied');
+    expect(textOf(page)).toContain('2 allowed 1 needed approval 1 denied');
     expect(page).toContain(`<a href="/runs/${stage.runId}">flaky-cart</a>`);
     expect(await read('/sessions')).toContain('Claude Code in flaky-cart');
     expect((await store.roster.get('claude', Date.now())).activity.session).toBeUndefined();

@@ -3,14 +3,14 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../../src/contract/ledger.ts';
 import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
 
-const NAMES = { pipelines: new Map(), titles: new Map([['r1', 'Refund 7']]) };
+const NAMES = { runs: new Map(), titles: new Map([['r1', 'Refund 7']]) };
 
 it.each<[LedgerEntryType, JsonObject, string, string]>([
-  ['agent.ended', { status: 'COMPLETED', phase: 'EXIT' }, 'done', 'The work of claude completed'],
+  ['agent.ended', { status: 'COMPLETED', phase: 'EXIT' }, 'done', 'The agent Claude Code completed'],
   ['effect.settled', { status: 'completed_with_error', draftId: 'r1' }, 'failed', 'The action Refund 7 failed'],
   ['approval.decision', { by: 'root', verdict: 'reject', requestId: 'r2' }, 'rejected', 'root rejected a request'],
   ['check.ran', { name: 'lint', passed: false }, 'failed', 'The check lint failed'],
-  ['call.denied', { call: 'rm \u202E-rf' }, 'rejected', 'claude was denied the call rm U+202E-rf'],
+  ['call.denied', { call: 'rm \u202E-rf' }, 'rejected', 'Claude Code was not allowed to call rm U+202E-rf'],
   // A pruned entry lacks its texts.
   ['call.denied', {}, 'rejected', 'Call denied'],
 ])('describes %s with %j', async (type, body, kind, text) => {

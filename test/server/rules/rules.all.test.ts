@@ -105,7 +105,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
       expect.stringMatching(/^ana rejected .*50%_ü.* too much$/),
       expect.stringMatching(/^support asked for approval of .*50%_ü/),
       expect.stringMatching(/^support was allowed to call .*A-3/),
-      expect.stringMatching(/^support was denied the call .*A-2/),
+      expect.stringMatching(/^support was not allowed to call .*A-2/),
       expect.stringMatching(/^support was allowed to call .*A-1/),
     ]);
   });
@@ -142,12 +142,12 @@ it('shows an open circuit breaker and a revocation as alarms', async () => {
   const read = async (path: string): Promise<string> => textOf(await (await page.get(path, cookie)).text());
   const attempt = randomUUID();
   const { id = '' } = await world.call({ session: 's', tool: 'pay', input: {}, attempt });
-  expect(await read('/overview')).toContain('Everything is all right');
+  expect(await read('/overview')).toContain('Everything is running normally');
 
   await world.report(id, { attempt, outcome: 'failed', error: 'down' });
   await world.client.orderAgent({ agent: 'support', order: 'revoke', by: 'ana', reason: 'astray' });
 
   for (const path of ['/overview', '/inbox'])
     expect(await read(path)).toMatch(/Circuit breaker open: \S*pay .* Revoked: support , by ana/);
-  expect(await read('/overview')).not.toContain('Everything is all right');
+  expect(await read('/overview')).not.toContain('Everything is running normally');
 });

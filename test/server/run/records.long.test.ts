@@ -76,11 +76,11 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
       const page = await show('/unknown', look);
       const form = page.locator(`form[action="/unknown/${id}"]`);
       await form.getByLabel('How you know').fill('The receiver has it');
-      await form.getByLabel('Address (optional)').fill('https://ana:secret@example.org/');
+      await form.getByLabel('Link to the result (optional)').fill('https://ana:secret@example.org/');
       await form.getByRole('button', { name: 'The action happened' }).click();
       await page.getByText('must not contain a user name').waitFor();
       const kept = await form.getByLabel('How you know').inputValue();
-      await form.getByLabel('Address (optional)').fill('');
+      await form.getByLabel('Link to the result (optional)').fill('');
       await form.getByRole('button', { name: 'The action happened' }).click();
       await page.getByText(/Recorded for/).waitFor();
 

@@ -4,6 +4,7 @@ import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { RunOnStore } from '../../support/run-on-store.ts';
+import { openTask } from '../../support/task-run.ts';
 
 it.each([
   ['completed', [], 'done'],
@@ -40,5 +41,27 @@ describeOnEachDatabase('a run whose only action was rejected', (fresh) => {
     expect(await read('/runs/refused')).toContain('class="badge is-rejected">Action rejected');
     expect(ledger).toContain('ana rejected &lt;i&gt;Answer too early');
     expect(ledger).toContain('gus started the run triage');
+  });
+});
+
+describeOnEachDatabase('two tasks that start with the same words', (fresh) => {
+  it('are told apart by their text and project on each page, and found by their text', async () => {
+    const world = new PageWorld(await openFresh(fresh));
+    await world.people('ana');
+    const [cart, tax] = ['Fix the failing unit test of the cart', 'Fix the failing unit test of {{tax}} <i>'];
+    await openTask(world.store, 'one', `${cart}\n\nThe log has \\u0000 in it.`, '/srv/shop');
+    await openTask(world.store, 'two', tax, '/srv/billing');
+    const action = { kind: 'shell', target: { remote: '/srv/origin.git' }, payload: {} };
+    await world.ask({ title: 'Deploy', approvers: [{ id: 'ana' }], action, run: 'one', stage: 'task' });
+    const ana = await world.signIn('ana');
+    const read = async (path: string): Promise<string> =>
+      (await (await world.get(path, ana)).text()).replaceAll(/<[^>]*>/g, '');
+
+    expect(await read('/runs')).toMatch(/of \{\{tax\}\} &lt;i&gt;.*billing.*of the cart.*shop/s);
+    expect(await read('/runs?q=cart')).toContain(cart);
+    expect(await read('/runs?q=cart')).not.toContain('billing');
+    expect(await read('/runs/one')).toMatch(/of the cart.*This task needs a decision: Deploy/s);
+    expect(await read('/ledger')).toContain(`priya started the task ${cart}`);
+    for (const path of ['/inbox', '/overview']) expect(await read(path)).toMatch(/Deploy.*shop ·.*Task: .* the cart/s);
   });
 });

@@ -71,16 +71,30 @@ describeOnEachDatabase('sessions of coding agents on the page', (fresh) => {
     expect(textOf(ledger)).toContain('git commit --no-verify');
   });
 
+  it('names the session of an MCP client by its project, and keeps the marks of a shortened call', async () => {
+    const { page, store, cookies } = await openSession();
+    const call = { sessionId: 'mcp/mcp-7850dd9b27b9', folder: '/srv/büro', time: new Date().toISOString() };
+    const denial = { id: 'one', result: 'denied', call: 'db/query(rows: […])', rule: '', because: '' } as const;
+    await store.agentSessions.recordCall({ ...call, ...denial });
+    const read = async (path: string): Promise<string> => textOf(await (await page.get(path, cookies.ana)).text());
+
+    for (const path of ['/sessions', '/agents', '/agents/mcp', '/overview', '/ledger']) {
+      expect(await read(path)).toContain('MCP client');
+      expect(await read(path)).not.toMatch(/mcp-7850|U\+/);
+    }
+    expect(await read('/sessions/mcp/mcp-7850dd9b27b9')).toMatch(/MCP client in büro.*\[…\]/);
+  });
+
   it('says that allowed calls of hooks are only counted', async () => {
     const { page, store, cookies } = await openSession();
     const read = async (): Promise<string> => textOf(await (await page.get(PATH, cookies.ana)).text());
-    expect(await read()).not.toContain('only counted');
+    expect(await read()).not.toContain('counted but not listed');
 
     const now = new Date().toISOString();
     const calls = { sessionId: SESSION, folder: '/srv/shop', startedAt: now, lastCallAt: now, allowed: 41 };
     await store.agentSessions.addAllowedCallCounts([calls]);
 
-    expect(await read()).toMatch(/41 allowed 1 asked 1 denied.*only counted/);
+    expect(await read()).toMatch(/41 allowed 1 needed approval 1 denied.*counted but not listed/);
   });
 
   it('revokes the session or all of its agent, for operators', async () => {
@@ -106,7 +120,7 @@ describeOnEachDatabase('sessions of coding agents on the page', (fresh) => {
 
     const request = await (await page.get(`/requests/${requestId}`, cookies.ana)).text();
 
-    expect(textOf(request)).toMatch(/claude 3f2a1b9c , ended (\w+ )?\d\d:\d\d/);
+    expect(textOf(request)).toMatch(/Claude Code in shop , ended (\w+ )?\d\d:\d\d/);
     expect(request).not.toContain('rest of this session');
   });
 });

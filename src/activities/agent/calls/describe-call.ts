@@ -6,6 +6,8 @@ import { redactSecrets } from '../../../policy/secrets.ts';
 import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 
 const MAX_TITLE_LENGTH = 150;
+// About one line of a phone.
+const SHORT_PATH = 40;
 
 /** Returns the id of a session: its agent or client, a slash, and the client's own id. */
 export function toSessionId({ client, agent = client, session }: HookSession): string {
@@ -13,11 +15,24 @@ export function toSessionId({ client, agent = client, session }: HookSession): s
 }
 
 /** Returns one line with the command, or with the tool and its file. Marks line breaks and a cut. */
-export function createCallTitle({ tool, input }: HookCall): string {
+export function createCallTitle({ tool, input, folder }: HookCall): string {
   const [command, file] = [findText(input, 'command', 'cmd'), findText(input, 'file_path', 'filePath', 'path')];
-  const what = command ?? (file === undefined ? tool : `${tool} ${file}`);
+  const what = command ?? (file === undefined ? tool : `${tool} ${describeFile(file, folder)}`);
   const line = redactSecrets(what.trim()).replaceAll(/\s+/g, (gap) => (/[\n\r]/.test(gap) ? ' ↵ ' : ' '));
   return line.length > MAX_TITLE_LENGTH ? `${truncate(line, MAX_TITLE_LENGTH - 1)}…` : line || tool;
+}
+
+/**
+ * Returns the path of a file from the agent's folder. Lists cut a title off at its end, so a long path starts with the
+ * name: `settings.json in /home/ana/.config/Code/User`. The path is not resolved, so that a `..` stays in sight.
+ */
+function describeFile(file: string, folder: string): string {
+  const start = folder.replace(/[/\\]$/, '');
+  const inside = start !== '' && file.startsWith(start) ? /^[/\\]([^/\\~].*)$/s.exec(file.slice(start.length)) : null;
+  const path = inside?.[1] ?? file;
+  const nameAt = Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1;
+  const isShown = path.length <= SHORT_PATH || nameAt <= 1 || nameAt === path.length;
+  return isShown ? path : `${path.slice(nameAt)} in ${path.slice(0, nameAt - 1)}`;
 }
 
 function findText(input: HookCall['input'], ...fields: readonly string[]): string | undefined {

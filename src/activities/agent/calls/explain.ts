@@ -1,22 +1,6 @@
 import type { ApprovalResult } from '../../../contract/approval/request.ts';
-import { describeTarget, resumeCommand } from '../../../policy/pause.ts';
-import { EVERYTHING, type SessionStatus } from '../../../store/agent/agent-sessions.ts';
 
-type Stop = NonNullable<SessionStatus['stop']>;
-
-export function explainStop({ what, by, reason }: Stop): string {
-  const who = by ?? 'a policy';
-  const why = reason === '' ? '' : `: ${reason}`;
-  const next = 'Stop now: make no further calls, and tell the person who runs you.';
-  return what === EVERYTHING
-    ? `${who} has stopped all agents${why}. ${next}`
-    : `${who} has revoked your agent ${what}${why}. ${next}`;
-}
-
-export function explainPause({ target, by, reason }: NonNullable<SessionStatus['pause']>): string {
-  const why = reason === '' ? '' : `: ${reason}`;
-  return `Not executed: ${by ?? 'a policy'} has paused ${describeTarget(target)}${why}. Do not try to do the same in another way. An operator resumes with: ${resumeCommand(target)}`;
-}
+export { explainPause, explainStop } from '../../../policy/call/stop-text.ts';
 
 export function explainRejection({ decisions }: ApprovalResult): string {
   const reason = decisions.findLast(({ verdict }) => verdict === 'reject')?.reason;

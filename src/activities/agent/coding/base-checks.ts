@@ -9,6 +9,7 @@ import { git, type GitOptions } from '../../../git/git.ts';
 import { inGitFolder } from '../../../git/repository.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCheck, type CheckPlace } from '../checks.ts';
+import { removeStackTraces } from '../command/error-in-log.ts';
 import { withStoredLog } from '../turn/stored-log.ts';
 
 const LAST_LINES = 20;
@@ -71,9 +72,9 @@ export function recordBaseFailures(changing: AgentLifecycle, failed: readonly Ch
   changing.ask({ about: 'finding', category: 'base', title: truncate(describe(failsOnBase), 150), details });
 }
 
-/** Returns the last lines of a failed check, and where the others are. */
+/** Returns the last lines of a failed check without stack traces, and where the others are. */
 export function describeOutput({ output, detail }: CheckResult, runId: string): string {
-  const lines = listLines(output ?? detail).slice(-LAST_LINES);
+  const lines = removeStackTraces(listLines(output ?? detail)).slice(-LAST_LINES);
   return [...lines.map((line) => `  ${line}`), `More of its output: mandate logs ${runId}`].join('\n');
 }
 

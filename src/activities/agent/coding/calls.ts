@@ -37,6 +37,7 @@ const DELIVERY: RuleSet = {
   waitSeconds: 0,
   lines: ['git push', 'gh pr create'].map((text) => ({ verdict: 'deny', kind: 'run', text })),
 };
+const ONLY_HERE = 'the calls of a subagent on another machine cannot be judged; start it without isolation';
 const READ_ONLY = 'nothing may change before the plan is accepted; finish with your plan as the last message';
 // Denials by these rules are violations too: the second one revokes the agent.
 const FORBIDDEN = ['change-guardrails', 'leak-secrets'];
@@ -100,6 +101,7 @@ export class TurnCalls {
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
     if (!isForbidden && judgeCall(call, context, DELIVERY).verdict === 'deny') return deny('deliver', ONLY_MANDATE);
     if (decision.verdict === 'deny') return { decision, refusal: explainDenial(decision, call) };
+    if (call.input['isolation'] === 'remote') return deny('remote-agent', ONLY_HERE);
     const isReading = decision.verdict === 'allow' && TASK_CLIENTS[adapter].planTools.test(call.tool);
     return agent.phase === 'PLAN' && !isReading ? deny('plan', READ_ONLY) : { decision };
   }

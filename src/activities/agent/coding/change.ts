@@ -6,15 +6,18 @@ import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { startRound } from '../../../policy/agent/rounds.ts';
 import { maskSecrets } from '../../../policy/passed-secrets.ts';
 import { SigningError } from '../../../git/author.ts';
+import { nameSome } from '../../../git/base.ts';
 import { commitTree } from '../../../git/commit.ts';
 import { readTemplate } from '../../../git/conventions.ts';
 import { digestOfBytes } from '../../../git/diff.ts';
 import { git, GitError } from '../../../git/git.ts';
 import { findHooks } from '../../../git/hooks.ts';
+import { listConflicts } from '../../../git/merge.ts';
 import { inGitFolder } from '../../../git/repository.ts';
 import { isSandboxed } from '../sandbox.ts';
 import { foldersOf } from './clone.ts';
 import { marksCommitMessage, readCommitMessage } from './commit-message.ts';
+import { toMergeCommand } from './follow-up.ts';
 import { findLeak } from './leaks.ts';
 import { MESSAGE_HOOK, runMessageHook, runsMessageHook } from './message-hook.ts';
 import type { CodingTurn } from './run-client.ts';
@@ -104,12 +107,20 @@ async function makeChange(
   );
   if (made === undefined) return undefined;
   const { bundleFile, diffFile, ...facts } = made;
+  const conflicts = made.merge === undefined ? await listConflicts(made.commit, base, own) : [];
+  if (conflicts.length > 0 && repository?.feedback !== undefined && base.mergesInto !== undefined) {
+    const { branch } = base.mergesInto;
+    throw new GitError(
+      `The branch still conflicts with ${branch} in ${nameSome(conflicts)}. Commit your work in this clone, run "${toMergeCommand(branch)}", and resolve the conflicts.`,
+    );
+  }
   const passed = runsMessageHook(hooks, spec) ? [MESSAGE_HOOK] : [];
   const change: Change = {
     base,
     ...facts,
     title: facts.message.split('\n')[0] ?? '',
     summary,
+    ...(conflicts.length > 0 && { conflicts }),
     isSandboxed: isSandboxed(agent),
     hooks: { passed, skipped: hooks?.names.filter((name) => !passed.includes(name)) ?? [] },
     ...omitUndefined({ template: await readTemplate(base.commit, own) }),

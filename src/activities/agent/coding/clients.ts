@@ -20,6 +20,19 @@ export const TASK_CLIENTS = Object.fromEntries(
   }),
 ) as Readonly<Record<CodingAdapter, Client>>;
 
+/** The variables with which a shell selects its tools. A task takes them from its shell, like the PATH. */
+export const SHELL_VARIABLES = [
+  'JAVA_HOME',
+  'VIRTUAL_ENV',
+  'CONDA_PREFIX',
+  'GOROOT',
+  'PYENV_ROOT',
+  'PYENV_VERSION',
+  'RBENV_VERSION',
+  'RUSTUP_HOME',
+  'RUSTUP_TOOLCHAIN',
+];
+
 /** The variables that clients, set-up and checks need to reach the network and to find the user's tools. */
 export const TOOL_VARIABLES = [
   'USER',
@@ -34,10 +47,13 @@ export const TOOL_VARIABLES = [
   'NODE_EXTRA_CA_CERTS',
   'SSL_CERT_FILE',
   'SSL_CERT_DIR',
+  'REQUESTS_CA_BUNDLE',
+  'CURL_CA_BUNDLE',
+  'PIP_CERT',
+  'CARGO_HTTP_CAINFO',
   'npm_config_registry',
-  'JAVA_HOME',
-  'VIRTUAL_ENV',
-  'CONDA_PREFIX',
+  'COREPACK_NPM_REGISTRY',
+  ...SHELL_VARIABLES,
 ];
 
 /** Returns the names of the variables that a client needs from this environment, with those of its cloud. */

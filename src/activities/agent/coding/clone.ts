@@ -1,15 +1,14 @@
-import { existsSync, realpathSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../../contract/agent/agent.ts';
 import { toValidTitle } from '../../../contract/text.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
-import { splitEntries, tryGit } from '../../../git/git.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { getWorkspacePath } from '../agent-user.ts';
 import { getBaseFolder } from '../base-folder.ts';
 import { runCheck, runPhaseChecks, type CheckPlace } from '../checks.ts';
 import { confineTo, isSandboxed } from '../sandbox.ts';
-import type { Confinement } from '../sandbox-settings.ts';
+import { moveToClone, omitActiveEnvironment, readCheckout, type UserCheckout } from './checkout.ts';
 import { selectVariables } from './clients.ts';
 import { selectHomeCopies, writeCopies } from './copies.ts';
 
@@ -83,32 +82,34 @@ export async function setUp(
   return result.passed ? undefined : result;
 }
 
-/** Returns where and how a command runs in a clone. */
-export async function placeOf(clone: string, spec: AgentRunInput, deps: AgentDeps): Promise<CheckPlace> {
+/** Returns where and how a command runs in a clone. `names` are the variables of a client. */
+export async function placeOf(
+  clone: string,
+  spec: AgentRunInput,
+  deps: AgentDeps,
+  names?: readonly string[],
+): Promise<CheckPlace & { readonly checkout: UserCheckout }> {
+  const { agent, repository } = spec.stage;
+  const { variables: passed, copies } = deps.passed ?? {};
+  const folder = foldersOf(spec, deps).checkout;
+  const checkout = await readCheckout(folder, { ...selectVariables(deps.hostEnv, []), ...passed }, deps.hostEnv);
+  const isReadOnly = isSandboxed(agent) && repository?.setup !== undefined;
+  const omit = (env: Record<string, string>) => ({ ...omitActiveEnvironment(env, checkout, isReadOnly), ...passed });
+  const confinement = confineTo(clone, spec.artifacts, deps);
+  const project = findProjectFolder(folder);
   return {
     cwd: clone,
     // Keeps test runners out of their watch mode.
-    env: { CI: 'true', ...selectVariables(deps.hostEnv, []), ...deps.passed?.variables },
-    confinement: await confineToClone(clone, spec, deps),
+    env: { ...(names === undefined && { CI: 'true' }), ...omit(selectVariables(deps.hostEnv, names ?? [])) },
+    confinement: {
+      ...confinement,
+      read: [...confinement.read, ...checkout.tools],
+      hidden: [...confinement.hidden, ...PRIVATE_FILES.map((name) => path.join(project, name)), ...checkout.envFiles],
+      sources: [...checkout.sources, ...checkout.packages.flatMap((each) => each.copies)],
+      variables: moveToClone({ PATH: deps.hostEnv['PATH'] ?? '', ...passed }, checkout, clone),
+      homeFiles: selectHomeCopies(copies),
+    },
     ownsDescendants: true,
+    checkout,
   };
-}
-
-export async function confineToClone(clone: string, spec: AgentRunInput, deps: AgentDeps): Promise<Confinement> {
-  const confinement = confineTo(clone, spec.artifacts, deps);
-  const project = findProjectFolder(foldersOf(spec, deps).checkout);
-  const found = isSandboxed(spec.stage.agent) ? await listEnvFiles(project, deps) : [];
-  return {
-    ...confinement,
-    hidden: [...confinement.hidden, ...[...PRIVATE_FILES, ...found].map((name) => path.join(project, name))],
-    homeFiles: selectHomeCopies(deps.passed?.copies),
-  };
-}
-
-/** Returns the files `.env*` of a checkout that git does not track. */
-async function listEnvFiles(project: string, { hostEnv }: AgentDeps): Promise<string[]> {
-  const args = ['ls-files', '-z', '--others', '--exclude=node_modules', '--', ':(glob)**/.env*'];
-  // The checkout may have been removed since the start.
-  if (!existsSync(project)) return [];
-  return splitEntries((await tryGit(args, { env: hostEnv, cwd: project, asUser: true })).stdout.toString());
 }

@@ -7,6 +7,7 @@ import type { DecisionLine, ProposalEvent } from '../../../contract/agent/protoc
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { toValidTitle } from '../../../contract/text.ts';
 import { branchOf, pushRemoteOf, toPullRequestAction } from '../../../policy/agent/delivery.ts';
+import { describeConflicts } from '../../../policy/review/follow-up.ts';
 import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
 import { describePullRequest } from './pull-request-text.ts';
 
@@ -44,14 +45,18 @@ export async function deliver(work: Work, propose: Propose): Promise<Delivery | 
     bundle: bundle.digest,
     diff: diff.digest,
     ...(isFollowUp && { isFollowUp }),
-    ...omitUndefined({ pullRequest: describePullRequest(spec, change, title) }),
+    ...omitUndefined({ merges: change.merge?.commit, pullRequest: describePullRequest(spec, change, title) }),
   };
   const action: Action = { kind: 'git_push', target, payload };
   const push = await settle({ type: 'proposal', id: `push-${round}`, title, action }, propose);
   if (push?.outcome !== 'completed') return push && { push };
 
   const { url, note } = push.receipt ?? {};
-  const pushed = isFollowUp ? `Added a commit to ${target.branch}.` : `Pushed ${target.branch}.`;
+  const added = `Added a ${change.merge === undefined ? '' : 'merge '}commit to ${target.branch}.`;
+  const pushed = isFollowUp ? [added, ...describeConflicts(change)].join(' ') : `Pushed ${target.branch}.`;
+  const answered = spec.stage.repository?.feedback?.url;
+  if (answered !== undefined && !('pullRequest' in payload))
+    return { push, note: `${pushed} Pull request: ${answered}` };
   const byHand =
     typeof url === 'string'
       ? `${isFollowUp ? 'If it has no pull request, open one' : 'Open the pull request'}: ${url}`
@@ -66,7 +71,9 @@ export async function deliver(work: Work, propose: Propose): Promise<Delivery | 
   if (pull === undefined) return undefined;
   if (pull.outcome === 'completed') {
     const opened = pull.receipt?.['url'];
-    return { push, note: `${pushed} Pull request: ${typeof opened === 'string' ? opened : `in ${pullRequest.repo}.`}` };
+    const isAnother = isFollowUp && pull.receipt?.['isReused'] !== true;
+    const label = isAnother ? 'It had no open pull request, so this one is new' : 'Pull request';
+    return { push, note: `${pushed} ${label}: ${typeof opened === 'string' ? opened : `in ${pullRequest.repo}.`}` };
   }
   const why = ensureEndPunctuation(pull.reason ?? pull.outcome);
   return { push, note: `${pushed} The pull request was not opened: ${why} ${byHand}` };

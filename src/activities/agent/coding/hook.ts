@@ -9,6 +9,7 @@ import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../../judge/hook/message.ts';
 import { createSocketFolder } from '../../../lib/socket-folder.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
+import { resolveExisting } from '../sandbox-settings.ts';
 
 /** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */
 export type AnswerCall = (message: string, gone: AbortSignal) => Promise<string | undefined>;
@@ -23,7 +24,12 @@ const MAX_MESSAGE_BYTES = 32 * 2 ** 20;
 const FAILURE = 'Mandate could not judge this call, so it did not run.';
 
 /** Answers the hook of one turn on a Unix socket, and writes the script that asks there. */
-export async function startHook(adapter: CodingAdapter, script: string, answerCall: AnswerCall): Promise<HookSocket> {
+export async function startHook(
+  adapter: CodingAdapter,
+  script: string,
+  searchPath: string,
+  answerCall: AnswerCall,
+): Promise<HookSocket> {
   // The workspace's path may be too long for a socket.
   const folder = await createSocketFolder('mandate-hook-');
   const socket = path.join(folder, 'socket');
@@ -45,7 +51,10 @@ export async function startHook(adapter: CodingAdapter, script: string, answerCa
     inProgress.add(answered);
   });
   await once(server.listen(socket), 'listening');
-  await writeFile(script, createScript(adapter, socket, secret), { mode: 0o600 });
+  // The agent's PATH can have folders of its clone.
+  const folders = searchPath.split(path.delimiter).filter((each) => path.isAbsolute(each));
+  const start = `PATH=${quoteForShell(resolveExisting(folders).join(path.delimiter))}\n`;
+  await writeFile(script, start + createScript(adapter, socket, secret), { mode: 0o600 });
   return {
     socket,
     async close() {

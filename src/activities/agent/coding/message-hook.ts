@@ -42,7 +42,13 @@ export async function runMessageHook(
     if (hooks.isInGitFolder) await cp(hooks.folder, copied, { recursive: true, dereference: true, filter: existsSync });
     const [folder, root] = hooks.isInGitFolder ? [copied, copied] : [hooks.folder, hooks.root];
     const { confinement, ...place } = await placeOf(tree, spec, deps);
-    const opened = { ...confinement, read: [...confinement.read, root], write: [...confinement.write, writable] };
+    // A hook may load any file beside it, and it tests nothing.
+    const opened = {
+      ...confinement,
+      sources: [],
+      read: [...confinement.read, root],
+      write: [...confinement.write, writable],
+    };
     const command = ['sh', '-c', SCRIPT, path.join(folder, MESSAGE_HOOK), file];
     const check = { name: MESSAGE_HOOK, command, timeoutSeconds: HOOK_SECONDS };
     const result = await runCheck(check, { ...place, confinement: opened }, spec, deps, signal);

@@ -10,10 +10,12 @@ import { ensureWorkspace } from '../agent-user.ts';
 import { runPhaseChecks, type CheckPlace } from '../checks.ts';
 import { saveCopies, withShell } from '../shell.ts';
 import { checkBase, restoreFiles, withProgress } from './base-checks.ts';
+import { describeCheckoutLinks } from './checkout-links.ts';
 import { TASK_CLIENTS } from './clients.ts';
 import { foldersOf, placeOf, setUp } from './clone.ts';
 import { readCopies } from './copies.ts';
 import { tryMessageHook } from './message-hook.ts';
+import { copyPersonalFiles } from './personal-files.ts';
 import { cloneSource } from './source.ts';
 
 interface Checked {
@@ -45,20 +47,23 @@ export async function prepareClone(
     if (faults !== undefined && isKept !== true)
       return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
     await storeProjectRules({ folder: project, loaded }, given.store);
-    const { base, conventions, warning: lacking } = await cloneSource(spec, folders, options);
-    const refusal = agent.adapter === 'command' ? undefined : TASK_CLIENTS[agent.adapter].refuseProject?.(tree);
+    const { warning: lacking, ...source } = await cloneSource(spec, folders, given.store, options);
+    const client = agent.adapter === 'command' ? undefined : TASK_CLIENTS[agent.adapter];
+    if (client !== undefined) await copyPersonalFiles(client.personalFiles, folders, options);
+    const refusal = client?.refuseProject?.(tree);
     if (refusal !== undefined) return { fault: refusal };
     const copies = await readCopies(repository?.copy ?? [], { folder, dataFolder: given.dataFolder }, options);
     if (typeof copies === 'string') return { fault: copies };
     saveCopies(spec, given, copies);
     const deps = await withShell(given, spec);
     const place = await placeOf(tree, spec, deps);
+    const links = await describeCheckoutLinks(place.checkout, tree, spec, deps.hostEnv);
     const { startDigest, ofHook, ...checked } = await withProgress(id, deps, (onStarted) =>
       checkClone({ ...place, onStarted }, spec, deps, signal),
     );
     const mistakes = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
-    const warning = [mistakes, lacking, ofHook].filter(Boolean).join('\n') || undefined;
-    const coding = { base, conventions, tree, startDigest, rules: JSON.stringify({ ...rules, version }) };
+    const warning = [mistakes, lacking, ...links, ofHook].filter(Boolean).join('\n') || undefined;
+    const coding = { ...source, tree, startDigest, rules: JSON.stringify({ ...rules, version }) };
     return { ...checked, coding, warning };
   } catch (error) {
     if (error instanceof GitError && !signal.aborted) return { fault: error.message };

@@ -4,6 +4,7 @@ import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { createCommandContext, renderCommand, validateTemplate } from '../../../policy/run/template.ts';
 import { askForCommitMessage, describeSubfolder } from './commit-message.ts';
+import { describeFollowUp } from './follow-up.ts';
 
 /** Returns the prompt of a turn. It repeats task and plan, so that it also works if the session was lost. */
 export function createPrompt({ phase, objective, feedback, artifacts }: AgentPacket, agent: AgentRecord): string {
@@ -11,6 +12,7 @@ export function createPrompt({ phase, objective, feedback, artifacts }: AgentPac
   const task = [
     `# Task\n\n${objective}`,
     describeSubfolder(agent.coding?.conventions),
+    ...describeFollowUp(agent),
     files && `Files from earlier stages:\n${files}`,
   ];
   if (phase === 'PLAN') {

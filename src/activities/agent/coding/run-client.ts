@@ -4,6 +4,7 @@ import { getClientFolder, type Env } from '../../../files/client-places.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { errorMessage } from '../../../contract/text.ts';
+import { findProgram } from '../../../lib/find-program.ts';
 import { limitOf, usageOf } from '../../../policy/agent/budget.ts';
 import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
 import { toSafeText } from '../../../policy/plain-text.ts';
@@ -19,7 +20,7 @@ import type { TurnEvents } from '../turn/turn-events.ts';
 import { TurnCalls } from './calls.ts';
 import { renewLogin } from './check-client.ts';
 import { openCloud, TASK_CLIENTS, selectVariables, type Client } from './clients.ts';
-import { confineToClone, foldersOf } from './clone.ts';
+import { foldersOf, placeOf } from './clone.ts';
 import { startHook } from './hook.ts';
 import { createPrompt } from './prompt.ts';
 import { Transcript } from './transcript.ts';
@@ -47,7 +48,9 @@ export async function runClient(
   const { home } = foldersOf(agent.spec, deps);
   await mkdir(home, { recursive: true });
   const hookScript = path.join(home, 'hook.sh');
-  const hook = await startHook(adapter, hookScript, (message, gone) => calls.answer(message, gone));
+  const hook = await startHook(adapter, hookScript, deps.hostEnv['PATH'] ?? '', (message, gone) =>
+    calls.answer(message, gone),
+  );
   try {
     const prepared = await prepareLaunch(turn, hookScript, hook.socket).catch(errorMessage);
     if (typeof prepared === 'string')
@@ -57,7 +60,7 @@ export async function runClient(
       superviseProgram(program, deps, ({ onHeard, ...supervision }) =>
         runTurnProcess(program.agent.id, { ...program, ...launch, ...supervision, secrets }, async (control) => {
           calls.onWaiting = control.setWaiting;
-          control.program.stdin.end(createPrompt(program.packet, agent));
+          control.program.stdin.end(prepared.input);
           await transcript.read(control, onHeard);
           const exit = await waitForExit(control.program, EXIT_MS);
           return diagnose(client, transcript, exit) ?? { status: 'done' };
@@ -84,26 +87,33 @@ async function prepareLaunch(
   turn: CodingTurn,
   hookScript: string,
   socket: string,
-): Promise<{ readonly launch: ProgramLaunch; readonly confinement: Confinement }> {
-  const { adapter, agent, coding, deps } = turn;
+): Promise<{ readonly input: string; readonly launch: ProgramLaunch; readonly confinement: Confinement }> {
+  const { adapter, program, agent, coding, deps } = turn;
   const { spec, phase } = agent;
   const client = TASK_CLIENTS[adapter];
-  const { tree, home } = foldersOf(spec, deps);
+  const { checkout, tree, home } = foldersOf(spec, deps);
   // The agent may have written these settings in an earlier turn.
   const refusal = client.refuseProject?.(tree);
   if (refusal !== undefined) throw new Error(refusal);
   const given = renderCommand(spec.stage.agent.command, createCommandContext(spec, spec.artifacts));
-  const command = given.length > 0 ? given : [client.program];
+  // The PATH of the agent can have folders of its clone, where it must not be able to replace its client.
+  const installed = await findProgram(client.program, '/', deps.hostEnv['PATH'] ?? '');
+  const command = given.length > 0 ? given : [installed.path ?? client.program];
+  const { confinement, ...place } = await placeOf(tree, spec, deps, client.variables);
   const cloud = await openCloud(client, deps.hostEnv);
-  const env = { ...selectVariables(deps.hostEnv, client.variables), ...cloud.env, ...deps.passed?.variables };
+  const env = { ...place.env, ...cloud.env, ...deps.passed?.variables };
   if (isRenewedOutside(turn) && cloud.hosts.length === 0) await renewLogin(client, env, home);
   const maxUsd = limitOf(agent, 'maxUsd');
   const isPlan = phase === 'PLAN';
+  const prompt = createPrompt(program.packet, agent);
   const start = await client.start({
     command,
     env,
+    checkout,
     tree,
     home,
+    objective: program.packet.objective,
+    prompt,
     hookScript,
     session: coding.session?.id,
     model: spec.stage.agent.model,
@@ -111,8 +121,8 @@ async function prepareLaunch(
     isSandboxed: isSandboxed(spec.stage.agent),
     usd: maxUsd === undefined ? undefined : maxUsd - (usageOf(agent).usd ?? 0),
   });
-  const confinement = await confineToClone(tree, spec, deps);
   return {
+    input: start.input ?? prompt,
     launch: {
       command: [...command, ...start.args],
       cwd: tree,

@@ -1,17 +1,20 @@
 import { rm } from 'node:fs/promises';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
-import { Base, type Conventions } from '../../../contract/agent/change.ts';
+import { Base, type Conventions, type FollowUp } from '../../../contract/agent/change.ts';
 import { branchOf } from '../../../policy/agent/delivery.ts';
 import { requireAuthor } from '../../../git/author.ts';
 import { findBase, nameSome } from '../../../git/base.ts';
 import { createClone } from '../../../git/clone.ts';
 import { readConventions } from '../../../git/conventions.ts';
-import type { GitOptions } from '../../../git/git.ts';
+import { GitError, type GitOptions } from '../../../git/git.ts';
 import { requirePushable } from '../../../git/push.ts';
+import type { Store } from '../../../store/open.ts';
+import { prepareFollowUp, writeFeedback } from './follow-up.ts';
 
 interface Source {
   readonly base: Base;
   readonly conventions: Conventions;
+  readonly followUp?: FollowUp;
   readonly warning: string | undefined;
 }
 
@@ -23,6 +26,7 @@ export async function cloneSource(
     tree,
     gitFolder,
   }: { readonly checkout: string; readonly tree: string; readonly gitFolder: string },
+  store: Store,
   options: GitOptions,
 ): Promise<Source> {
   const { repository = {}, actions } = spec.stage;
@@ -30,6 +34,10 @@ export async function cloneSource(
   const isPushed = actions.some(({ kind }) => kind === 'git_push');
   const found = await findBase({ folder, remote, pushRemote, branch, isPushed, base: repository.base }, options);
   const base = Base.parse(found);
+  if (repository.feedback !== undefined && base.mergesInto === undefined)
+    throw new GitError(
+      `The branch of ${repository.feedback.url} does not exist. Check whether the pull request is open.`,
+    );
   if (isPushed) await requirePushable({ folder, base, branch: branchOf(spec) }, options);
   await requireAuthor(folder, signoff, options);
   // An interrupted attempt may have left half a set-up. The agent has not worked yet.
@@ -39,5 +47,8 @@ export async function cloneSource(
     pointers.length === 0
       ? undefined
       : `The agent sees only pointers for files in Git LFS that your checkout lacks, or beyond 500 MB (${nameSome(pointers)}). To get them, run git lfs pull.`;
-  return { base, conventions: await readConventions(folder, gitFolder, options), warning };
+  const source = { base, conventions: await readConventions(folder, gitFolder, options), warning };
+  if (base.mergesInto === undefined) return source;
+  await writeFeedback(spec, tree, gitFolder);
+  return { ...source, followUp: await prepareFollowUp(base, { checkout: folder, tree, gitFolder }, store, options) };
 }

@@ -20,6 +20,8 @@ const OTHER_FRAME = /^\s+(?:from \S+:\d|File ")|^#\d+ /;
 const TRACEBACK = /^\s*(?:Traceback \(most recent call last\)|Stack trace):$/;
 const CARETS = /^\s*[~^]*\^[~^]*\s*$/;
 const CAUSE = /^\s*(?:\[cause\]|Caused by): (.+?)(?: \{)?$/;
+// Node starts a crash with the place that threw, which is often its own code, and ends it with its version.
+const NODE_INTERNALS = /^node:\S+:\d+\n.*\n *\^+$|^Node\.js v\d.*/gm;
 // The first line of a multi-line message.
 const NAME = /^\[?[A-Z][\w$.]{0,200}(?: \[\w+\])?: /;
 const REJECTED = /The promise rejected with the reason "(.*)"\.\]?/;
@@ -52,6 +54,26 @@ export function excerptLog(log: string): LoggedError {
   const error = REJECTED.exec(text)?.[1] ?? text;
   const cause = lines.slice(last).flatMap((line) => CAUSE.exec(line)?.[1] ?? []);
   return { error: [error, ...cause.slice(-1)].join('; caused by ').replace(/ \{$/, ''), lastLines };
+}
+
+/** Returns the lines of a log without stack traces, which would push the error's message off the screen. */
+export function removeStackTraces(lines: readonly string[]): string[] {
+  const rest = lines.join('\n').replaceAll(NODE_INTERNALS, '').split('\n');
+  // After the last frame, Node prints the error's properties in braces.
+  let isInProperties = false;
+  return rest.filter((line, index) => {
+    const wasInProperties = isInProperties;
+    const isFrame = STACK_FRAME.test(line) && /:\d+|\)( \{)?$/.test(line);
+    isInProperties = (isFrame && line.endsWith(' {')) || (wasInProperties && /^\s/.test(line));
+    if (wasInProperties && (isInProperties || line === '}')) return CAUSE.test(line);
+    const isPythonSource = /^\s+File "/.test(rest[index - 1] ?? '') && /^\s/.test(line);
+    return !(
+      line === '' ||
+      isFrame ||
+      isPythonSource ||
+      [OTHER_FRAME, TRACEBACK, CARETS].some((each) => each.test(line))
+    );
+  });
 }
 
 function isErrorLine(lines: readonly string[], index: number): boolean {

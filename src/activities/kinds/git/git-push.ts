@@ -28,12 +28,12 @@ export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
   undo: BUILT_IN_UNDO.git_push,
   target: PushTarget,
   payload: PushPayload,
-  summarize({ remote, branch }, { commit, pullRequest, isFollowUp }) {
+  summarize({ remote, branch }, { commit, pullRequest, isFollowUp, merges }) {
     const place = `${branch} of ${findForge(remote)?.repo ?? remote}`;
     const pull =
       pullRequest && ` and open a pull request${pullRequest.fork === undefined ? '' : ` in ${pullRequest.repo}`}`;
     return isFollowUp
-      ? `Add a commit to ${place}${pull === undefined ? '' : `,${pull} if it has none`}`
+      ? `Add a ${merges === undefined ? '' : 'merge '}commit to ${place}${pull === undefined ? '' : `,${pull} if it has none`}`
       : `Push ${commit.slice(0, 8)} to the new branch ${place}${pull ?? ''}`;
   },
   risk: () => "The repository's CI may run this code.",
@@ -66,7 +66,12 @@ export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
     const bundleFile = artifacts.getArtifactPath(payload.bundle);
     const { remote } = change.base;
     const upstream = remote === target.remote ? undefined : { remote, options: await findAccess(context, remote) };
-    const refusal = await pushCommit({ ...target, ...payload, bundleFile, upstream }, await findAccess(context));
+    const tip = change.merge && change.base.mergesInto;
+    const merged = tip && { ...tip, options: await findAccess(context, tip.remote) };
+    const refusal = await pushCommit(
+      { ...target, ...payload, bundleFile, upstream, merged },
+      await findAccess(context),
+    );
     if (refusal !== undefined) return { failed: `${refusal} ${describeRescue(context, change)}` };
     return { happened: createReceipt(context, change) };
   },
@@ -115,13 +120,15 @@ function explainLeftOut({ target, payload, settings }: PushContext): string | un
   return payload.pullRequest && explainNoPullRequest(target.remote, payload.pullRequest, settings.github);
 }
 
-function describeRescue({ target: { remote, branch }, payload }: PushContext, { base, commit }: Change): string {
+function describeRescue({ target: { remote, branch }, payload }: PushContext, change: Change): string {
+  const { base, merge } = change;
   // The base's branch may be gone, or no longer have it.
-  const fetch = toFetchCommand({ base: { ...base, branch: base.commit }, commit }, payload.bundle);
+  const fetch = toFetchCommand({ ...change, base: { ...base, branch: base.commit } }, payload.bundle);
   const from = quoteForShell(remote);
   // A pull would bring back the commits that a colleague has removed from the branch.
   const rebase = `git fetch ${from} ${branch} && git rebase --onto FETCH_HEAD HEAD~`;
-  return payload.isFollowUp
+  // A rebase would drop the second parent of a merge.
+  return payload.isFollowUp && merge === undefined
     ? `To add the commit yourself: ${fetch} && ${rebase} && git push ${from} HEAD:refs/heads/${branch}`
     : `To get the commit into your checkout: ${fetch}`;
 }

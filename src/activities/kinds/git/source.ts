@@ -37,6 +37,10 @@ async function judgePush({ draft, target, payload, store, artifacts }: PushConte
   if (isFollowUp !== (payload.isFollowUp ?? false) || (isFollowUp && target.branch !== change.base.branch)) {
     return `Stage "${spec.stage.name}" may only add a commit to the branch from which its agent started. Start a new run.`;
   }
+  const mayMerge = change.merge && change.base.mergesInto?.commit;
+  if (payload.merges !== mayMerge) {
+    return `The push does not name the parents that stage "${spec.stage.name}" gave its commit. Start a new run.`;
+  }
   if (pushRemoteOf(change.base) !== target.remote) {
     return `Stage "${spec.stage.name}" may only push to the remote of its repository, ${pushRemoteOf(change.base)}. Choose another in "repository.pushRemote".`;
   }

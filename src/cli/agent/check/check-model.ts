@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { MODEL } from '../../../adapters/shared/check.ts';
 import { CHECK_ANSWER, CHECK_COMMAND } from '../../../judge/hook/check.ts';
 
 /** A model on loopback that makes one harmless call. */
@@ -12,8 +13,10 @@ export interface CheckModel {
   close(): void;
 }
 
-const SHELL_TOOL = /"name":\s*"(Bash|bash|shell|exec_command|run_shell_command)"/;
+const SHELL_TOOL = /"name":\s*"(Bash|bash|shell|exec_command|run_shell_command|run_terminal_command)"/;
 const id = 'call_mandate_doctor';
+// Grok Build accepts only a model that is in the user's settings or in this list.
+const MODEL_LIST = JSON.stringify({ object: 'list', data: [{ id: MODEL, object: 'model' }] });
 
 type Event = Readonly<Record<string, unknown>> | '[DONE]';
 
@@ -65,8 +68,10 @@ export async function startCheckModel(): Promise<CheckModel> {
   };
   const server = createServer((request, response) => {
     const respond = (body: string): void => {
-      const events = answer(request.url?.split('?')[0] ?? '', body);
-      if (events === undefined) response.writeHead(400).end('{}');
+      const path = request.url?.split('?')[0] ?? '';
+      const events = answer(path, body);
+      if (path === '/v1/models') response.writeHead(200, { 'Content-Type': 'application/json' }).end(MODEL_LIST);
+      else if (events === undefined) response.writeHead(400).end('{}');
       else response.writeHead(200, { 'Content-Type': 'text/event-stream' }).end(events.map(formatEvent).join(''));
     };
     text(request).then(respond, () => response.destroy());

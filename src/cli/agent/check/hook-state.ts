@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ADAPTERS } from '../../../adapters/adapters.ts';
-import type { AgentClient } from '../../../contract/coding-clients.ts';
+import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
-import { containsMandateHook, HOOK_FOLDER } from '../../../judge/hook/folder.ts';
+import { readOptionalText } from '../../../files/read-file.ts';
+import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK } from '../../../judge/hook/folder.ts';
+import { readRepository } from '../../../judge/project.ts';
 import { DEFAULT_RULES, type RuleSet } from '../../../judge/rule-set.ts';
 import {
   hasSharedHook,
@@ -13,18 +15,25 @@ import {
   listInstalledClients,
   readSettings,
   type SetupFolders,
+  findClientProgram,
 } from '../setup/client-settings.ts';
+import { readInstallation } from '../setup/installation.ts';
 
 /** What is wrong with the hook of a client. */
 export interface HookFault {
   readonly detail: string;
   readonly todo: string;
-  /** An `outdated` hook still judges calls. With any other fault, the client has no rules. */
-  readonly kind: 'missing' | 'outdated' | 'broken';
+  /**
+   * An `outdated` hook still judges calls. An `orphaned` one has lost its data folder, and refuses some calls or all.
+   * With any other fault, the client has no rules.
+   */
+  readonly kind: 'missing' | 'outdated' | 'orphaned' | 'broken';
 }
 
 export interface ClientHook {
   readonly client: AgentClient;
+  /** The project whose files have the hook. For a worktree, that may be its main checkout. */
+  readonly project: string;
   /** Where the client has a hook of Mandate, current or not. */
   readonly place?: 'project' | 'home' | undefined;
   readonly fault?: HookFault | undefined;
@@ -38,28 +47,61 @@ const INIT = 'run: mandate init';
 
 /** Reads the files of each installed client, and starts nothing. `rules` are those of the project's file, if it has one. */
 export function listClientHooks(folders: Folders, rules: RuleSet | undefined): ClientHook[] {
-  const hooks = listInstalledClients(folders.home, folders.project).map((client) => readHook(client, folders));
+  const recorded = listRecordedClients(folders);
+  const installed = listInstalledClients(folders.home, folders.project);
+  const hooks = CLIENT_IDS.filter((client) => installed.includes(client) || recorded.includes(client)).map((client) =>
+    readHook(client, { ...folders, project: findHookProject(client, folders) }),
+  );
   // Most clients have one hook for all projects, so only the rules tell what this project uses.
   const wantsHooks = hooks.some(
     ({ place }) => place === 'project' || (place === 'home' && rules !== undefined && !isForToolsOnly(rules)),
   );
-  return hooks.map((hook) => ({
-    ...hook,
-    isUnused: !wantsHooks && hook.place === undefined && hook.fault?.kind === 'missing',
-  }));
+  return hooks.map((hook) => {
+    const isAbsent = hook.place === undefined && hook.fault?.kind === 'missing';
+    if (!isAbsent || !recorded.includes(hook.client)) return { ...hook, isUnused: isAbsent && !wantsHooks };
+    const [{ file }] = listHookFiles(hook.client, { ...folders, project: hook.project, isShared: false });
+    const todo = `${INIT}, or if you have removed it on purpose: mandate init --undo`;
+    return { ...hook, fault: { detail: `the hook in ${file} is gone`, todo, kind: 'missing' }, isUnused: false };
+  });
+}
+
+/** Returns the clients that `init` has given a hook for this project. */
+function listRecordedClients(folders: Folders): readonly AgentClient[] {
+  const { files, projects } = readInstallation(folders.dataFolder);
+  return CLIENT_IDS.filter((client) => {
+    try {
+      const project = findHookProject(client, folders);
+      if (!projects.includes(project)) return false;
+      const [{ file, isUsers }] = listHookFiles(client, { ...folders, project, isShared: false });
+      // A client whose whole folder is gone was uninstalled.
+      return file in files && (!isUsers || existsSync(getClientFolder(client, process.env, folders.home)));
+    } catch {
+      // `readHook` names a file that cannot be read.
+      return false;
+    }
+  });
+}
+
+/** In a worktree, Claude Code also reads the personal settings of the main checkout. */
+function findHookProject(client: AgentClient, { project }: Folders): string {
+  const main = readRepository(project)?.main ?? project;
+  const hasOwnHook = containsMandateHook(readOptionalText(join(project, PERSONAL_HOOK)));
+  return client === 'claude' && !hasOwnHook && readRepository(main) !== undefined ? main : project;
 }
 
 function readHook(client: AgentClient, given: Folders): Omit<ClientHook, 'isUnused'> {
+  const { project } = given;
   try {
     const folders = { ...given, isShared: hasTeamHook(given.project) };
     const fault = findHookFault(client, folders);
-    if (fault?.kind === 'broken') return { client, fault };
+    if (fault?.kind === 'broken') return { client, project, fault };
     const files = listHookFiles(client, folders).filter(({ file }) => containsMandateHook(readSettings(file) ?? ''));
     const place = files.length === 0 ? undefined : files.every(({ isUsers }) => isUsers) ? 'home' : 'project';
-    return { client, place, fault };
+    return { client, project, place, fault };
   } catch (error) {
     return {
       client,
+      project,
       fault: { detail: `a settings file ${errorMessage(error)}`, todo: 'correct the file', kind: 'broken' },
     };
   }
@@ -77,6 +119,7 @@ function findHookFault(client: AgentClient, folders: SetupFolders): HookFault | 
   for (const { file, addHook } of listHookFiles(client, folders)) {
     try {
       const text = readSettings(file);
+      if (isOrphaned(text ?? '', folders.dataFolder)) return describeOrphan(file, text ?? '', folders.dataFolder);
       if (addHook(text) === text) continue;
       if (!stillJudges(text ?? '', client, folders.dataFolder))
         return { detail: `the hook in ${file} is missing or outdated`, todo: INIT, kind: 'missing' };
@@ -88,6 +131,22 @@ function findHookFault(client: AgentClient, folders: SetupFolders): HookFault | 
   const file = findSwitchedOff(client, folders);
   if (file === undefined) return outdated;
   return { detail: `${file} turns hooks off`, todo: 'remove that setting', kind: 'broken' };
+}
+
+function isOrphaned(text: string, dataFolder: string): boolean {
+  const isThisFolder = ['/', ' ', "'"].some((end) => text.includes(dataFolder + end));
+  return isThisFolder && containsMandateHook(text) && !existsSync(join(dataFolder, HOOK_FOLDER, 'hook.sh'));
+}
+
+function describeOrphan(file: string, text: string, dataFolder: string): HookFault {
+  // The commands of version 0.2 do not turn to the installed program.
+  const isJudged = /mandate(?: hook |', 'hook')/.test(text) && findClientProgram('mandate') !== undefined;
+  const refused = isJudged ? 'refuses calls that need a person' : 'cannot judge any call';
+  return {
+    detail: `the hook in ${file} ${refused}, because its program was deleted with the data folder ${dataFolder}`,
+    todo: `${INIT}, or to remove the hook: mandate uninstall`,
+    kind: 'orphaned',
+  };
 }
 
 /** Returns whether settings pass calls, and not only events, to the hook's script in this data folder. */

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { ADAPTERS } from '../../../adapters/adapters.ts';
 import type { HookFile, SetupFolders } from '../../../adapters/shared/hook.ts';
 import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.ts';
@@ -8,6 +8,9 @@ import { getClientFolder } from '../../../files/client-places.ts';
 export { hasTeamHook } from '../../../adapters/claude/hook.ts';
 export { hasSharedHook, readSettings } from '../../../adapters/shared/hook.ts';
 export type { HookFile, SetupFolders };
+
+// Gemini CLI creates these when it starts. Mandate itself may have written its settings.
+const GEMINI_FILES = ['installation_id', 'projects.json', 'tmp'];
 
 /** Returns the files for a client. The first has the hook that runs wherever the client starts. */
 export function listHookFiles(client: AgentClient, folders: SetupFolders): readonly [HookFile, ...HookFile[]] {
@@ -20,12 +23,23 @@ export function listInstalledClients(home: string, project?: string): readonly A
   return CLIENT_IDS.filter(
     (client) =>
       (client === 'claude' && hasClaudeSettings) ||
-      existsSync(getClientFolder(client, process.env, home)) ||
+      hasOwnFolder(client, home) ||
       findClientProgram(client) !== undefined,
   );
 }
 
-export function findClientProgram(client: AgentClient): string | undefined {
+function hasOwnFolder(client: AgentClient, home: string): boolean {
+  const folder = getClientFolder(client, process.env, home);
+  const isShared = client === 'gemini' && hasAntigravity(dirname(folder));
+  return isShared ? GEMINI_FILES.some((name) => existsSync(join(folder, name))) : existsSync(folder);
+}
+
+/** Antigravity keeps its files in the folder of Gemini CLI, but does not run the hooks there. */
+export function hasAntigravity(home: string): boolean {
+  return ['antigravity', 'antigravity-cli'].some((name) => existsSync(join(home, '.gemini', name)));
+}
+
+export function findClientProgram(client: AgentClient | 'mandate'): string | undefined {
   const names = process.platform === 'win32' ? [`${client}.exe`, `${client}.cmd`] : [client];
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
   return folders.flatMap((folder) => names.map((name) => join(folder, name))).find((file) => existsSync(file));

@@ -11,7 +11,7 @@ import {
   type AgentClient,
   type CodingClient,
 } from '../../../contract/coding-clients.ts';
-import { QUIET_RULES_FOLDER, QUIET_TOOLS } from '../../../judge/hook/quiet-tools.ts';
+import { QUIET_RULES_FOLDER, QUIET_TOOLS, READ_MARKS_FOLDER } from '../../../judge/hook/quiet-tools.ts';
 import { RULES_FILE } from '../../../judge/project.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
@@ -25,7 +25,8 @@ const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
 
 /**
  * Writes the script that the hooks run, and the program that it starts while Mandate is not running. Both are copies,
- * because npx may delete the package. With `hooksMayStartServer`, the first call of an agent starts Mandate in the background.
+ * because npx may delete the package. With `hooksMayStartServer`, a call that needs Mandate
+ * starts it in the background.
  */
 export function installHookFiles(dataFolder: string, hooksMayStartServer: boolean): void {
   const folder = join(dataFolder, HOOK_FOLDER);
@@ -84,6 +85,8 @@ is_quiet() {
       [ -f "$at/${RULES_FILE}" ] && cmp -s "$at/${RULES_FILE}" "$folder/${QUIET_RULES_FOLDER}$at.yaml"
       return
     fi
+    # The restrictions of a file that has vanished stay.
+    [ ! -e "$folder/${READ_MARKS_FOLDER}$at.mark" ] || return 1
     # A worktree has the rules of its main checkout.
     [ ! -f "$at/.git" ] || return 1
     [ -n "$at" ] || return 0
@@ -106,6 +109,8 @@ if [ "$1" = claude ]; then
   foreign=$COPILOT_PROJECT_DIR
   case $message in *'"workspace_roots"'*) foreign=1 ;; esac
 fi
+# Grok Build runs the hooks of Claude Code and Cursor too.
+[ "$1" = grok ] || foreign=$foreign$GROK_HOOK_EVENT
 # With a team's server, the program judges each call.
 team=
 [ ! -f "$folder/${TEAM_KEY_FILE}" ] || team=1
@@ -123,7 +128,13 @@ MESSAGE
   ) || answer=
   case $answer in "mandate "*) answer=\${answer#mandate }; printf %s "\${answer:-$allow}"; exit 0 ;; esac
 elif [ "$2" = event ] && [ ! -f "$folder/${TOLD_FILE}" ]; then
-  exit 0
+  # Without a server, only the end of a session is recorded.
+  case $message in *'"'[Ss]essionEnd'"'* | *'"session.deleted"'* | *'"session_end"'*) ;; *) exit 0 ;; esac
+fi
+# Node would read these certificates at its start, which can take longer than the rest. The program passes them on.
+if [ -z "$team" ] && [ -n "$NODE_EXTRA_CA_CERTS" ]; then
+  export DEFERRED_CA_CERTS="$NODE_EXTRA_CA_CERTS"
+  unset NODE_EXTRA_CA_CERTS
 fi
 node=${quoteForShell(node)}
 [ -x "$node" ] || node=node

@@ -10,6 +10,10 @@ export interface PlannedFile {
   readonly file: string;
   readonly before: string | undefined;
   readonly after: string;
+  /** Set if the change is not worth showing line by line. */
+  readonly isQuiet?: true;
+  /** Set for a person's own file that comes back, which `--undo` must not remove. */
+  readonly isPersons?: true;
 }
 
 /** A file that `init` has written, with what `--undo` needs to restore it exactly. */
@@ -54,7 +58,7 @@ export function saveInstallation(dataFolder: string, { files, projects }: Instal
 export function applyChanges(dataFolder: string, project: string, changes: readonly PlannedFile[]): void {
   const installation = readInstallation(dataFolder);
   const files = { ...installation.files };
-  for (const { file, before, after } of changes) {
+  for (const { file, before, after } of changes.filter(({ isPersons }) => isPersons !== true)) {
     const earlier = files[file];
     // After a second change, the first text is still the one to restore.
     const first = earlier !== undefined && earlier.after === before ? earlier.before : (before ?? null);

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:
 import { basename, dirname, join } from 'node:path';
 import { runGit } from '../../../judge/local-context.ts';
 import { RULES_FILE } from '../../../rules/file.ts';
+import { forgetRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { containsMandateHook } from '../../../judge/hook/folder.ts';
@@ -16,6 +17,7 @@ import {
   type HookFile,
   type SetupFolders,
 } from './client-settings.ts';
+import { listExclusions } from './git-exclude.ts';
 import { readInstallation, saveInstallation, type WrittenFile } from './installation.ts';
 import { saveTeam } from './team.ts';
 
@@ -32,7 +34,7 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   const others = projects.filter((each) => existsSync(each));
   const hookFiles = CLIENT_IDS.flatMap((client) => listHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
-  for (const each of isLeaving ? hookFiles : [...hookFiles, rules]) {
+  for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules])]) {
     const { file, isUsers } = each;
     try {
       if (isUsers && others.length > 0) {
@@ -48,6 +50,7 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
     }
   }
   saveInstallation(dataFolder, { files, projects });
+  if (!isLeaving && !existsSync(rules.file) && existsSync(project)) forgetRules(rules.file, dataFolder);
   // Hooks that remain, such as a team's, keep their server.
   if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
 }

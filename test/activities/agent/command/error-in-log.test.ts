@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { excerptLog } from '../../../../src/activities/agent/command/error-in-log.ts';
+import { excerptLog, removeStackTraces } from '../../../../src/activities/agent/command/error-in-log.ts';
 
 const ORDER = 'The order 1017 is not in the shop';
 
@@ -119,5 +119,32 @@ describe("the error in a program's log", () => {
     }
     // Processor time, since the machine may be busy.
     expect(process.cpuUsage(started).user).toBeLessThan(5_000_000);
+  });
+});
+
+describe('a log without stack traces', () => {
+  const shorten = (runtime: string): string[] =>
+    removeStackTraces(LOGS.find(([name]) => name.startsWith(runtime))?.[1].split('\n') ?? []);
+
+  it.each(['Node, an error', 'Python', 'Java'])('keeps the error and no frame: %s', (runtime) => {
+    expect(shorten(runtime).join(' ')).toContain('is not in the shop');
+    expect(shorten(runtime).filter((line) => /^\s+(?:at |File |code: )|^(?:Traceback|Node\.js|}$)/.test(line))).toEqual(
+      [],
+    );
+  });
+
+  it('keeps the cause of an error, and prose that starts like a frame', () => {
+    const log = [
+      'node:internal/modules/run_main:123',
+      '    triggerUncaughtException(',
+      '    ^',
+      'TypeError: fetch failed',
+      '    at main (file:///app/test.js:5:8) {',
+      '  [cause]: Error: connect ECONNREFUSED',
+      '}',
+      '  at least one test has failed',
+    ];
+
+    expect(removeStackTraces(log)).toEqual([log[3], log[5], log[7]]);
   });
 });

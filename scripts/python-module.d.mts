@@ -1,0 +1,1 @@
+export function mergePythonPackage(folder: string): string;

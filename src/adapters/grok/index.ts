@@ -1,0 +1,2 @@
+export { check } from './check.ts';
+export { hook } from './hook.ts';

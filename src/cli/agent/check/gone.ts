@@ -1,0 +1,48 @@
+import { join, relative } from 'node:path';
+import { listWrappedFiles, type WrappedFile } from '../../../config/mcp/wrapped.ts';
+import { readOptionalText } from '../../../files/read-file.ts';
+import { explainGoneFile } from '../../../judge/hook/faults.ts';
+import { findProjectFolder, readRepository } from '../../../judge/project.ts';
+import { loadHookRules } from '../../../rules/hook-rules.ts';
+import { CLIENT_FORMATS, isUngoverned } from '../../mcp/clients.ts';
+import { readEntries } from '../../mcp/settings-file.ts';
+import type { Outage } from '../../operations/outages.ts';
+
+/** Names the rules file and the wrapped servers that have gone from the project of a folder, as after `git stash`. */
+export function listGone(folder: string, dataFolder: string): readonly Outage[] {
+  const project = findProjectFolder(folder);
+  const { goneFile } = loadHookRules(folder, dataFolder);
+  const main = readRepository(project)?.main;
+  const servers = listWrappedFiles(dataFolder)
+    .filter((wrapped) => wrapped.project === project || wrapped.project === main)
+    .flatMap((wrapped) => listGoneServers(wrapped, project));
+  return [
+    ...(goneFile === undefined ? [] : [{ check: 'rules file', ...explainGoneFile(goneFile) }]),
+    // A worktree may have a record of its own beside that of its main checkout.
+    ...new Map(servers.map((each) => [each.detail, each])).values(),
+  ];
+}
+
+function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage[] {
+  const file = join(project, relative(wrapped.project, wrapped.file));
+  const field = CLIENT_FORMATS.find(({ client }) => client === wrapped.client)?.field ?? '';
+  const entries = tryEntries(file, field);
+  return wrapped.servers.flatMap(({ name }): Outage[] => {
+    const entry = entries.get(name);
+    const check = `server ${name}`;
+    if (entry !== undefined && isUngoverned(entry))
+      return [{ check, detail: `${name} in ${file} is no longer behind Mandate`, todo: 'run: mandate mcp wrap' }];
+    if (wrapped.project !== project || entry !== undefined) return [];
+    const todo = 'bring it back with git, or end all wrapping here with: mandate mcp wrap --undo';
+    return [{ check, detail: `the wrapped server ${name} is gone from ${file}`, todo }];
+  });
+}
+
+function tryEntries(file: string, field: string): ReturnType<typeof readEntries> {
+  try {
+    return readEntries({ file, field }, readOptionalText(file));
+  } catch {
+    // A client finds no servers in such a file either.
+    return new Map();
+  }
+}

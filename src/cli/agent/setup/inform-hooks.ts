@@ -1,0 +1,27 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { getStoreLocation, type Config } from '../../../config/config.ts';
+import { findMissingStorePath } from '../../access/store.ts';
+import { HOOK_FOLDER } from '../hook-server.ts';
+import { saveServerSettings, SETTINGS_FILE } from '../server-settings.ts';
+
+/** Gives new hooks the settings and the stops that they need while Mandate is not running. */
+export async function informHooks(config: Config): Promise<void> {
+  const hookFolder = join(config.dataFolder, HOOK_FOLDER);
+  // A server may have run with another configuration than this shell has.
+  if (!existsSync(join(hookFolder, SETTINGS_FILE))) saveServerSettings(hookFolder, config);
+  // In a project's shell, DATABASE_URL often names the database of that project.
+  const local = { ...config, databaseUrl: undefined };
+  if (findMissingStorePath(local) !== undefined) return;
+  const { openStore } = await import('../../../store/open.ts');
+  const store = await openStore(getStoreLocation(local));
+  try {
+    // The stops of an earlier release hold before its database is migrated.
+    await store.hookCopy.refresh().catch(async () => {
+      await store.migrate();
+      await store.hookCopy.refresh();
+    });
+  } finally {
+    await store.close();
+  }
+}

@@ -1,0 +1,13 @@
+/** Returns `Paid with` for `paidWith` and `paid_with`. Other names stay as they are. */
+export function toLabel(name: string): string {
+  if (!/^[a-z][a-z\d]*(?:_[a-z\d]+|[A-Z][a-z\d]+)*$/.test(name)) return name;
+  const words = name.split(/_|(?=[A-Z])/).map((word) => word.toLowerCase());
+  const text = words.map((word) => (/^(?:id|url|sql|iban)$/.test(word) ? word.toUpperCase() : word)).join(' ');
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Returns `Create payout` and `billing` for `billing/create_payout`. */
+export function labelTool(tool: string): { readonly label: string; readonly server: string | undefined } {
+  const [, server, name = tool] = /^(?:mcp__)?(.+?)(?:__|\/)(.+)$/s.exec(tool) ?? [];
+  return { label: toLabel(name), server };
+}

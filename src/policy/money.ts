@@ -1,0 +1,50 @@
+import type { Json } from '../contract/json.ts';
+
+/** How a tool writes an amount. */
+export interface MoneyUnit {
+  /** An ISO 4217 code, such as EUR. */
+  readonly currency?: string | undefined;
+  /** Whether the amount counts the smallest unit of its currency. */
+  readonly isInCents?: boolean | undefined;
+  /** The least number of decimals to show. Default: those of the currency. */
+  readonly decimals?: number | undefined;
+}
+
+// From ISO 4217. Intl knows the decimals that people use, by which 100 fillér would become 100 forints.
+const CURRENCIES_BY_DECIMALS = new Map([
+  [0, 'BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF'.split(' ')],
+  [3, 'BHD IQD JOD KWD LYD OMR TND'.split(' ')],
+  [4, ['CLF', 'UYW']],
+]);
+
+const DECIMAL = /^(-?)(0|[1-9]\d{0,20})(?:\.(\d{1,18}))?$/;
+
+/** Returns the code of a currency in capitals, or undefined if the value is none. */
+export function readCurrency(value: unknown): string | undefined {
+  return typeof value === 'string' && /^[a-z]{3}$/i.test(value) ? value.toUpperCase() : undefined;
+}
+
+/**
+ * Returns `1,061.50 EUR` for a number, or for a number in a text, and undefined for other values. It never rounds,
+ * because approvers must see the amount that will be paid.
+ */
+export function formatMoney(amount: Json, { currency = '', isInCents, decimals }: MoneyUnit = {}): string | undefined {
+  const text = typeof amount === 'number' || typeof amount === 'string' ? String(amount) : '';
+  const [, sign = '', whole, fraction = ''] = DECIMAL.exec(text) ?? [];
+  if (whole === undefined || (isInCents === true && fraction !== '')) return undefined;
+  const places = decimals ?? [...CURRENCIES_BY_DECIMALS].find(([, codes]) => codes.includes(currency))?.[0] ?? 2;
+  const digits = isInCents === true ? whole.padStart(places + 1, '0') : whole + fraction.padEnd(places, '0');
+  const point = isInCents === true ? digits.length - places : whole.length;
+  const units = BigInt(digits.slice(0, point)).toLocaleString('en');
+  return `${sign}${units}${point < digits.length ? '.' : ''}${digits.slice(point)} ${currency}`.trim();
+}
+
+/** Returns `129.90` for 129.9, and undefined for a whole number, which may count cents. */
+export function completeDecimals(value: Json | undefined): string | undefined {
+  return typeof value === 'number' && !Number.isInteger(value) ? formatMoney(value) : undefined;
+}
+
+/** Returns the same for an argument or a fact that no rule describes, if its name is that of an amount. */
+export function guessMoney(name: string, value: Json | undefined): string | undefined {
+  return /(?:amount|total|price|cost|fee|balance)$/i.test(name) ? completeDecimals(value) : undefined;
+}

@@ -1,0 +1,134 @@
+"""A call, and how it is described to Mandate."""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import inspect
+import threading
+import uuid
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ._activity import refuse_workflow
+from ._arguments import Arguments, apply_edits, copy_arguments
+from ._connection import Connection, Fields
+from ._errors import invalid
+from ._json import encode, to_json
+from ._options import Options, count_required
+from ._task_calls import number_in_task
+
+_MAX_CALL_BYTES = 250_000
+
+
+@dataclasses.dataclass(frozen=True)
+class ModelCall:
+    """One call that a model has made."""
+
+    tool: str
+    """The name in rules and requests."""
+    input: Mapping[str, Any]
+    call_id: str | None = None
+    """The model's id of the call."""
+    runtime: Any = None
+    """The run's context, for the options `session` and `context`."""
+
+
+@dataclasses.dataclass(frozen=True)
+class CallResult:
+    """How a call has ended that has a result."""
+
+    result: Any
+    """The result of an equal call that ran earlier has passed through JSON."""
+    note: str | None = None
+    """What the model must know besides the result: that the call was not repeated, or that an approver edited it."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Call(ModelCall):
+    """A call with all that an adapter knows about it."""
+
+    alias: str | None = None
+    """Another name of the tool, whose restrictions apply too."""
+    thread: object = None
+    """The framework's id of the conversation, which is the default session."""
+    former: ModelCall | None = None
+    """The call as a decorator on the tool's function describes it. Its outcome answers this call too."""
+    to_json: Callable[[Any], Any] = to_json
+    """Returns the arguments as rules and approvers read them."""
+    edit: Callable[[Arguments, Arguments], Arguments] = apply_edits
+    """Returns the arguments with the approvers' edits, and raises if the tool would refuse them."""
+    find_error: Callable[[Any], Exception | None] | None = None
+    """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
+
+
+class Attempt:
+    """One invocation of a tool. Raises CallError if Mandate cannot be asked about it."""
+
+    def __init__(self, options: Options, call: Call, loop: asyncio.AbstractEventLoop | None = None) -> None:
+        refuse_workflow()
+        self.options, self.call, self.loop = options, call, loop
+        self.connection = Connection(options)
+        self.id = uuid.uuid4().hex
+        self.action_id: str | None = None
+        self.cancelled = threading.Event()
+        try:
+            # A program that reuses its list or model must not change a call that has been judged.
+            self.arguments = copy_arguments(call.input)
+            self.body: Fields = {"input": call.to_json(self.arguments)}
+        except (TypeError, RecursionError) as error:
+            advice = "Use only text, numbers, booleans, lists and objects, or name the parameter in govern's ignore."
+            raise invalid(f"the arguments are not JSON ({error}). {advice}") from None
+        self.tool = options.name or call.tool
+        self.body.update(self._describe_former())
+        size = len(encode(self.body))
+        if size > _MAX_CALL_BYTES:
+            advice = "Make it with shorter arguments."
+            raise invalid(f"the call has {size} bytes, and the limit is {_MAX_CALL_BYTES}. {advice}")
+        self.body.update(session=self._find_session(), tool=self.tool, repeatable=options.repeatable)
+        # A tool that the application has named has no other name in the rules.
+        if call.alias and call.alias != self.tool and not options.name:
+            self.body["alias"] = call.alias
+        if (key := self.find_key(self.arguments)) is not None:
+            self.body["key"] = key
+        if not options.watch:
+            self.body.update(store=options.store, timeoutSeconds=options.timeout_seconds)
+        # Some providers put a long signature after the id.
+        self.body["callId"] = (call.call_id or number_in_task(self.tool, self.body["input"]) or self.id)[:200]
+
+    def _describe_former(self) -> Fields:
+        former = self.call.former
+        if former is None or self.options.watch:
+            return {}
+        try:
+            tool, arguments = self.options.name or former.tool, to_json(copy_arguments(former.input))
+        except (TypeError, RecursionError):
+            # The decorator has refused such a call.
+            return {}
+        if arguments != self.body["input"]:
+            return {"formerly": {"tool": tool, "input": arguments}}
+        return {} if tool == self.tool else {"formerly": {"tool": tool}}
+
+    def _find_session(self) -> str:
+        session = self.options.session
+        if callable(session):
+            session = session(*[self.call.runtime][: count_required(session)])
+        elif session is None:
+            session = self.call.thread
+        if not isinstance(session, (str, int, uuid.UUID)):
+            raise invalid("the tool has no session. Tell the user to pass the id of the conversation to govern.")
+        return str(session)
+
+    def find_key(self, arguments: Arguments) -> str | None:
+        """Refuses a key that is missing or differs each time, because the call could run again in another session."""
+        key = self.options.key(copy_arguments(arguments)) if self.options.key else False
+        if key is False:
+            return None
+        is_address = type(key).__str__ is object.__str__ and " at 0x" in repr(key)
+        if key is not None and key != "" and not is_address:
+            return str(key)
+        if inspect.iscoroutine(key):
+            key.close()
+        shown = f"a {type(key).__name__}" if is_address else repr(key)
+        advice = "Check the arguments, or tell the user to correct the option key."
+        raise invalid(f"the key of {self.tool} is {shown}. {advice}")

@@ -1,0 +1,38 @@
+"""The errors of governed calls."""
+
+from __future__ import annotations
+
+import contextlib
+
+
+class CallError(Exception):
+    """A governed call has no result. The message is written for the model."""
+
+    def __init__(self, status: str, message: str, action_id: str | None = None, is_tool_error: bool = False) -> None:
+        super().__init__(status, message, action_id)
+        self.status: str = status
+        self.message: str = message
+        self.action_id: str | None = action_id
+        self.is_tool_error: bool = is_tool_error
+        """Whether the message quotes an error of the tool, from this call or an equal one."""
+
+    def __str__(self) -> str:
+        return self.message
+
+
+class AccessError(CallError):
+    """The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call."""
+
+
+class NothingHappened(Exception):
+    """A tool raises this if it certainly had no effect. After any other error, the outcome is unknown."""
+
+
+def invalid(reason: str, kind: type[CallError] = CallError) -> CallError:
+    return kind("invalid", reason if reason.startswith("Not executed") else f"Not executed: {reason}")
+
+
+def to_text(error: object) -> str:
+    with contextlib.suppress(Exception):
+        return (str(error) or type(error).__name__)[:1000]
+    return type(error).__name__

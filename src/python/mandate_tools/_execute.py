@@ -1,0 +1,206 @@
+"""Executes a call at most once: claim, run, report."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import json
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from ._action_id import running_action
+from ._arguments import Arguments, copy_arguments
+from ._ask import Wait, withdraw
+from ._call import Attempt, Call, CallResult
+from ._connection import Fields, to_action_path
+from ._errors import CallError, to_text
+from ._json import to_json
+from ._options import Options
+from ._stored import from_stored, to_stored
+from ._threads import in_thread, start_thread
+from ._warnings import warn_once
+
+
+def run_once(options: Options, call: Call, execute: Callable[[Arguments], Any]) -> CallResult:
+    execution = _Execution(Attempt(options, call))
+    if execution.begin():
+        try:
+            with running_action(execution.action_id):
+                result = execute(execution.arguments)
+        except BaseException as error:
+            execution.fail(error)
+        else:
+            execution.end(result)
+    if execution.doubt and options.look_up:
+        # A search that fails has found nothing.
+        with contextlib.suppress(Exception):
+            found = options.look_up(copy_arguments(execution.arguments), execution.action_id)
+            if inspect.isawaitable(found):
+                getattr(found, "close", bool)()
+                warn_once("look_up is not used, because it is async and the tool was not called with await.")
+            else:
+                execution.settle(found)
+    return execution.conclude()
+
+
+async def run_once_async(options: Options, call: Call, execute: Callable[[Arguments], Awaitable[Any]]) -> CallResult:
+    execution = _Execution(Attempt(options, call, asyncio.get_running_loop()))
+    if await execution.begin_async():
+        try:
+            with running_action(execution.action_id):
+                result = await execute(execution.arguments)
+        except BaseException as error:
+            await in_thread(execution.fail, error)
+        else:
+            await in_thread(execution.end, result)
+    if execution.doubt and options.look_up:
+        with contextlib.suppress(Exception):
+            found = options.look_up(copy_arguments(execution.arguments), execution.action_id)
+            await in_thread(execution.settle, await found if inspect.isawaitable(found) else found)
+    return execution.conclude()
+
+
+class _Execution:
+    """The steps that a function and a coroutine share. They block."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self.attempt, self.options = attempt, attempt.options
+        self.arguments = attempt.arguments
+        self.action_id = ""
+        self.is_reversible = False
+        self.result: Any = None
+        self.notes: list[str] = []
+        # Set while the outcome is unknown.
+        self.doubt: CallError | None = None
+
+    def begin(self) -> bool:
+        """Returns whether the tool must be executed."""
+        try:
+            answer = Wait(self.attempt).for_claim()
+        except (KeyboardInterrupt, SystemExit):
+            self._withdraw()
+            raise
+        status, self.action_id = answer["status"], answer.get("id", "")
+        if status == "done" and "result" in answer:
+            self.result = from_stored(answer["result"], self.attempt.call.call_id)
+            if not answer["isReplay"]:
+                self.notes.append(f"This call was already executed at {answer['at']} and was not repeated.")
+        elif status == "unknown":
+            self.doubt = CallError(status, answer["message"], self.action_id, is_tool_error=True)
+        elif status != "run":
+            raise CallError(status, answer.get("message", "Not executed."), answer.get("id"), "error" in answer)
+        bad_edit = self._edit(answer["edits"]) if answer.get("edits") else None
+        if status != "run":
+            return False
+        obstacle = self._find_obstacle(answer)
+        if obstacle or bad_edit:
+            # After an obstacle, the approval stays usable.
+            self._report(outcome="failed", error=obstacle or bad_edit, **({"unstarted": True} if obstacle else {}))
+            raise CallError("failed", f"Not executed: {obstacle or bad_edit}", self.action_id)
+        self.is_reversible = answer.get("reversible", False)
+        return True
+
+    async def begin_async(self) -> bool:
+        beginning = start_thread(self.begin)
+
+        def give_back() -> None:
+            """A thread cannot be cancelled, so a claim that it has just got is given back."""
+            if beginning.exception() is None and beginning.result():
+                self._report(outcome="failed", unstarted=True, error="the call was cancelled.")
+            self._withdraw()
+
+        try:
+            return await asyncio.wrap_future(beginning)
+        except asyncio.CancelledError:
+            self.attempt.cancelled.set()
+            start_thread(give_back)
+            if self.options.withdraw_on_abort:
+                # The other thread may wait for its answer until the program has ended.
+                await in_thread(self._withdraw)
+            raise
+
+    def _edit(self, edits: Arguments) -> str | None:
+        """Applies the approvers' edits, or returns why the tool must not get them."""
+        changes = json.dumps(edits, ensure_ascii=False)
+        self.notes.append(f"An approver changed these arguments before the call ran: {changes}.")
+        try:
+            self.arguments = self.attempt.call.edit(self.arguments, edits)
+        except Exception as error:
+            return f"an approver's changes {changes} are invalid: {to_text(error)}."
+        # An edit from order 1 to order 2 would be recorded under the key of order 1, and order 2 could run again.
+        with contextlib.suppress(Exception):
+            if self.attempt.find_key(self.arguments) == self.attempt.body.get("key"):
+                return None
+        advice = f"Make the call again with these arguments: {changes}."
+        return f"an approver changed an argument on which the key depends. {advice}"
+
+    def _find_obstacle(self, answer: Fields) -> str | None:
+        """Returns why a permitted call must not start."""
+        if answer["startWithinMs"] <= 0:
+            return "the permission arrived too late. Make the same call again."
+        # An object that cannot be copied is still shared with the program.
+        with contextlib.suppress(TypeError, RecursionError):
+            if self.attempt.call.to_json(self.attempt.arguments) == self.attempt.body["input"]:
+                return None
+        return "the program changed the arguments after it made the call."
+
+    def _withdraw(self) -> None:
+        attempt = self.attempt
+        if self.options.withdraw_on_abort and attempt.action_id:
+            withdraw(self.options, attempt.action_id, attempt.body["session"], "The run was aborted.")
+
+    def end(self, result: Any) -> None:
+        find_error = self.attempt.call.find_error
+        error = find_error(result) if find_error else None
+        if error is None:
+            self._finish(result)
+        else:
+            self.result = result
+            self._report_error(error)
+
+    def settle(self, found: Any) -> None:
+        if found is not None:
+            self._finish(found)
+
+    def _finish(self, result: Any) -> None:
+        self.result, self.doubt = result, None
+        self._report(outcome="happened", **({"result": result} if self.options.store else {}))
+
+    def _report_error(self, error: BaseException) -> str | None:
+        """Returns how the message of a failure begins, or None if the outcome is unknown."""
+        start = "The tool failed" if self.is_reversible and isinstance(error, Exception) else None
+        if self.options.had_no_effect(error):
+            start = "Not executed"
+        self._report(outcome="failed" if start else "unknown", error=to_text(error))
+        return start
+
+    def fail(self, error: BaseException) -> None:
+        if start := self._report_error(error):
+            raise CallError("failed", f"{start}: {to_text(error)}", self.action_id, is_tool_error=True) from error
+        if not isinstance(error, Exception):
+            raise error
+        message = (
+            f"It is not known whether this call took effect: {to_text(error)} (action {self.action_id}). If the error "
+            "plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in "
+            "another way."
+        )
+        self.doubt = CallError("unknown", message, self.action_id, is_tool_error=True)
+        self.doubt.__cause__ = error
+
+    def conclude(self) -> CallResult:
+        if self.doubt:
+            raise self.doubt
+        return CallResult(self.result, " ".join(self.notes) or None)
+
+    def _report(self, **report: Any) -> None:
+        """Never raises: the caller needs the result even if Mandate is away, and then records an unknown outcome."""
+        path, attempt = to_action_path(self.action_id, "outcome"), self.attempt
+        try:
+            attempt.connection.post(path, {"attempt": attempt.id, **to_json(to_stored(report))})
+        except Exception as error:
+            if isinstance(error, CallError) and error.status == "unreachable":
+                return
+            # The outcome matters more than a result that is too large or no JSON.
+            with contextlib.suppress(CallError):
+                attempt.connection.post(path, {"attempt": attempt.id, "outcome": report["outcome"]})

@@ -1,0 +1,43 @@
+"""Governs a tool of the Claude Agent SDK."""
+
+from __future__ import annotations
+
+import dataclasses
+from typing import Any
+
+from .._arguments import Arguments
+from .._call import Call
+from .._errors import CallError
+from .._execute import run_once_async
+from .._options import Options
+from .._watch import watch_call_async
+from .parsed import find_former_call
+from .results import add_note, explain_refusal, find_own_error, find_returned_error, to_text_part
+from .support import require_members, require_session, require_undecorated
+
+
+def adapt_claude(tool: Any, options: Options) -> Any:
+    require_members(tool, "name handler", "claude-agent-sdk 0.2")
+    require_session(tool.name, options)
+    require_undecorated(tool.name, tool.handler)
+    if options.pause and not options.watch:
+        raise TypeError(f"govern: {tool.name} cannot pause in the Claude Agent SDK. Without pause, its calls wait.")
+
+    def describe(arguments: Arguments) -> Call:
+        alias = getattr(tool.handler, "__name__", None)
+        former = find_former_call(tool.handler, options, (arguments,), {})
+        return Call(tool.name, arguments, alias=alias, former=former, find_error=find_returned_error)
+
+    async def handler(arguments: Arguments) -> Any:
+        if options.watch:
+            return await watch_call_async(options, lambda: describe(arguments), lambda: tool.handler(arguments))
+        try:
+            finished = await run_once_async(options, describe(arguments), tool.handler)
+            return add_note(finished.result, finished.note)
+        except CallError as error:
+            refusal = error
+        if raised := find_own_error(refusal):
+            raise raised
+        return {"content": [to_text_part(explain_refusal(refusal))], "is_error": True}
+
+    return dataclasses.replace(tool, handler=handler)

@@ -1,0 +1,177 @@
+"""Governs a tool of LangChain and LangGraph."""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+import functools
+from collections.abc import Callable
+from contextvars import ContextVar
+from importlib import import_module
+from types import SimpleNamespace
+from typing import Any
+
+from .._arguments import Arguments, get_field_alias
+from .._call import Call, CallResult
+from .._errors import CallError
+from .._execute import run_once, run_once_async
+from .._options import Options
+from .._watch import watch_call, watch_call_async
+from .function import is_run_context
+from .parsed import Parsed, find_former_call, get_judged, has_fixed_default, to_host_call
+from .results import add_note, explain_refusal, find_own_error, find_returned_error
+from .support import require_members, require_undecorated
+
+# The model's arguments and its id of the call, which LangChain passes to `run` and not to `_run`.
+_tool_call: ContextVar[tuple[Any, str | None]] = ContextVar("mandate_tool_call")
+
+
+def adapt_langchain(tool: Any, options: Options) -> Any:
+    """Returns a copy that asks inside `_run`, so that the tool's validation, callbacks and handlers surround it."""
+    require_members(tool, "tool_call_schema _to_args_and_kwargs _injected_args_keys", "langchain-core 1.9")
+    require_undecorated(tool.name, _get_function(tool))
+    if options.pause is True and not options.watch:
+        options = dataclasses.replace(options, pause=import_module("langgraph.types").interrupt)
+    kind: Any = type(tool)
+    tools = import_module("langchain_core.tools")
+
+    def run(self: Any, tool_input: Any, *args: Any, **kwargs: Any) -> Any:
+        token = _tool_call.set((tool_input, kwargs.get("tool_call_id")))
+        try:
+            return kind.run(self, tool_input, *args, **kwargs)
+        finally:
+            _tool_call.reset(token)
+
+    async def arun(self: Any, tool_input: Any, *args: Any, **kwargs: Any) -> Any:
+        token = _tool_call.set((tool_input, kwargs.get("tool_call_id")))
+        try:
+            return await kind.arun(self, tool_input, *args, **kwargs)
+        finally:
+            _tool_call.reset(token)
+
+    # LangChain reads from the signatures of these two what it must pass.
+    @functools.wraps(kind._run)
+    def _run(self: Any, *args: Any, **kwargs: Any) -> Any:
+        call = _LangChainCall(self, options, args, kwargs)
+        if options.watch:
+            return watch_call(options, call.describe, lambda: tool._run(*args, **kwargs))
+        try:
+            return call.answer(run_once(options, call.describe(), call.bind(tool._run)))
+        except CallError as error:
+            refusal = error
+        return call.refuse(refusal)
+
+    @functools.wraps(kind._run if kind._arun is tools.BaseTool._arun else kind._arun)
+    async def _arun(self: Any, *args: Any, **kwargs: Any) -> Any:
+        call = _LangChainCall(self, options, args, kwargs)
+        if options.watch:
+            return await watch_call_async(options, call.describe, lambda: tool._arun(*args, **kwargs))
+        try:
+            return call.answer(await run_once_async(options, call.describe(), call.bind(tool._arun)))
+        except CallError as error:
+            refusal = error
+        return call.refuse(refusal)
+
+    methods = {"__module__": __name__, "run": run, "arun": arun, "_run": _run, "_arun": _arun}
+    # These two would move the whole call of a plain `def` to a thread, whose wait no cancellation ends.
+    if kind.ainvoke in (tools.StructuredTool.ainvoke, tools.Tool.ainvoke):
+        methods["ainvoke"] = tools.BaseTool.ainvoke
+    governed = copy.copy(tool)
+    object.__setattr__(governed, "__class__", type(kind.__name__, (kind,), methods))
+    return governed
+
+
+class _LangChainCall:
+    def __init__(self, tool: Any, options: Options, args: tuple[Any, ...], kwargs: Arguments) -> None:
+        self.tool, self.options, self.args, self.kwargs = tool, options, args, kwargs
+        self.raw, self.call_id = _tool_call.get((kwargs, None))
+        self.is_pair = tool.response_format == "content_and_artifact"
+
+    @functools.cached_property
+    def fields(self) -> Arguments:
+        return {} if isinstance(self.tool.args_schema, dict) else _get_schema_fields(self.tool.get_input_schema())
+
+    @functools.cached_property
+    def injected(self) -> frozenset[str]:
+        """Returns the parameters that LangChain or the application fills in."""
+        shown = _get_schema_fields(self.tool.tool_call_schema) if self.fields else {}
+        raw = self.raw if isinstance(self.raw, dict) else {}
+        added = {
+            name
+            for name, value in self.kwargs.items()
+            if name not in shown and (name not in raw or is_run_context(value))
+        }
+        return frozenset({*added, *self.tool._injected_args_keys, *(self.fields.keys() - shown.keys())})
+
+    @functools.cached_property
+    def first(self) -> Parsed:
+        raw = self.raw if isinstance(self.raw, dict) else {next(iter(self.tool.args), "input"): self.raw}
+        return self._to_parsed(raw, self.args, self.kwargs)
+
+    def _to_parsed(self, raw: Arguments, args: tuple[Any, ...], kwargs: Arguments) -> Parsed:
+        aliases = {name: get_field_alias(name, field) for name, field in self.fields.items() if name not in raw}
+        # A tool with a single input gets it without a name.
+        values = dict(zip((each for each in raw if each not in self.injected), args))
+        for name, value in kwargs.items():
+            shown = aliases.get(name, name)
+            if name not in self.injected and (shown in raw or has_fixed_default(self.fields.get(name))):
+                values[shown] = value
+        return Parsed(raw, values, (args, kwargs), aliases)
+
+    def _parse(self, raw: Arguments) -> Parsed:
+        given = next(iter(raw.values())) if isinstance(self.raw, str) else dict(raw)
+        args, kwargs = self.tool._to_args_and_kwargs(given, self.call_id)
+        return self._to_parsed(raw, args, {**self.kwargs, **kwargs})
+
+    def describe(self) -> Call:
+        config = import_module("langchain_core.runnables").ensure_config()
+        settings = config.get("configurable", {})
+        context = getattr(settings.get("__pregel_runtime"), "context", None)
+        function = _get_function(self.tool)
+        own = {name: value for name, value in self.kwargs.items() if name in self.fields or name in self.first.raw}
+        return to_host_call(
+            self.tool.name,
+            self.first,
+            self._parse,
+            call_id=self.call_id,
+            runtime=SimpleNamespace(config=config, context=context, tool_call_id=self.call_id),
+            thread=settings.get("thread_id"),
+            alias=getattr(function, "__name__", None),
+            former=find_former_call(function, self.options, self.args, own, self.injected),
+            find_error=find_returned_error,
+        )
+
+    def bind(self, method: Callable[..., Any]) -> Callable[[Arguments], Any]:
+        def execute(arguments: Arguments) -> Any:
+            args, kwargs = get_judged(arguments, self.first).given
+            if self.first.given[1] is kwargs:
+                # The program may have reused its objects while the call waited, so the tool gets the judged copies.
+                names = {name: self.first.aliases.get(name, name) for name in kwargs}
+                copies = {name: arguments[shown] for name, shown in names.items() if shown in arguments}
+                kwargs = {**kwargs, **{name: each for name, each in copies.items() if type(each) is type(kwargs[name])}}
+            return method(*args, **kwargs)
+
+        return execute
+
+    def answer(self, finished: CallResult) -> Any:
+        result, note = finished.result, finished.note if self.call_id else None
+        if self.is_pair and isinstance(result, (list, tuple)) and len(result) == 2:
+            return add_note(result[0], note), result[1]
+        return add_note(result, note)
+
+    def refuse(self, error: CallError) -> Any:
+        # A program that calls the tool itself must not mistake a refusal for a result.
+        if (raised := find_own_error(error)) or self.call_id is None:
+            raise raised or error
+        message = import_module("langchain_core.messages").ToolMessage(
+            explain_refusal(error), tool_call_id=self.call_id, name=self.tool.name, status="error"
+        )
+        return (message, None) if self.is_pair else message
+
+
+def _get_function(tool: object) -> Any:
+    return getattr(tool, "func", None) or getattr(tool, "coroutine", None)
+
+
+def _get_schema_fields(schema: object) -> Arguments:
+    return dict(getattr(schema, "model_fields", None) or getattr(schema, "__dict__", {}).get("__fields__", {}))

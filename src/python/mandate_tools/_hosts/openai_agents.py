@@ -1,0 +1,140 @@
+"""Governs a function tool of OpenAI's Agents SDK."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import functools
+import inspect
+import json
+from importlib import import_module
+from typing import Any
+
+from .._arguments import Arguments, get_field_alias
+from .._call import Call
+from .._errors import CallError
+from .._execute import run_once_async
+from .._options import Options
+from .._own_host import is_waiting_async
+from .._watch import watch_call_async
+from .parsed import Parsed, find_former_call, get_judged, read_fields, to_host_call
+from .results import add_note, explain_refusal, find_own_error
+from .support import require_members, require_session, require_undecorated
+
+_OPENAI_AGENTS = "openai-agents 0.28"
+
+
+def adapt_openai(tool: Any, options: Options) -> Any:
+    """Returns a copy that asks inside the SDK's handling of errors, which would hide the outcome from Mandate."""
+    require_members(import_module("agents.tool"), "_FailureHandlingFunctionToolInvoker", _OPENAI_AGENTS)
+    require_session(tool.name, options)
+    governed = copy.copy(tool)
+    handler = governed.on_invoke_tool
+    has_handler = type(handler).__name__ == "_FailureHandlingFunctionToolInvoker"
+    if has_handler:
+        require_members(handler, "_invoke_tool_impl", _OPENAI_AGENTS)
+    adapter = _OpenAiTool(tool, handler._invoke_tool_impl if has_handler else handler, options)
+
+    # The SDK reads the signature and the attributes of this function.
+    @functools.wraps(adapter.invoke)
+    async def invoke(ctx: Any, text: str) -> Any:
+        return await adapter.run(ctx, text)
+
+    if has_handler:
+        governed.on_invoke_tool = copy.copy(handler)
+        governed.on_invoke_tool._invoke_tool_impl = invoke
+    else:
+        governed.on_invoke_tool = invoke
+    if options.pause and not options.watch:
+        # With this, the SDK pauses without asking for each call that leaves out an argument.
+        vars(invoke).pop("__agents_prepare_arguments__", None)
+        governed.needs_approval = adapter.needs_approval
+    return governed
+
+
+class _OpenAiTool:
+    def __init__(self, tool: Any, invoke: Any, options: Options) -> None:
+        self.tool, self.invoke, self.options = tool, invoke, options
+        # Only the closure that `function_tool` has made knows the function and its schema.
+        is_from_function = getattr(invoke, "__qualname__", "").startswith("function_tool.")
+        self.closure: Any = inspect.getclosurevars(inspect.unwrap(invoke)).nonlocals if is_from_function else {}
+        self.schema, self.function = self.closure.get("schema"), self.closure.get("the_func")
+        if is_from_function:
+            require_members(self.schema, "params_pydantic_model to_call_args takes_context", _OPENAI_AGENTS)
+        require_undecorated(tool.name, self.function)
+
+    def parse(self, raw: Arguments) -> Parsed:
+        if not isinstance(raw, dict):
+            raise ValueError("the arguments are no object")
+        if self.schema is None:
+            return Parsed(raw, raw)
+        model = self.schema.params_pydantic_model
+        parsed = model(**copy.deepcopy(raw))
+        aliases = {name: get_field_alias(name, field) for name, field in model.model_fields.items()}
+        return Parsed(raw, read_fields(parsed), parsed, aliases)
+
+    def describe(self, ctx: Any, first: Parsed, call_id: str | None) -> Call:
+        former = None
+        if self.schema is not None:
+            args, kwargs = self.schema.to_call_args(first.given)
+            args = (ctx, *args) if self.schema.takes_context else tuple(args)
+            former = find_former_call(self.function, self.options, args, kwargs)
+        alias = getattr(self.function, "__name__", None)
+        name = getattr(ctx, "tool_name", self.tool.name)
+        return to_host_call(name, first, self.parse, call_id=call_id, runtime=ctx, alias=alias, former=former)
+
+    def read(self, text: str) -> Parsed:
+        try:
+            return self.parse(json.loads(text or "{}"))
+        except ValueError:
+            pass
+        # The SDK's own error has the details that the application wants to see.
+        if prepare := self.closure.get("_prepare_arguments"):
+            prepare(text, self.tool.name)
+        raise import_module("agents").ModelBehaviorError(f"Invalid JSON input for tool {self.tool.name}")
+
+    async def run(self, ctx: Any, text: str) -> Any:
+        call_id = getattr(ctx, "tool_call_id", None)
+        if self.options.watch:
+            return await watch_call_async(
+                self.options, lambda: self.describe(ctx, self.read(text), call_id), lambda: self.invoke(ctx, text)
+            )
+        first = self.read(text)
+
+        async def execute(arguments: Arguments) -> Any:
+            judged = get_judged(arguments, first)
+            if judged is first:
+                return await self.invoke(ctx, text)
+            # The SDK may have parsed the model's arguments already.
+            ctx._function_tool_arguments = None
+            return await self.invoke(ctx, json.dumps(judged.raw))
+
+        has_fixed_shape = getattr(self.tool, "output_json_schema", None) is not None
+        try:
+            finished = await run_once_async(self.options, self.describe(ctx, first, call_id), execute)
+            return finished.result if has_fixed_shape else add_note(finished.result, finished.note)
+        except CallError as error:
+            refusal = error
+        if raised := find_own_error(refusal):
+            raise raised
+        if has_fixed_shape:
+            # The SDK passes on the text of its own errors without checking it against the schema.
+            ctx._function_tool_default_failure_handled = True
+        return explain_refusal(refusal)
+
+    async def needs_approval(self, ctx: Any, raw: Arguments, call_id: str) -> bool:
+        call = None
+        # Invalid arguments are refused when the call is run.
+        with contextlib.suppress(ValueError):
+            call = self.describe(ctx, self.parse(raw), call_id)
+        if call and await is_waiting_async(self.options, call):
+            return True
+        own: Any = self.tool.needs_approval
+        if not callable(own):
+            return own
+        # The SDK asks people if the application's function would judge other arguments than the tool gets.
+        prepare = getattr(self.invoke, "__agents_prepare_arguments__", None)
+        if prepare and not prepare(json.dumps(raw), self.tool.name).unchanged:
+            return True
+        answer = own(ctx, raw, call_id)
+        return bool(await answer if inspect.isawaitable(answer) else answer)

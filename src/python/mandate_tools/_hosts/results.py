@@ -1,0 +1,69 @@
+"""Gives notes, refusals and errors a shape that frameworks accept."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .._errors import CallError, NothingHappened, to_text
+from .._stored import is_output
+
+
+def add_note(result: Any, note: str | None) -> Any:
+    """Puts a note before content such as an image, which a wrapping object would turn into JSON for the model."""
+    if not note:
+        return result
+    if isinstance(result, str):
+        return f"{note}\n\n{result}"
+    if isinstance(result, dict) and _are_parts(result.get("content")):
+        return {**result, "content": [to_text_part(note), *result["content"]]}
+    parts = list(result) if isinstance(result, (list, tuple)) else [result]
+    if _are_parts(parts) and not isinstance(result, dict):
+        return [to_text_part(note), *parts]
+    # The commands and messages of LangGraph must stay what they are.
+    return result if any(map(is_output, parts)) else {"note": note, "result": result}
+
+
+def _are_parts(value: Any) -> bool:
+    return isinstance(value, list) and len(value) > 0 and all(map(_is_part, value))
+
+
+def _is_part(value: Any) -> bool:
+    if isinstance(value, dict):
+        return value.get("type") in ("text", "image", "image_url", "audio", "file", "resource", "resource_link")
+    return is_output(value) and type(value).__name__.startswith("ToolOutput")
+
+
+def to_text_part(text: str) -> dict[str, str]:
+    return {"type": "text", "text": text}
+
+
+def find_returned_error(result: Any) -> Exception | None:
+    """Finds the error in a result of MCP's shape, or a message of LangChain that has the status `error`."""
+    if isinstance(result, dict):
+        if not isinstance(result.get("content"), list) or result.get("is_error", result.get("isError")) is not True:
+            return None
+        texts = [to_text(each.get("text", each) if isinstance(each, dict) else each) for each in result["content"]]
+        return Exception("\n".join(texts) or "the tool returned an error")
+    # The message can also be in a command, or the content of a pair.
+    update = getattr(result, "update", None) if is_output(result) else None
+    messages = update.get("messages") if isinstance(update, dict) else result
+    for each in messages if isinstance(messages, (list, tuple)) else [messages]:
+        if is_output(each) and getattr(each, "status", None) == "error":
+            return Exception(to_text(getattr(each, "content", "")))
+    return None
+
+
+def find_own_error(error: CallError) -> BaseException | None:
+    """Returns the error that the tool has just raised, which the application handles as it does without Mandate."""
+    cause = error.__cause__
+    return cause if error.is_tool_error and not isinstance(cause, NothingHappened) else None
+
+
+def explain_refusal(error: CallError) -> str:
+    """Returns the text for the model. It quotes no error of an earlier call, which the application may have hidden."""
+    if not error.is_tool_error or error.__cause__ is not None:
+        return error.message
+    if error.status != "unknown":
+        return "Not executed: an earlier try of this call has failed. You may make the call again."
+    advice = "It was not repeated. Tell the user, and do not try to do the same in another way."
+    return f"It is not known whether this call took effect earlier (action {error.action_id}). {advice}"

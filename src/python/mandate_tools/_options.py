@@ -1,0 +1,110 @@
+"""The options of `govern`, `run_call` and `must_wait`."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import inspect
+import uuid
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Literal, TypedDict
+
+from ._errors import NothingHappened
+
+
+class GovernOptions(TypedDict, total=False):
+    """How the calls of a tool are governed."""
+
+    session: str | int | uuid.UUID | Callable[[], Any] | Callable[[Any], Any] | None
+    """The conversation or job, or a function of the run's context. Equal calls of one session are one action."""
+    name: str | None
+    """The name in rules and requests, for a single tool. Default: its own."""
+    context: Mapping[str, Any] | Callable[..., Any] | None
+    """Facts for rules and approvers, or a function that returns them: at most 32 KB, within 10 seconds.
+
+    The function gets as many of these as it requires: the arguments, the tool's name, and the run's context.
+    """
+    watch: bool
+    """Executes each call untouched, and only reports it."""
+    wait_seconds: float
+    """How long a call waits for a decision before the model reads "Not executed yet". Default: 300."""
+    pause: bool | Callable[[dict[str, str]], Any] | None
+    """Pauses the framework's run instead of waiting. For a plain function in LangGraph, pass `interrupt`."""
+    withdraw_on_abort: bool
+    """Withdraws the request if the call is cancelled or interrupted while it waits."""
+    key: Callable[[dict[str, Any]], Any] | None
+    """Identifies an action across sessions, from the arguments. It returns False if a call needs no key."""
+    repeatable: bool | Literal["ask"]
+    """Executes an equal call again. With "ask", a person decides."""
+    nothing_happened: Callable[[Any], bool] | type | tuple[type, ...] | None
+    """The classes of errors after which the tool has certainly had no effect, or a test of an error."""
+    look_up: Callable[[dict[str, Any], str], Any] | None
+    """Returns the result of a call whose outcome is unknown, or None if it finds no effect."""
+    store: bool
+    """If False, results stay in this process."""
+    ignore: Iterable[str]
+    """Parameters of a plain function that the model does not fill in."""
+    raises: bool
+    """A plain function raises CallError instead of returning its text, and adds no notes."""
+    timeout_seconds: int
+    """How long the tool may run before its outcome counts as unknown. Default: 60."""
+    retry_seconds: float
+    """How long to keep trying if Mandate does not answer. Default: 20."""
+    url: str | None
+    """Default: MANDATE_URL."""
+    agent_key: str | None
+    """Default: MANDATE_AGENT_KEY."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Options:
+    """`GovernOptions` with their defaults."""
+
+    session: Any = None
+    name: str | None = None
+    context: Any = None
+    watch: bool = False
+    wait_seconds: float = 300
+    pause: Any = None
+    withdraw_on_abort: bool = False
+    key: Callable[[dict[str, Any]], Any] | None = None
+    repeatable: bool | str = False
+    nothing_happened: Any = None
+    look_up: Callable[[dict[str, Any], str], Any] | None = None
+    store: bool = True
+    ignore: Iterable[str] | None = None
+    raises: bool = False
+    timeout_seconds: int = 60
+    retry_seconds: float = 20
+    url: str | None = None
+    agent_key: str | None = dataclasses.field(default=None, repr=False)
+
+    def had_no_effect(self, error: BaseException) -> bool:
+        test = self.nothing_happened
+        if isinstance(error, NothingHappened):
+            return True
+        with contextlib.suppress(Exception):
+            # Only True counts, because any other object would permit a repetition by accident.
+            is_match = isinstance(error, test) if isinstance(test, (type, tuple)) else test(error) is True
+            return is_match and isinstance(error, Exception)
+        return False
+
+
+def read_options(given: Mapping[str, Any]) -> Options:
+    """Refuses an unknown option, because a misspelt `key` would let an action run twice."""
+    names = [each.name for each in dataclasses.fields(Options)]
+    for name in given:
+        if name not in names:
+            raise TypeError(f"govern: the option {name} is unknown. The options: {', '.join(names)}.")
+    ignore = given.get("ignore")
+    ignored = None if ignore is None else (ignore,) if isinstance(ignore, str) else tuple(ignore)
+    return dataclasses.replace(Options(**given), watch=given.get("watch") is True, ignore=ignored)
+
+
+def count_required(function: Callable[..., Any]) -> int:
+    """Returns how many positional arguments a function of the application requires."""
+    # Some built-in functions, such as ContextVar.get, have no signature.
+    with contextlib.suppress(ValueError):
+        parameters = inspect.signature(function).parameters.values()
+        return sum(each.default is each.empty and each.kind <= each.POSITIONAL_OR_KEYWORD for each in parameters)
+    return 0

@@ -1,0 +1,31 @@
+"""Runs blocking work beside an event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import threading
+from collections.abc import Callable
+from contextvars import copy_context
+from typing import Any, TypeVar
+
+_Value = TypeVar("_Value")
+
+
+def start_thread(work: Callable[..., _Value], *args: Any) -> concurrent.futures.Future[_Value]:
+    """Uses a thread of its own, because calls that wait for minutes would use up the threads of the event loop."""
+    future: concurrent.futures.Future[_Value] = concurrent.futures.Future()
+    future.set_running_or_notify_cancel()
+
+    def run() -> None:
+        try:
+            future.set_result(work(*args))
+        except BaseException as error:
+            future.set_exception(error)
+
+    threading.Thread(target=copy_context().run, args=(run,), daemon=True).start()
+    return future
+
+
+async def in_thread(work: Callable[..., _Value], *args: Any) -> _Value:
+    return await asyncio.wrap_future(start_thread(work, *args))

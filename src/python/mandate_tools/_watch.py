@@ -1,0 +1,71 @@
+"""Runs a call as it runs without Mandate, and reports it afterwards."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import uuid
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from ._action_id import running_action
+from ._call import Attempt, Call
+from ._context import LookUp
+from ._errors import to_text
+from ._options import Options
+from ._reports import report_queue, warn_unrecorded
+
+# Facts that are at hand are read before the tool changes them. A slower look-up runs beside the tool.
+_HEAD_START_SECONDS = 0.005
+# After these, LangGraph and Pydantic AI run the tool again, and it is reported then.
+_PAUSES = ("GraphInterrupt", "ApprovalRequired")
+
+
+def watch_call(options: Options, to_call: Callable[[], Call], run: Callable[[], Any]) -> Any:
+    with _Watch(options, to_call, None) as watch:
+        concurrent.futures.wait(watch.pending, _HEAD_START_SECONDS)
+        with running_action(watch.action_id):
+            watch.result = run()
+    return watch.result
+
+
+async def watch_call_async(options: Options, to_call: Callable[[], Call], run: Callable[[], Awaitable[Any]]) -> Any:
+    with _Watch(options, to_call, asyncio.get_running_loop()) as watch:
+        for pending in map(asyncio.wrap_future, watch.pending):
+            await asyncio.wait([pending], timeout=_HEAD_START_SECONDS)
+            # The look-up goes on, but must not call back into a loop that may be closed by then.
+            pending.cancel()
+        with running_action(watch.action_id):
+            watch.result = await run()
+    return watch.result
+
+
+class _Watch:
+    """Nothing that fails here reaches the tool's caller."""
+
+    def __init__(self, options: Options, to_call: Callable[[], Call], loop: asyncio.AbstractEventLoop | None) -> None:
+        self.look_up: LookUp | None = None
+        self.result: Any = None
+        try:
+            self.look_up = LookUp(Attempt(options, to_call(), loop))
+        except Exception as error:
+            warn_unrecorded(error)
+        self.action_id = self.look_up.attempt.id if self.look_up else uuid.uuid4().hex
+        self.pending = [self.look_up.future] if self.look_up and callable(options.context) else []
+
+    def __enter__(self) -> _Watch:
+        return self
+
+    def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        if self.look_up is None or type(error).__name__ in _PAUSES:
+            return
+        attempt, outcome = self.look_up.attempt, {"outcome": "happened"}
+        if error is None and attempt.call.find_error:
+            error = attempt.call.find_error(self.result)
+        if error is not None:
+            had_no_effect = attempt.options.had_no_effect(error)
+            outcome = {"outcome": "failed" if had_no_effect else "unknown", "error": to_text(error)}
+        try:
+            report_queue.add(attempt.connection, {**attempt.body, "attempt": attempt.id, **outcome}, self.look_up)
+        except RuntimeError as cause:
+            warn_unrecorded(cause)

@@ -1,0 +1,179 @@
+"""Runs a governed activity, and the two with which its workflow waits and withdraws the request."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import dataclasses
+import inspect
+import math
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from temporalio import activity
+from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
+from temporalio.worker import ActivityInboundInterceptor, ExecuteActivityInput, Interceptor
+
+from .._activity import HELD, is_final
+from .._arguments import Arguments
+from .._ask import ask_once, withdraw
+from .._call import Attempt
+from .._connection import Connection, Fields
+from .._errors import AccessError, CallError
+from .._execute import run_once_async
+from .._hosts.results import add_note
+from .._threads import in_thread
+from .._watch import watch_call_async
+from ._activity_call import ActivityCall, PluginOptions
+from ._protocol import FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX
+
+# Mandate may need 15 seconds to open a request.
+_ANSWER_SECONDS = 30
+_BENIGN = ApplicationErrorCategory.BENIGN
+
+
+def define_helpers(definition: Any) -> list[Callable[..., Any]]:
+    """Registers the two further activities with the types of the first, so that the SDK decodes the same arguments."""
+
+    def define(suffix: str) -> Callable[..., Any]:
+        async def helper(*_: Any) -> None:
+            """The interceptor does the work, because only it sees the headers."""
+
+        own = dataclasses.replace(definition, name=definition.name + suffix, fn=helper, is_async=True)
+        setattr(helper, "__temporal_activity_definition", own)
+        return helper
+
+    return [define(WAIT_SUFFIX), define(WITHDRAW_SUFFIX)]
+
+
+class GoverningInterceptor(Interceptor):
+    def __init__(self, functions: Mapping[str, Callable[..., Any]], options: PluginOptions) -> None:
+        self.functions, self.options = functions, options
+
+    def intercept_activity(self, next: ActivityInboundInterceptor) -> ActivityInboundInterceptor:
+        return _Inbound(next, self.functions, self.options)
+
+
+class _Inbound(ActivityInboundInterceptor):
+    def __init__(
+        self, next: ActivityInboundInterceptor, functions: Mapping[str, Callable[..., Any]], options: PluginOptions
+    ) -> None:
+        super().__init__(next)
+        self.functions, self.options = functions, options
+
+    async def execute_activity(self, input: ExecuteActivityInput) -> Any:
+        kind = activity.info().activity_type
+        name = kind.removesuffix(WAIT_SUFFIX).removesuffix(WITHDRAW_SUFFIX)
+        if name not in self.functions:
+            return await self.next.execute_activity(input)
+        call = ActivityCall(name, self.functions[name], input.args, input.headers, self.options)
+        if kind != name:
+            return await (_poll_request if kind.endswith(WAIT_SUFFIX) else _withdraw_request)(call)
+        if call.options.watch:
+            return await watch_call_async(call.options, lambda: call.call, lambda: self.next.execute_activity(input))
+        return await self._execute(call, input)
+
+    async def _execute(self, call: ActivityCall, input: ExecuteActivityInput) -> Any:
+        guard = asyncio.create_task(_guard_wait(asyncio.current_task()))
+        raised: list[Exception] = []
+
+        async def run(judged: Arguments) -> Any:
+            guard.cancel()
+            try:
+                return await self.next.execute_activity(dataclasses.replace(input, args=call.to_args(judged)))
+            except Exception as error:
+                raised.append(error)
+                raise
+
+        try:
+            finished = await run_once_async(call.options, call.call, run)
+            return add_note(finished.result, finished.note if self.options.for_model else None)
+        except CallError as error:
+            refusal = error
+        finally:
+            guard.cancel()
+        # The activity's own error keeps its type, so that retry policies and compensations work as before.
+        if raised:
+            raise raised[0]
+        return _refuse(refusal, call, self.options)
+
+
+async def _guard_wait(task: asyncio.Task[Any] | None) -> None:
+    """Sends heartbeats until the activity starts, and ends the wait when the workflow has gone on without it."""
+    info = activity.info()
+    timeout = info.start_to_close_timeout
+    deadline = time.monotonic() + (timeout.total_seconds() if timeout else math.inf)
+    interval = min(1, info.heartbeat_timeout.total_seconds() / 3) if info.heartbeat_timeout else 1
+    # The SDK does not cancel the task of an activity that is not async.
+    while not activity.is_cancelled() and time.monotonic() < deadline:
+        await asyncio.sleep(min(interval, deadline - time.monotonic()))
+        if info.heartbeat_timeout:
+            activity.heartbeat(*info.heartbeat_details)
+    if task is not None:
+        task.cancel()
+
+
+def _refuse(error: CallError, call: ActivityCall, options: PluginOptions) -> str | None:
+    status, message = error.status, error.message
+    if status in HELD:
+        (activity.logger.info if status == "waiting" else activity.logger.warning)("Mandate: %s", message)
+        order = {"callId": call.call_id, "maxPollSeconds": options.max_poll_seconds}
+        # If no workflow waits, the activity's own retry policy does.
+        raise ApplicationError(message, order, type=WAITING_FAILURE, non_retryable=call.can_wait, category=_BENIGN)
+    if options.for_model and is_final(error):
+        return message
+    if status != "done":
+        raise ApplicationError(message, type=FAILURE_PREFIX + status, non_retryable=is_final(error))
+    # A failure would make the workflow compensate, or repeat, what has happened.
+    activity.logger.warning("Mandate: %s", message)
+    return None
+
+
+class _PatientConnection(Connection):
+    def send(self, path: str, data: bytes, timeout: float) -> Fields | None:
+        return super().send(path, data, timeout + _ANSWER_SECONDS)
+
+
+async def _ask(call: ActivityCall) -> tuple[Attempt, Fields]:
+    """Tries once, so that an outage holds no slot."""
+    attempt = Attempt(dataclasses.replace(call.options, retry_seconds=0), call.call, asyncio.get_running_loop())
+    attempt.connection = _PatientConnection(attempt.options)
+    return attempt, await in_thread(ask_once, attempt)
+
+
+async def _poll_request(call: ActivityCall) -> None:
+    """Fails, and so is retried, until the activity can run or has been refused. It claims nothing."""
+    try:
+        attempt, answer = await _ask(call)
+    except Exception as error:
+        if isinstance(error, AccessError) or getattr(error, "status", None) == "unreachable":
+            raise _keep_waiting(str(error)) from None
+        # The activity itself reports any other error.
+        return
+    status, cause = answer["status"], answer["cause"]
+    if status == "unknown" and await _finds_effect(call, attempt.arguments, answer):
+        return
+    lacks_facts = status == "failed" and cause is not None and not call.options.had_no_effect(cause)
+    if status in HELD or lacks_facts:
+        raise _keep_waiting(answer.get("message", ""))
+
+
+async def _finds_effect(call: ActivityCall, arguments: Arguments, answer: Fields) -> bool:
+    # A search that fails has found nothing.
+    with contextlib.suppress(Exception):
+        if call.options.look_up:
+            found = call.options.look_up(call.call.edit(arguments, answer.get("edits", {})), answer["id"])
+            return (await found if inspect.isawaitable(found) else found) is not None
+    return False
+
+
+def _keep_waiting(message: str) -> ApplicationError:
+    return ApplicationError(message, type=WAITING_FAILURE, category=_BENIGN)
+
+
+async def _withdraw_request(call: ActivityCall) -> None:
+    # Stricter rules may have replaced the first request by one with another id.
+    attempt, answer = await _ask(call)
+    if answer["status"] in ("waiting", "ready"):
+        await in_thread(withdraw, call.options, answer["id"], attempt.body["session"], "The workflow was cancelled.")

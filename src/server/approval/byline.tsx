@@ -1,0 +1,60 @@
+import { findProject } from '../../contract/approval/inbox-row.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import type { Clock } from '../frame/clock.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { runPath } from '../run/run-text.ts';
+import { doesMandateExecuteAction, findAgentNamedInRequest } from './request-summary.ts';
+
+interface BylineProps {
+  readonly item: InboxItem;
+  /** The agent that wrote a question, such as a plan. */
+  readonly author: string | undefined;
+  readonly run: RunName | undefined;
+  readonly clock: Clock;
+}
+
+/** Says who asks, where and since when: "Requested by support, 8 min ago." */
+export function Byline({ item, author, run, clock }: BylineProps): Html {
+  const [who, other] = nameRequesters(item, author);
+  const project = findProject(item) ?? run?.project;
+  // The calls of a session are recorded like a run, which has no page.
+  const runId = run !== undefined || readCodingAgentCall(item) === undefined ? item.runId : undefined;
+  return (
+    <>
+      Requested by <b>{escapeMisleadingCharacters(who)}</b>
+      {other !== undefined && <> for {escapeMisleadingCharacters(other)}</>}
+      {project !== undefined && project !== who && (
+        <>
+          {' '}
+          in <b>{escapeMisleadingCharacters(project)}</b>
+        </>
+      )}
+      , {clock.formatAge(item.createdAt)}.
+      {runId !== undefined && (
+        <>
+          {' '}
+          Part of {run?.isTask === true ? '' : 'the run '}
+          <a href={runPath(runId)}>
+            {run?.isTask === true ? 'this task' : escapeMisleadingCharacters(run?.title ?? runId)}
+          </a>
+          .
+        </>
+      )}
+    </>
+  );
+}
+
+/** Returns who asks, and for whom. */
+function nameRequesters(item: InboxItem, author: string | undefined): readonly [string, string?] {
+  const { requester } = item;
+  const call = readCodingAgentCall(item);
+  if (call !== undefined) return [nameAgent(call.client)];
+  if (author !== undefined) return [nameAgent(author), requester];
+  const agent = findAgentNamedInRequest(item);
+  if (agent === undefined) return [requester];
+  // Another program can name any agent, so its request is the requester's own.
+  return doesMandateExecuteAction(item) ? [nameAgent(agent), requester] : [requester, nameAgent(agent)];
+}

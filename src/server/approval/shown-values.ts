@@ -1,0 +1,119 @@
+import type { Json, JsonObject } from '../../contract/json.ts';
+import type { ShowField } from '../../judge/rule-line.ts';
+import { findCurrency, findLink, formatField, readPath, type CallValues } from '../../judge/show.ts';
+import { toLabel } from '../../policy/label.ts';
+import { guessMoney } from '../../policy/money.ts';
+
+/** An argument or a fact, as a row of a request shows it. */
+export interface ShownValue {
+  readonly label: string;
+  /** Such as `input.amount`. A link that is the same for every call has none. */
+  readonly path?: string | undefined;
+  /** Undefined if the call lacks it. */
+  readonly value: Json | undefined;
+  /** The value as money or as a date. */
+  readonly text?: string | undefined;
+  readonly link?: URL | undefined;
+  /** The entry of `show` that names the value. */
+  readonly field?: ShowField;
+}
+
+/** Returns the rows for the arguments of a call: first those that the rule names, then all others. */
+export function listArgumentRows(
+  values: CallValues,
+  show: readonly ShowField[] = [],
+  { zone, editable = [] }: { readonly zone?: string | undefined; readonly editable?: readonly string[] } = {},
+): ShownValue[] {
+  const named = show.filter((field) => !isFact(field)).map((field) => toRow(field, values, zone));
+  const isEditable = (path: string): boolean => editable.includes(path.split('.')[1] ?? '');
+  const shown = named.flatMap(({ path = '', text, field }) => [
+    // An approver edits a whole argument, so one that is only partly shown keeps its own row.
+    ...(path.split('.').length > 2 && isEditable(path) ? [] : [path]),
+    ...(text !== undefined && field && findCurrency(field, values) ? [field.currency ?? ''] : []).filter(
+      (each) => !isEditable(each),
+    ),
+  ]);
+  // An agent could otherwise add an argument `customer` that passes for the rule's row "Customer".
+  const labels = new Set(show.map(({ label }) => label.toLowerCase()));
+  const others = Object.entries(omitPaths(values.input, 'input', shown)).map(([name, value]): ShownValue => {
+    const label = labels.has(toLabel(name).toLowerCase()) ? `input.${name}` : toLabel(name);
+    labels.add(label.toLowerCase());
+    return { label, path: `input.${name}`, value, text: guessMoney(name, value) };
+  });
+  // Tools often have optional arguments, but a missing amount matters.
+  return [...named.filter((row) => !isOmitted(row)), ...others];
+}
+
+function isOmitted({ path, value, field }: ShownValue): boolean {
+  return path !== undefined && value === undefined && field?.format !== 'money';
+}
+
+/** Returns the rows for the facts that the rule names. Without such, for names and the facts that the lines read. */
+export function listFactRows(
+  values: Required<CallValues>,
+  read: readonly string[],
+  show: readonly ShowField[],
+  zone: string | undefined,
+): ShownValue[] {
+  const toPlainRow = (path: string): ShownValue => {
+    const value = readPath(values.context, path);
+    const label = toLabel(path.replaceAll('.', '_'));
+    return { label, path: `context.${path}`, value, text: guessMoney(path, value) };
+  };
+  const named = show.filter(isFact).map((field) => toRow(field, values, zone));
+  const paths = read.filter((path) => path !== '' && !read.some((other) => path.startsWith(`${other}.`)));
+  if (named.length > 0) {
+    // A missing fact is often why the call asks.
+    const missing = paths.map(toPlainRow).filter(({ value }) => value === undefined);
+    return [...named, ...missing.filter(({ path }) => !named.some((row) => row.path === path))];
+  }
+  const names = listNamePaths(values.context).filter((path) => !paths.some((each) => path.startsWith(`${each}.`)));
+  const rows = [...new Set([...names, ...paths])].map(toPlainRow);
+  // A line that compares the order's customer with the signed-in one reads the same id twice.
+  return rows.filter(({ value }, index) => !isId(value) || rows.findIndex((row) => row.value === value) === index);
+}
+
+function isFact({ path = '' }: ShowField): boolean {
+  return path.startsWith('context.');
+}
+
+function toRow(field: ShowField, values: CallValues, zone: string | undefined): ShownValue {
+  const { label, path } = field;
+  const value = path === undefined ? undefined : readPath(values, path);
+  return { label, path, value, text: formatField(field, values, zone), link: findLink(field, values), field };
+}
+
+/** Returns an object without the members at these paths, and without the objects that are empty because of that. */
+function omitPaths(object: JsonObject, at: string, paths: readonly string[]): JsonObject {
+  const members = Object.entries(object).flatMap(([name, value]): [string, Json][] => {
+    const path = `${at}.${name}`;
+    // No path leads to a name with a dot, although it reads like one.
+    if (name.includes('.')) return [[name, value]];
+    if (paths.includes(path)) return [];
+    if (!isObject(value) || Object.keys(value).length === 0 || !paths.some((each) => each.startsWith(`${path}.`)))
+      return [[name, value]];
+    const rest = omitPaths(value, path, paths);
+    return Object.keys(rest).length === 0 ? [] : [[name, rest]];
+  });
+  return Object.fromEntries(members);
+}
+
+const MAX_NAMES = 4;
+
+/** Returns paths such as `customer.name` and `customerName`. */
+function listNamePaths(context: JsonObject): string[] {
+  const members = Object.entries(context).flatMap(([name, value]): (readonly [string, Json])[] =>
+    isObject(value) ? Object.entries(value).map(([inner, member]) => [`${name}.${inner}`, member]) : [[name, value]],
+  );
+  return members
+    .flatMap(([path, value]) => (/name$/i.test(path) && typeof value === 'string' ? path : []))
+    .slice(0, MAX_NAMES);
+}
+
+function isId(value: Json | undefined): boolean {
+  return typeof value === 'string' && /^[a-z]+[_-]\w*\d\w*$/i.test(value);
+}
+
+function isObject(value: Json): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

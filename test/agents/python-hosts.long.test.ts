@@ -1,0 +1,54 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import { mergePythonPackage } from '../../scripts/python-module.mjs';
+import type { JsonObject } from '../../src/contract/json.ts';
+import { CallWorld } from '../support/call-world.ts';
+import { installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../support/python.ts';
+import { until } from '../support/until.ts';
+
+const RULES = `
+approvers: [ana]
+deny:
+  - { tool: erase, because: it is forbidden }
+  - { tool: refund, when: has(input.is_forced) && input.is_forced == true, because: it is forbidden }
+  - { tool: refund, when: has(context.user) && context.user == "eve", because: it is forbidden }
+ask: [{ tool: wire, editable: [amount, account, toAccount] }, { tool: hold }]
+allow: [{ tool: '*' }]
+`;
+
+it("passes the tests of Python's frameworks with the copied file", async () => {
+  const [python, world] = await Promise.all([
+    installPythonPackages(PYTHON_FRAMEWORKS),
+    CallWorld.start({ rules: RULES }),
+  ]);
+  const folder = mkdtempSync(join(tmpdir(), 'mandate-python-'));
+  onTestFinished(() => world.stop().finally(() => rmSync(folder, { recursive: true, force: true })));
+  const release = readFileSync(new URL('../releases/mandate_tools-0.2.0.py.gz', import.meta.url));
+  writeFileSync(join(folder, 'released.py'), gunzipSync(release));
+  writeFileSync(join(folder, 'mandate_tools.py'), mergePythonPackage(join(PYTHON_SOURCE, 'mandate_tools')));
+  const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, PYTHONPATH: folder };
+  const file = fileURLToPath(new URL('frameworks/test_hosts.py', import.meta.url));
+
+  const running = execa(python, [file], { env, reject: false });
+  let isRunning = true;
+  void running.finally(() => (isRunning = false));
+  const decided = new Set<string>();
+  const approveEdits = async (): Promise<boolean> => {
+    for (const { requestId } of await world.client.inbox({ run: 'session/support/edits' })) {
+      if (decided.has(requestId)) continue;
+      const { action } = await world.client.request(requestId);
+      const edits = JSON.parse(action.payload['wanted'] as string) as JsonObject;
+      await world.client.decide(requestId, { by: 'ana', verdict: 'approve', edits });
+      decided.add(requestId);
+    }
+    return !isRunning;
+  };
+  await until('the end of the Python tests', approveEdits, 800);
+
+  expect((await running).stderr).toMatch(/^Ran \d\d tests.*\n\nOK$/m);
+});

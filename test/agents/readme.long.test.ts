@@ -1,0 +1,80 @@
+import { randomUUID } from 'node:crypto';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { compileFunction } from 'node:vm';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { createMandate, loadPipeline } from '../../src/client.ts';
+import { govern } from '../../src/tools.ts';
+import { CallWorld } from '../support/call-world.ts';
+import { until } from '../support/until.ts';
+import { createFrameworkProject } from './support/frameworks.ts';
+import { startModel } from './support/model.ts';
+
+const README = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+const listBlocks = (language: string) =>
+  [...README.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, code = '']) => code);
+const [AGENT = '', RUN = ''] = listBlocks('ts');
+
+let world: CallWorld;
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: listBlocks('yaml')[0] ?? '' });
+});
+afterAll(() => world.stop());
+
+/** Runs a block with the names that it imports, and those that it leaves to the reader. */
+function runBlock(code: string, names: Record<string, unknown>) {
+  const body = `return (async () => {${code.replace(/^import .*$/gm, '')}})();`;
+  return compileFunction(body, Object.keys(names))(...Object.values(names));
+}
+
+it("governs the README's agent as its table says", async () => {
+  const { folder } = await createFrameworkProject();
+  vi.stubEnv('MANDATE_URL', world.url).stubEnv('MANDATE_AGENT_KEY', world.key);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  const load = createRequire(join(folder, 'agent.cjs'));
+  const { generateText, tool, jsonSchema } = load('ai6');
+  const paid: number[] = [];
+  const refund = tool({
+    inputSchema: jsonSchema({ type: 'object' }),
+    execute: ({ amount }: { amount: number }) => `Refund ${paid.push(amount)} is paid.`,
+  });
+
+  async function chat(order: string, amount: number): Promise<string> {
+    const server = await startModel(() => ({ id: randomUUID(), tool: 'refund', input: { order, amount } }));
+    onTestFinished(() => server.close());
+    const provider = load('ai6-openai-compatible').createOpenAICompatible({ name: 'a', baseURL: `${server.url}/v1` });
+    const shop = { findOrder: (id: string) => ({ customer: id === 'A-1' ? 'mia' : 'ben' }) };
+    const names = { govern, generateText, refund, shop, customer: 'mia', chatId: 'chat', prompt: 'Refund.' };
+    const code = AGENT.replace('await generateText', 'return generateText');
+    const { response } = await runBlock(code, { ...names, model: provider('scripted') });
+    return JSON.stringify(response.messages.at(-1));
+  }
+
+  expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
+  expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
+  const large = chat('A-1', 900);
+  const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
+  await world.client.decide(requestId, { by: 'lea', verdict: 'approve', edits: { amount: 600 } });
+  expect(await large).toContain('Refund 2 is paid.');
+  expect(await chat('B-1', 40)).toContain("it is another customer's order");
+  expect(paid).toEqual([40, 600]);
+});
+
+it("completes the README's run after its signal", async () => {
+  const { client, folder } = world.mandate;
+  const gate = { kind: 'gate', name: 'review', approval: { title: 'Release?', approvers: [{ id: 'lea' }] } };
+  writeFileSync(join(folder, 'release.yaml'), JSON.stringify({ name: 'release', stages: [gate] }));
+
+  const runId = await runBlock(`${RUN.replace(/^\/\/ Later.*$/m, 'await later(runId);')}return runId;`, {
+    createMandate,
+    client,
+    loadPipeline: (file: string) => loadPipeline(join(folder, file)),
+    later: (run: string) => until('the request', async () => (await world.client.inbox({ run }))[0]),
+  });
+
+  expect(await world.client.result(runId)).toMatchObject({ status: 'completed' });
+});

@@ -1,0 +1,49 @@
+import { rmSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { HookHome } from './hook-home.ts';
+
+const HOOK = 'shop/.claude/settings.local.json';
+const RULES = 'shop/mandate.rules.yaml';
+const TEXT = 'version: 2\nextends: built-in\ndeny: [make release, read: secret.txt]\n';
+
+it('keeps the rules on after git stash and git clean, shows what has gone, and lets a person remove it', async () => {
+  const home = new HookHome('.claude');
+  const git = (...args: string[]): void => home.git('-C', 'shop', ...args);
+  git('commit', '--quiet', '--allow-empty', '-m', 'one');
+  const excluded = home.read('shop/.git/info/exclude');
+  home.write(RULES, TEXT);
+  await home.init();
+  const read = { session_id: 's1', cwd: home.project, tool_name: 'Read', tool_input: { file_path: 'secret.txt' } };
+
+  git('stash', '--quiet', '-u');
+  git('clean', '-fdq');
+  expect(home.read(RULES)).toBeUndefined();
+  expect(await home.call('make release')).toContain('Denied by rule make release');
+  expect(await home.runHook(HOOK, 'PreToolUse', read)).toContain('Denied by rule');
+  expect(await home.call('mandate init --forget-rules')).toContain('change-guardrails');
+  expect(await home.mandate(['judge', 'make release'])).toContain('Denied');
+
+  git('worktree', 'add', '--quiet', '../fix');
+  expect(await home.mandate(['status'], { cwd: 'fix' })).toMatch(/^under rules +Claude Code/m);
+
+  git('clean', '-fdxq');
+  const status = await home.mandate(['status']);
+  expect(status).toContain(`the hook in ${home.path(HOOK)} is gone`);
+  expect(status).toMatch(/mandate.rules.yaml is gone, so its restrictions stay.*--forget-rules/);
+  expect(await home.doctor()).toMatchObject({
+    'hook claude': expect.stringMatching(/^fail: .* is gone/) as unknown,
+    'rules file': expect.stringMatching(/^warn: .* is gone/) as unknown,
+  });
+
+  await home.init();
+  expect(home.read(RULES)).toBe(TEXT);
+
+  rmSync(home.path(RULES));
+  expect(await home.mandate(['init', '--forget-rules'])).toContain('have ended');
+  expect(await home.call('make release')).toBe('');
+  expect(await home.mandate(['status'])).not.toContain('is gone');
+
+  await home.mandate(['init', '--undo']);
+  expect(home.read('shop/.git/info/exclude')).toBe(excluded);
+  expect(await home.mandate(['status'])).not.toContain('is gone');
+});

@@ -1,0 +1,255 @@
+import { randomUUID } from 'node:crypto';
+import { Client } from '@temporalio/client';
+import type { PayloadCodec } from '@temporalio/common';
+import { describe, expect, it } from 'vitest';
+import { resetPoints } from '../support/resets.ts';
+import { until } from '../support/until.ts';
+import type { Shop } from './shop.ts';
+
+// What the plugin does in each language and with each version of the SDK.
+
+const refund = (amount: number, more = {}): unknown[] => ['refund', { amount, ...more }];
+const saying = (text: string): unknown => expect.stringContaining(text);
+
+/** The codec of the application's third worker. */
+const CODEC: PayloadCodec = {
+  encode: async (payloads) =>
+    payloads.map(({ metadata, data }) => ({
+      metadata: { encoding: Buffer.from('binary/reversed'), inner: metadata?.['encoding'] ?? Buffer.of() },
+      data: data?.toReversed() ?? null,
+    })),
+  decode: async (payloads) =>
+    payloads.map(({ metadata, data }) => ({
+      metadata: { encoding: metadata?.['inner'] ?? Buffer.of() },
+      data: data?.toReversed() ?? null,
+    })),
+};
+
+export function checkActivities(shop: Shop): void {
+  describe.concurrent('an activity', () => {
+    it.for([{}, { isLocal: true }, { continuesAfter: 1 }])('runs each time it is scheduled: %j', async (options) => {
+      const handle = await shop.start([refund(5), refund(5), refund(5)], options);
+
+      expect(await shop.finish(handle)).toEqual([
+        [5, 5, 5],
+        ['5', '5', '5'],
+      ]);
+    });
+
+    it('fails once with a denial or its own error, and keeps a second argument', async () => {
+      const rehearse = ['rehearse', { amount: 5 }, { dryRun: true }];
+      const steps = [refund(9_000), refund(5, { fault: 'declined' }), rehearse, ['tool', { amount: 9_000 }]];
+
+      expect(await shop.finish(await shop.start(steps))).toMatchObject([
+        [
+          { failure: 'Mandate.denied', message: saying('it is too much') },
+          { failure: 'CardDeclined' },
+          'dry run',
+          saying('it is too much'),
+        ],
+        [],
+      ]);
+    });
+
+    it('runs once for a key, in all workflows', async () => {
+      const step = ['keyed', { amount: 5, order: randomUUID() }];
+      const handles = await Promise.all([shop.start([step, step]), shop.start([step])]);
+
+      expect(await Promise.all(handles.map((each) => each.result()))).toEqual([[5, 5], [5]]);
+      expect(handles.flatMap((each) => shop.paidBy(each))).toEqual(['5']);
+    });
+
+    it('is judged with facts, and its retry gets the result that a look-up has found', async () => {
+      const handle = await shop.start([['informed', { amount: 5, fault: 'lost' }]]);
+
+      expect(await shop.finish(handle)).toEqual([['found'], ['5']]);
+    });
+
+    it('that is watched runs against the rules, and is reported', async () => {
+      const handle = await shop.start([['watched', { amount: 9_000 }]]);
+      const query = { from: new Date(0).toISOString(), limit: 200 };
+      const read = async () => (await shop.world.mandate.store.callLog.list(query)).find(({ isWatched }) => isWatched);
+
+      expect(await shop.finish(handle)).toEqual([[9_000], ['9000']]);
+      expect(await until('the report', read)).toMatchObject({ tool: 'watched', verdict: 'deny' });
+    });
+
+    it('waits without a growing history, runs with the edit, and replays', async () => {
+      const handle = await shop.start([refund(250)]);
+      expect(await shop.polled(handle, 2)).toBe(await shop.polled(handle, 4));
+      await shop.approve(handle, { amount: 200 });
+
+      expect(await shop.finish(handle)).toEqual([[200], ['200']]);
+      expect(await shop.replay(handle)).toEqual(['replayed']);
+    });
+
+    it('keeps its arguments if the workflow changes them during the wait', async () => {
+      const handle = await shop.start([refund(250)], { changesArgument: true });
+      await shop.polled(handle, 2);
+      await shop.approve(handle);
+
+      expect(await shop.finish(handle)).toEqual([[250], ['250']]);
+    });
+
+    it('from before the plugin replays with it, also if it has ended together with a timer', async () => {
+      const handle = await shop.startWorkflow('races', [], '-bare');
+      await handle.result();
+
+      expect(await shop.replay(handle)).toEqual(['replayed']);
+    });
+
+    it('fails after a rejection', async () => {
+      const handle = await shop.start([refund(250)]);
+      await shop.world.client.decide(await shop.askedBy(handle), { by: 'ana', verdict: 'reject', reason: 'No.' });
+
+      expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.rejected' }], []]);
+    });
+
+    it('withdraws its request if the workflow is cancelled', async () => {
+      const handle = await shop.start([refund(250)]);
+      const id = await shop.askedBy(handle);
+      await shop.polled(handle, 2);
+      await handle.cancel();
+
+      await expect(handle.result()).rejects.toMatchObject({ cause: { name: 'CancelledFailure' } });
+      await until('the withdrawal', async () => (await shop.world.client.request(id)).status === 'cancelled');
+      expect([shop.paidBy(handle), await shop.replay(handle)]).toEqual([[], ['replayed']]);
+    });
+
+    it('is not repeated after a reset', async () => {
+      const handle = await shop.start([refund(5), refund(250)]);
+      await shop.approve(handle);
+      await handle.result();
+      const { runId } = await shop.client.workflowService.resetWorkflowExecution({
+        namespace: shop.client.options.namespace,
+        workflowExecution: { workflowId: handle.workflowId },
+        workflowTaskFinishEventId: (await resetPoints(handle))[0] as never,
+        requestId: randomUUID(),
+      });
+
+      expect(await shop.finish(shop.client.workflow.getHandle(handle.workflowId, runId))).toEqual([
+        [5, 250],
+        ['5', '250'],
+      ]);
+    });
+
+    it('is governed behind a payload codec', async () => {
+      const client = new Client({ ...shop.client.options, dataConverter: { payloadCodecs: [CODEC] } });
+      const handle = await shop.startWorkflow('calls', [[refund(9_000), refund(250)], {}], '-codec', client);
+      await shop.polled(handle, 2);
+      await shop.approve(handle, { amount: 200 });
+
+      expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.denied' }, 200], ['200']]);
+    });
+
+    it.for([
+      ['is local', { isLocal: true }, ''],
+      ['has a workflow without the plugin', {}, '-bare'],
+    ] as const)('that %s waits through its retries', async ([, options, worker]) => {
+      const handle = await shop.start([refund(9_000), refund(250)], { ...options, queue: shop.taskQueue }, worker);
+      await shop.approve(handle);
+
+      expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.denied' }, 250], ['250']]);
+    });
+
+    it('fails on a worker without the plugin, if the plugin has its function or it asks for its action', async () => {
+      const handle = await shop.start([['tool', { amount: 5 }], refund(5)], { attempts: 1 }, '-bare');
+
+      expect(await shop.finish(handle)).toMatchObject([
+        [{ failure: 'NotFoundError' }, { failure: saying('Error') }],
+        [],
+      ]);
+    });
+
+    it('fails with a wrong key, of which the worker has warned at its start', async () => {
+      await until('the warning', () => shop.output.includes('governed activities will fail'));
+      const handle = await shop.start([['locked', { amount: 5 }]], { attempts: 2 });
+
+      expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.invalid', message: saying('key') }], []]);
+    });
+  });
+}
+
+/** Older SDKs cannot run these. */
+export function checkStandaloneActivities(shop: Shop): void {
+  it('governs an activity without a workflow', async () => {
+    const [denied, approved] = [{ workflowId: randomUUID() }, { workflowId: randomUUID() }];
+    const options = { taskQueue: shop.taskQueue, startToCloseTimeout: 100_000, retry: { maximumInterval: 1_000 } };
+    const execute = (id: string, amount: number) =>
+      shop.client.activity.execute('refund', { ...options, id, args: [{ amount }] });
+
+    await expect(execute(denied.workflowId, 9_000)).rejects.toMatchObject({ cause: { type: 'Mandate.denied' } });
+    const [result] = await Promise.all([execute(approved.workflowId, 250), shop.approve(approved, { amount: 200 })]);
+
+    expect([result, shop.paidBy(approved), shop.paidBy(denied)]).toEqual([200, ['200'], []]);
+  });
+}
+
+/** `activities` call `govern` instead of using the plugin. */
+export function checkGovern(shop: Shop, activities: readonly string[]): void {
+  describe.concurrent('govern', () => {
+    const cases = activities.flatMap((name) => [
+      [name, 'is terminated', 'failed'] as const,
+      [name, 'goes on', '250'] as const,
+    ]);
+
+    it.for(cases)('in %s pays after a wait only if the workflow is open: it %s', async ([name, fate, paid]) => {
+      const handle = await shop.start([[name, { amount: 250 }]]);
+      await shop.askedBy(handle);
+      if (fate === 'is terminated') await handle.terminate();
+      await shop.approve(handle);
+
+      expect(await until('the end of the call', () => shop.paidBy(handle)[0])).toBe(paid);
+    });
+
+    it('in an activity is not retried after a denial or a final error, which keeps its type', async () => {
+      const steps = [{ amount: 9_000 }, { amount: 5, fault: 'declined' }].map((input) => ['governed', input]);
+
+      expect(await shop.finish(await shop.start(steps))).toMatchObject([
+        [{ failure: 'Mandate.denied' }, { failure: 'CardDeclined' }],
+        [],
+      ]);
+    });
+
+    it('in a workflow names the cause', async () => {
+      expect(await (await shop.startWorkflow('callsGovern')).result()).toContain('cannot run in a Temporal workflow');
+    });
+  });
+}
+
+/** These come last, because only the first worker starts again after the kill. */
+export function checkInterruptions(shop: Shop): void {
+  it('waits without a growing history while its agent is paused', async () => {
+    const agent = { scope: 'agent', agent: 'support' } as const;
+    const order = { by: 'ana', reason: 'a drill', time: new Date().toISOString() };
+    await shop.world.mandate.store.pauses.pause(agent, order);
+    const handle = await shop.start([refund(5)]);
+    const lengths = [await shop.polled(handle, 2), await shop.polled(handle, 4)];
+    await shop.world.mandate.store.pauses.resume(agent, order);
+
+    expect([lengths[1], ...(await shop.finish(handle))]).toEqual([lengths[0], [5], ['5']]);
+  });
+
+  it('waits while Mandate is down', async () => {
+    await shop.world.stopServer();
+    const handle = await shop.start([refund(5)], { seconds: 8 });
+    await shop.polled(handle, 2);
+    await shop.world.startServer();
+
+    expect(await shop.finish(handle)).toEqual([[5], ['5']]);
+  });
+
+  it('does not pay again after a kill, and goes on when the outcome is settled', async () => {
+    const handle = await shop.start([refund(5, { fault: 'kill' }), refund(6)], { seconds: 8 });
+    await until('the kill', () => shop.worker.signalCode !== null);
+    shop.startWorker();
+    await shop.polled(handle, 2);
+    const settle = () => shop.world.report(shop.read(handle.workflowId), { outcome: 'happened', result: 5 });
+    await until('the unknown outcome', async () => (await settle()).status === 'recorded');
+
+    expect(await shop.finish(handle)).toEqual([
+      [5, 6],
+      ['5', '6'],
+    ]);
+  });
+}
