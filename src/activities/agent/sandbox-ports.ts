@@ -96,7 +96,7 @@ export function isRelayable(host: string): boolean {
 }
 
 interface PortRelays {
-  /** Shell commands that open the ports inside the sandbox. */
+  /** Shell commands that open the ports inside the sandbox, and wait until they and the proxy listen. */
   readonly script: string;
   close(): void;
 }
@@ -118,18 +118,25 @@ export async function relayPorts(hosts: readonly string[], folder: string): Prom
   await Promise.all(servers.map((server) => once(server, 'listening')));
   const commands = [...ports].map(([port, name]) => {
     const listen = name === '[::1]' ? `TCP6-LISTEN:${port},bind=[::1]` : `TCP4-LISTEN:${port},bind=${bindOf(name)}`;
-    const entry = `:${port.toString(16).toUpperCase().padStart(4, '0')} 0*:0000 0A`;
     // A subshell keeps the relay from being a job of the program.
     return `(cd "$box"; socat -t 60 '${listen},fork,reuseaddr,nodelay,backlog=511' UNIX-CONNECT:port-${port} </dev/null >/dev/null 2>&1 &
-until grep -qs '${entry}' /proc/net/tcp /proc/net/tcp6 || ! kill -0 $! 2>/dev/null; do sleep 0.01; done)\n`;
+${waitForPort(port)})\n`;
   });
+  // The runtime starts its proxy's relays and the program at once, so a quick download would be refused.
+  const waits = process.platform === 'linux' ? PROXY_PORTS.map((port) => `(${waitForPort(port)})\n`) : [];
   return {
-    script: commands.join(''),
+    script: [...commands, ...waits].join(''),
     close() {
       for (const server of servers) server.close();
       for (const socket of open) socket.destroy();
     },
   };
+}
+
+/** Returns shell commands that wait until a port listens. They give up after about ten seconds, in case it never does. */
+function waitForPort(port: number): string {
+  const entry = `:${port.toString(16).toUpperCase().padStart(4, '0')} 0*:0000 0A`;
+  return `tries=0; until grep -qs '${entry}' /proc/net/tcp /proc/net/tcp6 || [ $((tries += 1)) -gt 1000 ]; do sleep 0.01; done`;
 }
 
 function bindOf(name: string): string {

@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -163,15 +172,26 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
     const byProxy = (port: number): string =>
       `auth=\${HTTP_PROXY#*//}; socat -u "PROXY:127.0.0.1:localhost:${port},proxyport=3128,proxyauth=$(printf %s "\${auth%@*}" | sed 's/%3D/=/g')" - 2>/dev/null || echo closed`;
     const ports = [named.port, other.port, own.port];
-    const waitForProxy = 'until grep -qs ":0C38 0*:0000 0A" /proc/net/tcp /proc/net/tcp6; do sleep 0.01; done';
 
-    const { lines, refused } = await run([...ports.map(direct), waitForProxy, ...ports.map(byProxy)].join('\n'), {
+    const { lines, refused } = await run([...ports.map(direct), ...ports.map(byProxy)].join('\n'), {
       hosts: [`localhost:${named.port}`, `localhost:${own.port}`],
       ownHosts: [`127.0.0.1:${own.port}`],
     });
 
     expect(lines).toEqual(['named', 'closed', 'closed', 'named', 'closed', 'closed']);
     expect(refused).toEqual([other, own].map(({ port }) => expect.stringContaining(`:${port}`)));
+  });
+
+  it.runIf(process.platform === 'linux')('finds the proxy listening, also if that starts late', async () => {
+    const home = createFolder();
+    const slow = 'case $1 in TCP-LISTEN:*) sleep 1 ;; esac; PATH=${PATH#*:}; exec socat "$@"';
+    mkdirSync(path.join(home, 'bin'));
+    writeFileSync(path.join(home, 'bin/socat'), `#!/bin/sh\n${slow}\n`, { mode: 0o755 });
+    const script = 'for port in 3128 1080; do socat -u /dev/null TCP:127.0.0.1:$port || exit; done';
+
+    const result = await run(script, { home, env: { PATH: `${home}/bin:${process.env['PATH']}` } });
+
+    expect(result).toMatchObject({ code: 0, stderr: '' });
   });
 
   it('gets NODE_OPTIONS, which do not apply outside', async () => {
