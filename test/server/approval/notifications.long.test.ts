@@ -8,6 +8,15 @@ const TITLES = `navigator.serviceWorker.getRegistration('/assets/notifications.j
   .then((registration) => registration?.active ? registration.getNotifications() : undefined)
   .then((notifications) => notifications?.map(({ title }) => title))`;
 
+// Chromium forgets a notification if the page lists the notifications while that one is being shown.
+const NOTE_SHOWN = `{
+  const { showNotification } = ServiceWorkerRegistration.prototype;
+  ServiceWorkerRegistration.prototype.showNotification = async function (...given) {
+    await showNotification.apply(this, given);
+    window.hasShown = true;
+  };
+}; undefined`;
+
 describe.skipIf(inject('chromium') === '')('notifications of the browser', () => {
   let world: PageInBrowser;
   beforeAll(async () => {
@@ -22,12 +31,13 @@ describe.skipIf(inject('chromium') === '')('notifications of the browser', () =>
     const titles = (): Promise<string[] | undefined> => page.evaluate(TITLES);
     await until('the service worker', titles);
     await page.evaluate("Object.defineProperty(document, 'hidden', { value: true })");
+    await page.evaluate(NOTE_SHOWN);
 
     const mandate = createMandate(world.mandate.client);
     await mandate.ask(aRequest({ approvers: [{ id: 'ben' }] }));
     await mandate.ask(aRequest({ approvers: [{ id: 'ana' }] }));
 
-    await until('the notification', async () => ((await titles()) ?? []).length > 0);
+    await until('the notification', () => page.evaluate('window.hasShown'));
     expect(await titles()).toEqual(['1 request waits for you']);
   });
 });
