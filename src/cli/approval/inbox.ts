@@ -7,6 +7,8 @@ import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { getDueTime } from '../../policy/approval/due-time.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
@@ -23,8 +25,11 @@ import { requestViewText } from './review-text.ts';
 import { formatBlocking, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 import { readWidth } from '../text-width.ts';
+import { formatMoment } from '../times.ts';
+import { fitText } from '../wrap-text.ts';
 
 const MAX_DIFF_ROWS = 2_000;
+const DEFAULT_LIMIT = 50;
 
 interface InboxOptions extends Omit<InboxFilters, 'who' | 'limit'> {
   readonly mine?: boolean;
@@ -49,7 +54,12 @@ export function addInboxCommand(program: Command): void {
         Priority.options,
       ),
     )
-    .option('--limit <count>', 'list at most this many requests, the most urgent first', parseLimitOption, 50)
+    .option(
+      '--limit <count>',
+      'list at most this many requests, the most urgent first',
+      parseLimitOption,
+      DEFAULT_LIMIT,
+    )
     .option('--unknown', 'list actions with an unknown outcome instead of requests')
     .option('--json', 'print one JSON document')
     .addHelpText(
@@ -100,10 +110,23 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
   const parts = [
+    process.stdout.isTTY && (await readCallHeading(reader, item)),
     requestViewText(view, { colors, maxRows, more, width: readWidth() }),
     session && requestSessionText(session, requestId),
   ];
   return parts.filter(Boolean).join('\n\n');
+}
+
+/** Returns the title that a rule has given a call, and how long its agent waits, as the list shows them. */
+async function readCallHeading(reader: Reader, item: InboxItem): Promise<string> {
+  // Requests for which an agent waits come first.
+  const rows = isOpen(item) ? await reader.inbox({ limit: DEFAULT_LIMIT }) : [];
+  const row = rows.find(({ requestId }) => requestId === item.requestId);
+  const lines = [
+    item.context['isTitled'] === true && colors.bold(fitText('', escapeControls(item.title))),
+    row?.waitsUntil !== undefined && fitText('', `The agent waits until ${formatMoment(getDueTime(row))}.`),
+  ];
+  return lines.filter(Boolean).join('\n');
 }
 
 /** Any program can ask about a call, and name a session that does not exist. */

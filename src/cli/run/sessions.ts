@@ -77,5 +77,5 @@ function callsTable(calls: readonly AgentSessionCall[]): string {
 function resultCell(call: AgentSessionCall): Cell {
   if (call.status !== 'pending') return callResultText(call).toLowerCase();
   const { requestId = '' } = call;
-  return { text: `mandate approve ${requestId}`, short: `mandate approve ${shortenId(requestId)}` };
+  return { text: `mandate approve ${requestId}`, short: `waiting (${shortenId(requestId)})` };
 }

@@ -1,13 +1,12 @@
-import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { quoteForShell } from '../../../src/policy/plain-text.ts';
 import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
+import { HAS_TERMINAL, openTerminal } from '../support/narrow-terminal.ts';
 
 const GENEROUS = 'extends: built-in\nallow:\n  - { tool: refund, when: input.amount <= 100 }\n';
 const STRICT = 'extends: built-in\ndeny:\n  - { tool: refund, when: input.amount > 20 }\n';
@@ -100,27 +99,19 @@ it('names the source of each agent in every diagnosis, from any folder', async (
   expect(await json('generous', ...judged, '--agent', 'strict')).toMatchObject({ verdict: 'deny', line: 3 });
 });
 
-// Only the `script` of util-linux has these options.
-it.runIf(spawnSync('script', ['--version']).status === 0)(
-  "shows a terminal only this project's rules, and tables that fit",
-  async () => {
-    const program = [process.execPath, await built()].map(quoteForShell).join(' ');
-    const inTerminal = (args: string): string => {
-      const options = { cwd: join(root, 'generous'), env: environment(), encoding: 'utf8' } as const;
-      return spawnSync('script', ['-qec', `stty cols 80; ${program} ${args}`, '/dev/null'], options).stdout;
-    };
+it.runIf(HAS_TERMINAL)("shows a terminal only this project's rules, and tables that fit", async () => {
+  const inTerminal = await openTerminal(join(root, 'generous'), environment());
 
-    const brief = inTerminal('rules');
-    expect(brief).toContain('input.amount <= 100');
-    expect(brief).toMatch(/other rules: strict\..*mandate rules --all/s);
-    expect(brief).not.toMatch(/input.amount > 20|Approval rules for/);
-    expect(inTerminal('rules --all')).toMatch(/input.amount > 20.*Approval rules for/s);
-    // The paths of the rules files, which are never cut, follow the table.
-    const [table = ''] = inTerminal('keys').split('\r\n\r\n');
-    expect(table).toContain('strict');
-    expect(table.split('\r\n').filter((line) => line.length > 80)).toEqual([]);
-  },
-);
+  const brief = inTerminal('rules');
+  expect(brief).toContain('input.amount <= 100');
+  expect(brief).toMatch(/other rules: strict\..*mandate rules --all/s);
+  expect(brief).not.toMatch(/input.amount > 20|Approval rules for/);
+  expect(inTerminal('rules --all')).toMatch(/input.amount > 20.*Approval rules for/s);
+  // The paths of the rules files, which are never cut, follow the table.
+  const [table = ''] = inTerminal('keys').split('\r\n\r\n');
+  expect(table).toContain('strict');
+  expect(table.split('\r\n').filter((line) => line.length > 80)).toEqual([]);
+});
 
 it("reports a problem while an agent's project has another name", async () => {
   renameSync(join(root, 'strict'), join(root, 'renamed'));

@@ -1,0 +1,14 @@
+import { spawnSync } from 'node:child_process';
+import { quoteForShell } from '../../../src/policy/plain-text.ts';
+import { built } from './built.ts';
+
+// Only the `script` of util-linux has these options.
+export const HAS_TERMINAL = spawnSync('script', ['--version']).status === 0;
+
+/** Returns a function that runs `mandate` in a terminal of 80 columns, and returns what it has printed. */
+export async function openTerminal(cwd: string, env: NodeJS.ProcessEnv): Promise<(args: string) => string> {
+  const program = [process.execPath, await built()].map(quoteForShell).join(' ');
+  return (args) =>
+    spawnSync('script', ['-qec', `stty cols 80; ${program} ${args}`, '/dev/null'], { cwd, env, encoding: 'utf8' })
+      .stdout;
+}
