@@ -8,6 +8,7 @@ allow:
     budget: { sum: input.amount, max: 500, per: 24h }
 ask:
   - tool: refund
+    title: Refund {{ input.amount }} for order {{ input.order }}
     editable: [amount]
     deadline: 4h
     show:
