@@ -154,7 +154,7 @@ function applyEdits(
   if (fixed.length > 0) {
     const allowed = editable.map((field) => JSON.stringify(field)).join(', ') || 'none';
     const given = fixed.map((field) => JSON.stringify(field)).join(', ');
-    return refuseInvalidDecision(`edits: must change editable fields only (${allowed}), given ${given}`);
+    return refuseInvalidDecision(`edits: ${given} cannot be edited; editable fields: ${allowed}`);
   }
   const action = applyEditsToPayload(state.action, edits);
   const digest = digestOf(action);

@@ -434,7 +434,7 @@ describe('an edit', () => {
   it.each([
     ['admission refuses', { url: 'https://other.example/' }, /^edits: the edited action is not allowed: .*url/],
     ['is too large to be reviewed', { body: 'x'.repeat(262_144) }, /at most 262144/],
-    ['is not editable', { kind: 'note' }, /editable fields only \("body", "url"\), given "kind"/],
+    ['is not editable', { kind: 'note' }, /"kind" cannot be edited; editable fields: "body", "url"/],
   ])('is refused whole where its action %s', async (_why, edits, message) => {
     const request = await openOn(store, { action: ACTION, editable: ['body', 'url'] });
 
