@@ -6,6 +6,7 @@ import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.t
 import { aRequest } from '../support/ask.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aRunRequest, DONE } from '../support/pipelines.ts';
+import { until } from '../support/until.ts';
 
 let mandate: Mandate;
 let client: Client;
@@ -15,7 +16,7 @@ beforeAll(async () => {
   const changer = { by: 'root', time: '2026-03-01T09:00:00.000Z' };
   await mandate.store.principals.add({ id: 'ben', kind: 'person', groups: ['owners'], email: null }, changer);
   // Without a worker, nothing is refused before the start.
-  await client.inbox();
+  await until('the worker', () => client.inbox());
 });
 afterAll(() => mandate.stop());
 
