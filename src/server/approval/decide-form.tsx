@@ -203,7 +203,7 @@ export function RejectSheet({ item, viewer }: FormProps): Html {
       <h2 id="reject-title">Reject, because …</h2>
       <RejectWithReasonButtons />
       <label class="field">
-        Or in your own words <textarea name="reason" rows={2} required maxlength={10_000}></textarea>
+        Or in your own words <textarea name="reason" rows={2} required autofocus maxlength={10_000}></textarea>
       </label>
       <p class="small">The requester and the agent see the reason.</p>
       <p class="buttons">

@@ -1,4 +1,4 @@
-// Keys, dates in the reader's time zone, printing and copying. Everything on the pages works without scripts.
+// Menus, dates in the reader's time zone, printing and copying. Everything on the pages works without scripts.
 
 document.cookie = `zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Path=/; SameSite=Strict; Max-Age=31536000`;
 
@@ -40,24 +40,6 @@ async function copyText(text) {
   document.removeEventListener('copy', fill);
   return isCopied;
 }
-
-const TYPING = 'input:not([type=checkbox]), select, textarea';
-addEventListener('keydown', (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches(TYPING)) return;
-  const rows = [...document.querySelectorAll('.row-title a, .batch > summary')];
-  const step = { j: 1, k: -1 }[event.key];
-  const marked = document.querySelector(`[data-key="${CSS.escape(event.key)}"]`);
-  if (event.key === '?') document.querySelector('#keys')?.togglePopover();
-  else if (step && rows.length > 0) {
-    rows[Math.min(Math.max(rows.indexOf(document.activeElement) + step, 0), rows.length - 1)].focus();
-  } else if (!marked) return;
-  else if (event.key === 'a' || event.key === '/') {
-    marked.closest('details')?.setAttribute('open', '');
-    marked.focus();
-  } else marked.click();
-  if (event.key === 'r') document.querySelector('#reject textarea')?.focus();
-  event.preventDefault();
-});
 
 addEventListener('click', ({ target }) => {
   for (const menu of document.querySelectorAll('.menu[open]')) if (!menu.contains(target)) menu.open = false;

@@ -166,6 +166,7 @@ function KeyboardShortcuts(): Html {
     [['r'], 'Reject, with a reason'],
     [['↑', '↓'], 'Select a line of a diff, then comment with Enter'],
     [['/'], 'Search'],
+    [['Esc'], 'Use these keys again after typing other text'],
     [['?'], 'Show this list'],
   ];
   return (

@@ -152,7 +152,7 @@ function RunControls({ run, viewer }: { run: RunView; viewer: Viewer }): Html {
         <input type="hidden" name="form" value={viewer.formToken} />
         <h2 id="end-title">End this run?</h2>
         <label class="field">
-          Reason <textarea name="reason" rows={2} required maxlength={2_000}></textarea>
+          Reason <textarea name="reason" rows={2} required autofocus maxlength={2_000}></textarea>
         </label>
         <p class="small">
           Actions that have already started will finish, and everything else is withdrawn. “Stop agents” also stops the

@@ -8,6 +8,7 @@ import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { actionTitle } from '../record/action-title.ts';
 import { runPath } from './run-text.ts';
@@ -118,6 +119,7 @@ function UnknownOutcomeForm({
       {viewer.isOperator && (
         <form class="finding" method="post" action={`/unknown/${encodeURIComponent(requestId)}`}>
           <input type="hidden" name="form" value={viewer.formToken} />
+          <NoDefaultButton />
           <label class="field">
             How you know <input name="reason" maxlength={200} required value={typed?.reason ?? ''} />
           </label>

@@ -5,6 +5,7 @@ import type { SessionStage, ShownSession } from '../../store/agent/timeline.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, ShowMoreButton, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultBadge } from '../frame/result.tsx';
 import { agentPath } from '../record/agents.tsx';
 import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
@@ -163,6 +164,7 @@ function SessionTrustForm({
   return (
     <form class="card revoke" method="post">
       <input type="hidden" name="form" value={viewer.formToken} />
+      <NoDefaultButton />
       <label class="field">
         Your reason
         <input name="reason" maxlength={200} required autocomplete="off" />

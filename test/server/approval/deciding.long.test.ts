@@ -46,6 +46,55 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
   };
   const approve = (page: Page): Promise<void> => page.getByRole('button', { name: /^Approve/ }).click();
 
+  it('takes the text that is typed after a click on Reject as the reason', async () => {
+    const ana = await newPerson();
+    const id = await ask(ana, { approvers: [{ id: ana }] });
+    const page = await show(id, ana, DESK);
+
+    await page.getByRole('button', { name: /^Reject…/ }).click();
+    await page.keyboard.type('Get a second quote');
+    await page.getByRole('button', { name: 'Reject', exact: true }).click();
+    await page.waitForURL('**/inbox?**');
+
+    expect((await requestOf(id)).votes).toMatchObject([{ verdict: 'reject', reason: 'Get a second quote' }]);
+  });
+
+  it('sends no form for a typed sentence, wherever the focus is', async () => {
+    const ana = await newPerson();
+    const page = await show(await ask(ana, anAgentCall({ approvers: [{ id: ana }] })), ana, DESK);
+    await page.evaluate(
+      "window.sent = 0; addEventListener('submit', (event) => { sent += 1; event.preventDefault(); event.stopPropagation(); }, true)",
+    );
+    const focusInDialog = async (selector: string) => {
+      await page.keyboard.press('r');
+      await page.locator(selector).first().focus();
+    };
+    const places = {
+      page: () => page.evaluate('document.activeElement.blur()'),
+      Approve: () => page.getByRole('button', { name: /^Approve/ }).focus(),
+      option: () => page.getByRole('checkbox').focus(),
+      dialog: () => focusInDialog('#reject'),
+      'common reason': () => focusInDialog('#reject [name=quick]'),
+    };
+
+    for (const [place, focus] of Object.entries(places)) {
+      for (const sentence of ['Get a quote\n', 'a bit much\n', 'ask Lea\n']) {
+        await focus();
+        await page.keyboard.type(sentence);
+        await page.keyboard.press('Escape');
+        expect(await page.evaluate('sent'), `${sentence} at ${place}`).toBe(0);
+      }
+    }
+    await places.dialog();
+    await page.keyboard.type('a\n');
+    await page.keyboard.press('Escape');
+    expect(await page.evaluate('sent')).toBe(0);
+    expect(await page.getByRole('checkbox').isChecked()).toBe(false);
+
+    for (const key of ['a', 'Enter', 'Shift+Tab', 'Tab', 'Space']) await page.keyboard.press(key);
+    expect(await page.evaluate('sent')).toBe(2);
+  });
+
   describe.each(LOOKS)('at %s', (_, look) => {
     it('does not approve the next request with a second tap, or tick its options', async () => {
       const ana = await newPerson();

@@ -76,6 +76,8 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
       const page = await show('/unknown', look);
       const form = page.locator(`form[action="/unknown/${id}"]`);
       await form.getByLabel('How you know').fill('The receiver has it');
+      // It must not choose the first button, which says the opposite.
+      await page.keyboard.press('Enter');
       await form.getByLabel('Link to the result (optional)').fill('https://ana:secret@example.org/');
       await form.getByRole('button', { name: 'The action happened' }).click();
       await page.getByText('must not contain a user name').waitFor();
