@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import { getHomeFolder } from '../files/home.ts';
 import type { AskGit, Context, FileTimes, Repository } from './context.ts';
 import { findProjectFolder, findRepository, readSmallFile } from './project.ts';
@@ -40,12 +40,19 @@ export function toPosixPath(path: string): string {
   return path.replace(/^([A-Za-z]):/, (drive) => drive.toLowerCase()).replaceAll('\\', '/');
 }
 
+/** Linux would look for `c:/Users`, which a command in WSL may name, in the folder of this process. */
+function isOfOtherSystem(path: string): boolean {
+  return /^[a-z]:/.test(path) && !isAbsolute(path);
+}
+
 function findPosixRepository(path: string): Repository | undefined {
+  if (isOfOtherSystem(path)) return undefined;
   const found = findRepository(path);
   return found && { ...found, root: toPosixPath(found.root), main: toPosixPath(found.main) };
 }
 
 function resolveLinks(path: string): string {
+  if (isOfOtherSystem(path)) return path;
   try {
     return toPosixPath(realpathSync.native(path));
   } catch {
@@ -90,7 +97,7 @@ function createGitAsker(): AskGit {
   };
 }
 
-/** Returns the output of git, or undefined if it fails. It blocks, so servers and workers use `activities/git`. */
+/** Returns the output of git, or undefined if it fails. It blocks, so servers and workers use `src/git`. */
 export function runGit(cwd: string, args: readonly string[], timeout?: number): string | undefined {
   try {
     // Loaded on demand, because few calls need it.

@@ -11,6 +11,8 @@ import type { Context } from '../context.ts';
  */
 export type Location = 'machine' | 'home' | 'outside' | 'project' | 'inside' | 'spare' | 'unresolved' | 'nothing';
 
+// A drive of Windows, also as WSL and Cygwin mount it.
+const DRIVE = /^(?:[a-z]:|\/(?:mnt|cygdrive)\/[a-z](?=\/|$))/;
 const SYSTEM =
   /^(?:[a-z]:)?(?:\/(?:\*+|\.\*)?|\/(?:bin|boot|dev|etc|lib\w*|opt|proc|root|run|sbin|srv|sys|usr|var|System|Library|Applications|private|home|Users|mnt|media|Windows|Program Files[^/]*|ProgramData)(?:\/\*+)?)$/i;
 const SYSTEM_FILES = /^(?:\/(?:bin|boot|etc|lib\w*|sbin|usr\/(?!local|src)[^/]+|System)|[a-z]:\/Windows)(?:\/|$)/i;
@@ -38,7 +40,7 @@ export function classifyPath(path: string, scope: Scope, context: Context): Loca
 
 /** Returns whether a path is a folder or lies in it. Windows ignores case. */
 export function isBelow(path: string, folder: string): boolean {
-  const [inner, outer] = /^[a-z]:/.test(folder) ? [path.toLowerCase(), folder.toLowerCase()] : [path, folder];
+  const [inner, outer] = DRIVE.test(folder) ? [path.toLowerCase(), folder.toLowerCase()] : [path, folder];
   return inner === outer || inner.startsWith(`${outer}/`);
 }
 
@@ -79,7 +81,8 @@ function classifyResolvedPath(full: string, context: Context, isElsewhere: boole
   if (!isElsewhere && isBelow(path, home) && TEMPORARY.test(home))
     return MADE_ANEW.test(path.slice(home.length)) ? 'spare' : 'outside';
   if (TEMPORARY.test(path) || MADE_ANEW.test(path)) return 'spare';
-  return SYSTEM.test(path) || (!isElsewhere && SYSTEM_FILES.test(path)) ? 'machine' : 'outside';
+  const withDrive = path.replace(DRIVE, 'c:').replace(/^c:$/, 'c:/');
+  return SYSTEM.test(withDrive) || (!isElsewhere && SYSTEM_FILES.test(withDrive)) ? 'machine' : 'outside';
 }
 
 /** Distinguishes the whole project or its Git history from a part of the project. */

@@ -127,11 +127,13 @@ function listWindowsVariables(home: string): readonly (readonly [string, string]
   });
 }
 
+// How Git Bash, WSL and Cygwin name a drive.
+const DRIVE_AS_FOLDER = /^\/(?:mnt\/|cygdrive\/)?([a-zA-Z])(?=\/|$)/;
+
 /** Joins paths of any system. A Windows path becomes `c:/folder`. */
 export function resolvePath(folder: string, path: string): string {
-  const given = path.replace(/^\/(?:mnt\/|cygdrive\/)?([a-zA-Z])(?=\/|$)/, (found, drive: string) =>
-    found.length > 2 || /^[a-z]:/i.test(folder) ? `${drive.toLowerCase()}:` : found,
-  );
+  // In WSL, /mnt/c is a real folder, and git and the file system know it only by that name.
+  const given = /^[a-z]:/i.test(folder) ? path.replace(DRIVE_AS_FOLDER, '$1:') : path;
   const windows = /^([a-zA-Z]):(?=[\\/]|$)(.*)$/s.exec(given);
   if (windows !== null) {
     const [, drive = '', rest = ''] = windows;
