@@ -16,7 +16,7 @@ export function mergePythonPackage(folder) {
   const take = (text, pattern, keep) => text.replaceAll(pattern, (...found) => (keep(...found), ''));
   const add = (file) => {
     if (bodies.has(file)) return;
-    let text = readFileSync(file, 'utf8').replaceAll('\r\n', '\n').replace(DOCSTRING, '');
+    let text = readSource(file).replace(DOCSTRING, '');
     text = take(text, OWN_IMPORT, (_, dots, module) =>
       add(`${join(dirname(file), '../'.repeat(dots.length - 1), ...module.split('.'))}.py`),
     );
@@ -38,8 +38,12 @@ export function mergePythonPackage(folder) {
   const [future, ...others] = sorted(names.keys()).map(
     (module) => `from ${module} import ${sorted(names.get(module)).join(', ')}\n`,
   );
-  const [docstring] = DOCSTRING.exec(readFileSync(entry, 'utf8'));
+  const [docstring] = DOCSTRING.exec(readSource(entry));
   return [docstring, future, [...sorted(modules), ...others].join(''), ...typeImports, `\n${body}\n`].join('\n');
+}
+
+function readSource(file) {
+  return readFileSync(file, 'utf8').replaceAll('\r\n', '\n');
 }
 
 function isOverload(text, index) {
