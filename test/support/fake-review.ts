@@ -33,7 +33,13 @@ interface ReviewState {
 
 export const PULL_BRANCH = 'fix/cart';
 // `lea` is a private member, and `rob` a member who may only read.
-const ACCESS: Record<string, string> = { gus: 'write', ana: 'admin', lea: 'write', rob: 'read' };
+const ACCESS: Record<string, string> = {
+  gus: 'write',
+  ana: 'admin',
+  lea: 'write',
+  rob: 'read',
+  'merger[bot]': 'write',
+};
 const ASSOCIATIONS: Record<string, string> = { gus: 'MEMBER', ana: 'MEMBER', rob: 'MEMBER' };
 const [EARLY, COMMITTED, LATE] = ['2020-01-01T00:00:00Z', '2020-01-02T00:00:00Z', '2020-01-03T00:00:00Z'];
 
@@ -138,7 +144,7 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
           replyTo === undefined ? { isResolved, comments: { nodes: [{ id: `PRRC_${id}` }] } } : [],
         )
       : state.reviews.map(({ by }) => ({
-          author: { __typename: 'User', login: by },
+          author: { __typename: by.endsWith('[bot]') ? 'Bot' : 'User', login: by.replace('[bot]', '') },
           authorCanPushToRepository: ['admin', 'write'].includes(ACCESS[by] ?? ''),
         }));
     const start = Number(sent.variables.after ?? 0);

@@ -70,6 +70,14 @@ describe('comments', () => {
     expect((await read()).all.match(/Words of \w+/g)).toEqual(['Words of lea']);
   });
 
+  it('does not trust a stranger who has the name of a bot that may push', async () => {
+    const { state, read } = await createPull();
+    state.answers['/permission'] = fault(403, 'Must have push access to view collaborator permission.');
+    state.reviews = ['lea', 'merger[bot]', 'merger'].map((by) => ({ by, body: `Words of ${by}`, state: 'COMMENTED' }));
+
+    expect((await read()).all.match(/Words of \w+/g)).toEqual(['Words of lea']);
+  });
+
   it('counts as open only what no approval or later commit has settled', async () => {
     const { state, read } = await createPull();
     state.comments = [{ by: 'ana', body: 'Old remark', isEarly: true }];

@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Verified } from '../../../src/activities/order/handler.ts';
+import { takeBack } from '../../../src/activities/order/take-back.ts';
 import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
 import { findCall, markUnknown } from '../../../src/calls/report.ts';
 import { ALLOWED_FOR } from '../../../src/contract/agent/agent-call.ts';
@@ -139,6 +141,17 @@ describe('taking an approval back', () => {
 
     expect(await world.client.takeBack({ requestId: id, by: 'ana' })).toMatchObject({ outcome: 'accepted' });
     expect(await world.call(call)).toMatchObject({ status: 'rejected' });
+  });
+
+  it('holds for a next action that is saved just after the order has looked for it', async () => {
+    const { id, call } = await interrupt();
+    expect(await world.call({ ...call, attempt: undefined })).toMatchObject({ status: 'ready' });
+    const { requests, toolCalls } = world.mandate.store;
+    const beforeSaving = { requests, toolCalls: { ...toolCalls, listEqual: async () => [] } };
+    const order = { requestId: id, orderId: randomUUID(), by: 'ana', reason: 'wrong order' } as Verified<'takeBack'>;
+
+    expect(await takeBack(order, beforeSaving)).toMatchObject({ outcome: 'accepted' });
+    await expectNewRequest({ id, call });
   });
 
   it('is too late once the next action has run with the approval', async () => {
