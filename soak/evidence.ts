@@ -1,7 +1,7 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
+import { historyToJSON } from '@temporalio/common/proto-utils';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import type { Environment } from './environment.ts';
 import type { PaymentFacts } from './payment-consistency.ts';

@@ -8,7 +8,7 @@ import {
   type Project,
   type Symbol as TsSymbol,
   type Type,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 
 // Recursive types such as stages would never end.
 const MAX_STEPS = 7;
@@ -26,7 +26,7 @@ export function listTypedMembers(): string[] {
   };
   const api = new API({ cwd: toPath('') });
   try {
-    const [project] = api.updateSnapshot({ openProjects: [toPath('tsconfig.build.json')] }).getProjects();
+    const [project] = api.createSnapshot({ openProjects: [toPath('tsconfig.build.json')] }).getProjects();
     if (project === undefined) throw new Error('TypeScript did not open the project.');
     const members = new Members(project.checker);
     const library = Object.entries(exports).flatMap(([entry, { default: built }]) =>
