@@ -6,7 +6,6 @@ import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.t
 import { aRequest } from '../support/ask.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aRunRequest, DONE } from '../support/pipelines.ts';
-import { until } from '../support/until.ts';
 
 let mandate: Mandate;
 let client: Client;
@@ -16,7 +15,7 @@ beforeAll(async () => {
   const changer = { by: 'root', time: '2026-03-01T09:00:00.000Z' };
   await mandate.store.principals.add({ id: 'ben', kind: 'person', groups: ['owners'], email: null }, changer);
   // Without a worker, nothing is refused before the start.
-  await until('the worker', () => client.inbox());
+  await client.inbox();
 });
 afterAll(() => mandate.stop());
 

@@ -5,12 +5,14 @@ import { Client, Connection } from '@temporalio/client';
 import { IllegalStateError } from '@temporalio/common';
 import { DefaultLogger, NativeConnection, Runtime } from '@temporalio/worker';
 import { readConfig, type Config } from '../../src/config/config.ts';
+import { TASK_QUEUES } from '../../src/contract/ids.ts';
 import { verifyLedger, type Verification } from '../../src/policy/verify-ledger.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
 import { ROLES, type WorkerRole } from '../../src/worker/required-settings.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
 import { describeHost } from '../../src/worker/host.ts';
+import { waitForPoll } from './first-poll.ts';
 import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 const SENT = 'notification.sent';
@@ -27,7 +29,7 @@ export interface Mandate {
   readonly folder: string;
   /** Stops workers of this process, by default all. `work` starts them again. */
   rest(roles?: readonly WorkerRole[]): Promise<void>;
-  /** Starts workers, with other workflows if `bundle` is set. */
+  /** Starts workers, with other workflows if `bundle` is set, and waits until they ask Temporal for work. */
   work(roles?: readonly WorkerRole[], bundle?: string): Promise<void>;
   /** Verifies the whole ledger. */
   verifyLedger(): Promise<Verification>;
@@ -92,6 +94,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
     namespace,
     folder,
     async work(roles = ROLES, codePath = bundle) {
+      const firstPolls: (() => Promise<unknown>)[] = [];
       for (const role of roles.filter((each) => !atWork.has(each))) {
         const [worker] = await createWorkers({
           host: describeHost(process.env, process.cwd()),
@@ -104,12 +107,15 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
           bundle: { codePath },
         });
         if (worker === undefined) continue;
+        const startedAtMs = Date.now();
         const running = worker.run();
+        if (role !== 'mail') firstPolls.push(() => waitForPoll(client, TASK_QUEUES[role], startedAtMs));
         atWork.set(role, () => {
           worker.shutdown();
           return running;
         });
       }
+      for (const wait of firstPolls) await wait();
     },
     async rest(roles = ROLES) {
       await Promise.all(

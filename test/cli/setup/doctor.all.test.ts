@@ -7,7 +7,6 @@ import { checkSetUp } from '../../../src/cli/setup/doctor-checks.ts';
 import { formatFindings } from '../../../src/cli/setup/doctor-text.ts';
 import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { openMandate } from '../../support/open-mandate.ts';
-import { until } from '../../support/until.ts';
 
 let folder: string;
 beforeEach(async () => {
@@ -73,11 +72,7 @@ it('names the roles that no process has, and the missing draft key, with the com
     { roles: ['agents'] },
   );
 
-  // Temporal knows of a worker only after its first poll.
-  const found = await until('the first poll', async () => {
-    const findings = await findingsOf({ TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: 'default' });
-    return findings['role agents']?.status === 'ok' && findings;
-  });
+  const found = await findingsOf({ TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: 'default' });
   const withKey = await findingsOf({ TEMPORAL_ADDRESS: address, MANDATE_DRAFT_KEYS: `first:${'ab'.repeat(32)}` });
   await there.stop();
 
