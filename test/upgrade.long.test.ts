@@ -3,6 +3,7 @@ import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { createMandate } from '../src/client.ts';
+import { castVote } from './support/cast-vote.ts';
 import { startMandate, type Mandate } from './support/mandate.ts';
 import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
@@ -48,7 +49,11 @@ it('a task that waits for its review under the last release gets another round, 
 
   await mandate.rest();
   await mandate.work(undefined, inject('workflowBundle'));
-  await createMandate(mandate.client).decide(requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: 3' });
+  await castVote(createMandate(mandate.client), requestId, {
+    by: 'ana',
+    verdict: 'reject',
+    reason: 'Request changes: 3',
+  });
   await task.decideNext();
 
   expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '3']);

@@ -8,6 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { mergePythonPackage } from '../../scripts/python-module.mjs';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../support/python.ts';
 import { until } from '../support/until.ts';
 
@@ -43,7 +44,7 @@ it("passes the tests of Python's frameworks with the copied file", async () => {
       if (decided.has(requestId)) continue;
       const { action } = await world.client.request(requestId);
       const edits = JSON.parse(action.payload['wanted'] as string) as JsonObject;
-      await world.client.decide(requestId, { by: 'ana', verdict: 'approve', edits });
+      await castVote(world.client, requestId, { by: 'ana', verdict: 'approve', edits });
       decided.add(requestId);
     }
     return !isRunning;

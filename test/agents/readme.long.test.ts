@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { createMandate, loadPipeline } from '../../src/client.ts';
 import { govern } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 import { createFrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
@@ -58,7 +59,7 @@ it("governs the README's agent as its table says", async () => {
   expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
   const large = chat('A-1', 900);
   const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
-  await world.client.decide(requestId, { by: 'lea', verdict: 'approve', edits: { amount: 600 } });
+  await castVote(world.client, requestId, { by: 'lea', verdict: 'approve', edits: { amount: 600 } });
   expect(await large).toContain('Refund 2 is paid.');
   expect(await chat('B-1', 40)).toContain("it is another customer's order");
   expect(paid).toEqual([40, 600]);

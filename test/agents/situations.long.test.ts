@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { installPythonPackages, PYTHON_FRAMEWORKS } from '../support/python.ts';
 import { until } from '../support/until.ts';
 import { startServer } from '../tools/support.ts';
@@ -78,7 +79,7 @@ function findRequest({ session }: Planned): Promise<string> {
 async function decide(situation: Planned): Promise<void> {
   const id = await findRequest(situation);
   const edits = situation.person === 'edits' ? { edits: { amount: 200 } } : {};
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', ...edits });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', ...edits });
   await until('the approval', async () => (await world.client.request(id)).status === 'approved');
 }
 

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { openWorkplace } from './support/workplace.ts';
@@ -18,7 +19,7 @@ it.runIf(program !== undefined)("lets Claude Code ask through its team's Mandate
   writeFileSync(join(laptop.project, 'release.sh'), '#!/bin/sh\necho "$@" >> done.txt\n', { mode: 0o700 });
   const approve = async (): Promise<void> => {
     const { requestId } = await until('the request', async () => (await team.client.inbox())[0], 240);
-    await team.client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(team.client, requestId, { by: 'ana', verdict: 'approve' });
   };
 
   const [told] = await Promise.all([

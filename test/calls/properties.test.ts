@@ -34,10 +34,10 @@ import { getArguments, type CallRequest } from '../../src/policy/call/call-reque
 import { adoptDecision } from '../../src/server/agent-calls/team-call.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
-const seed = 40_417;
 const ENTRANCES = ['framework', 'mcp', 'mcp with applied rules', 'hook', 'team hook'] as const;
 type EntranceName = (typeof ENTRANCES)[number];
 const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'cart', isDirty: false };
@@ -231,7 +231,7 @@ it.each(ENTRANCES)(
       expect(await judge(toRules([{ ...added, verdict: 'ask' }, ...lines]))).toBeLessThanOrEqual(isDenied ? 1 : 3);
       expect(await judge(rules, { [`tool:${added.tool}`]: {} })).toBe(isNamed ? Math.min(before, 1) : before);
     });
-    await fc.assert(property, { seed, numRuns: 100 });
+    await fc.assert(property, { numRuns: 100 });
   },
 );
 
@@ -260,7 +260,7 @@ it('applied rules keep each restriction of both files', async () => {
       );
     }
   });
-  await fc.assert(property, { seed, numRuns: 250 });
+  await fc.assert(property, { numRuns: 250 });
 });
 
 const RESTRICTIONS = ['deny line', 'pause of the tool', 'pause of the agent', 'limit', 'approval rule'] as const;
@@ -304,7 +304,7 @@ it.each(['framework', 'mcp', 'mcp with applied rules'] as const)(
     const examples = RESTRICTIONS.map((restriction): [typeof cases extends fc.Arbitrary<infer Case> ? Case : never] => [
       { lines: [], restriction, tool: 'pay', amount: 10, isApproved: true },
     ]);
-    await fc.assert(property, { seed, examples, numRuns: 10 });
+    await fc.assert(property, { examples, numRuns: 10 });
   },
 );
 
@@ -366,7 +366,7 @@ it.each(['hook', 'team hook'] as const)(
       },
     );
     const examples = restrictions.map((each): [typeof each, '', boolean] => [each, '', false]);
-    await fc.assert(property, { seed, examples, numRuns: examples.length + 3, endOnFailure: true });
+    await fc.assert(property, { examples, numRuns: examples.length + 3, endOnFailure: true });
   },
 );
 
@@ -376,7 +376,7 @@ it.each(['limit', 'approval rule'])('a new %s holds a call that was approved for
   const client = createMandate(deps.client);
   Object.assign(served, deps);
   const [, id = ''] = /request (\S+)/.exec(await send()) ?? [];
-  await client.decide(id, { by: 'ana', verdict: 'approve', edits: { allowed_for: 'claude/s' } });
+  await castVote(client, id, { by: 'ana', verdict: 'approve', edits: { allowed_for: 'claude/s' } });
   await until('the approval', async () => (await client.draft(id)).status === 'approved');
   expect(await send()).toBe('');
   if (restriction === 'limit') served.limits = coolDown('Bash');
@@ -486,7 +486,7 @@ it('no sequence of steps claims an action twice, or repeats a call that may have
       if (state?.draft?.edited !== undefined) seen.edited += 1;
     }
   });
-  await fc.assert(property, { seed, numRuns: 24, endOnFailure: true });
+  await fc.assert(property, { numRuns: 24, endOnFailure: true });
   expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
 });
 
@@ -590,6 +590,6 @@ it('sessions that share a key run it once, with the recorded arguments, and read
   const byKim = (...list: KeyEvent['do'][]): KeyEvent[] => list.map((each) => ({ do: each, caller: 0 }));
   const story = byKim('call', 'withdraw', 'call', 'edit', 'call', 'call', 'happened');
   const byOthers = [1, 1, 2].map((caller): KeyEvent => ({ do: 'call', caller }));
-  await fc.assert(property, { seed, examples: [['ana', [...story, ...byOthers]]], numRuns: 20, endOnFailure: true });
+  await fc.assert(property, { examples: [['ana', [...story, ...byOthers]]], numRuns: 20, endOnFailure: true });
   expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
 });

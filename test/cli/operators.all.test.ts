@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
@@ -166,7 +167,7 @@ it('lists a run that an overdue request pauses, with the command to show the req
   await until('the pause', async () => (await client.show(runId)).status === 'paused');
 
   const listed = await cli.run(['paused']);
-  await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
   await client.result(runId);
 
   expect(listed.stdout).toMatch(

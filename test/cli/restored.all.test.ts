@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { backUp } from '../support/backup.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { aDispatch, becomes, startDispatch } from '../support/dispatches.ts';
 import { hardening } from '../support/hardening.ts';
 import { aMandate, grantIn } from '../support/mandates.ts';
@@ -39,7 +40,7 @@ async function completeRun(): Promise<{ readonly runId: string; readonly request
   const client = createMandate(mandate.client);
   const { runId } = await client.start(aRunRequest([aGate()]));
   const requestId = await until('the request', async () => (await client.inbox({ run: runId }))[0]?.requestId);
-  await client.decide(requestId, { by: 'ana', verdict: 'approve', reason: 'read it' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve', reason: 'read it' });
   await client.result(runId);
   return { runId, requestId };
 }

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { execa, type ResultPromise } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, type InboxRow, type Mandate as MandateClient } from '../../src/client.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 import { built } from '../cli/support/built.ts';
@@ -60,7 +61,7 @@ describe('the workflow of another program', () => {
     const refund = script('refund.mjs', 'order-1', '120');
     const { requestId } = await requestAbout('order-1');
 
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect(await outcomeOf(refund)).toMatchObject({ paid: true, status: 'approved', decisions: [{ by: 'ana' }] });
     expect(await book()).toMatch(/^order-1 120$/m);
@@ -70,8 +71,8 @@ describe('the workflow of another program', () => {
     const refund = script('refund.mjs', 'order-2', '900');
     const { requestId, needs } = await requestAbout('order-2');
 
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
-    await client.decide(requestId, { by: 'ben', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ben', verdict: 'approve' });
 
     expect(needs).toEqual({ approvals: 2 });
     expect(await outcomeOf(refund)).toMatchObject({ paid: true, decisions: [{ by: 'ana' }, { by: 'ben' }] });
@@ -81,7 +82,7 @@ describe('the workflow of another program', () => {
     const refund = script('refund.mjs', 'order-3', '120');
     const { requestId } = await requestAbout('order-3');
 
-    await client.decide(requestId, { by: 'ben', verdict: 'reject', reason: 'paid back already' });
+    await castVote(client, requestId, { by: 'ben', verdict: 'reject', reason: 'paid back already' });
 
     expect(await outcomeOf(refund)).toMatchObject({ paid: false, status: 'rejected' });
     expect(await book()).not.toMatch(/order-3/);
@@ -111,7 +112,7 @@ it('a program without a workflow can ask through the client', async () => {
   const asking = script('ask.mjs', 'order-6', '120');
   const { requestId } = await requestAbout('order-6');
 
-  await client.decide(requestId, { by: 'ben', verdict: 'approve' });
+  await castVote(client, requestId, { by: 'ben', verdict: 'approve' });
 
   expect(await outcomeOf(asking)).toMatchObject({ requestId, status: 'approved', decisions: [{ by: 'ben' }] });
 });

@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import { createMandate, type RunReport, type RunRequest } from '../../src/client.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { built } from '../cli/support/built.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
@@ -33,7 +34,7 @@ async function decideOnce(runId: string, decision: 'approve' | 'reject'): Promis
     return view.waitingForRequests[0];
   });
   const { digest } = await client.request(requestId);
-  await client.decide(requestId, { by: 'gus', verdict: decision, digest, reason: 'looked at it' });
+  await castVote(client, requestId, { by: 'gus', verdict: decision, digest, reason: 'looked at it' });
   return client.result(runId);
 }
 

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { pullRequestEvent } from '../support/github-events.ts';
 import { startGithubWorld, type GithubWorld } from '../support/github-world.ts';
 import { until } from '../support/until.ts';
@@ -68,7 +69,7 @@ it('reviews a pull request, asks a person, and unblocks the merge', async () => 
   await until('the first status', () => statesOf(runId).length === 1);
   expect(statesOf(runId)).toEqual(['pending']);
 
-  await world.library.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(world.library, requestId, { by: 'ana', verdict: 'approve' });
 
   await until('the last status', () => statesOf(runId).length === 2);
   expect(statesOf(runId)).toEqual(['pending', 'success']);

@@ -4,6 +4,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/support/', import.meta.url));
@@ -40,7 +41,7 @@ it("enforces the guide's rules, goes on chatting, and acts after the approval", 
   await until('the last answer', () => printed.includes('being packed'));
   expect(printed).toContain('A colleague will check this.');
   expect(listCancelled(printed)).toEqual(['A-1']);
-  await world.client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
   const { stdout } = await running;
 
   expect(listCancelled(stdout)).toEqual(['A-1', 'A-3']);

@@ -7,6 +7,7 @@ import { createMandate } from '../../src/client.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { openCli } from '../cli/support/mandate-cli.ts';
 import { aRequest, ask } from '../support/ask.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { withDev } from '../support/dev-session.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { startReceiver } from '../support/receiver.ts';
@@ -46,7 +47,7 @@ it("keeps content out of Temporal's database, while keys are replaced and lost",
       const { requestId: id } = await until('a request', async () =>
         (await mandate.inbox()).find((each) => !decided.includes(each.requestId)),
       );
-      await mandate.decide(id, { verdict: 'approve', by: 'ana', reason: SECRET });
+      await castVote(mandate, id, { verdict: 'approve', by: 'ana', reason: SECRET });
       decided.push(id);
     }
     const report = await mandate.result(run.runId);

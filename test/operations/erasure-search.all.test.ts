@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { getMcpPath, saveJson } from '../../src/config/mcp/files.ts';
 import type { CallOutcome, ToolCallInput } from '../../src/contract/call/call.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../support/databases.ts';
 import { findColumns, findFiles, pruneContent } from '../support/erasure.ts';
 import { McpCalls } from '../support/mcp-calls.ts';
@@ -96,8 +97,8 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     async 'an approval with an edit'(marker) {
       const [call, edits] = [{ ...aCall('refund', `${marker} 1`), context: { marker } }, { to: marker }];
       const id = await ask(call);
-      await world.client.decide(id, { ...ANA, verdict: 'approve', reason: marker, edits: { to: `${marker}!` } });
-      await world.client.decide(id, { by: 'eve', verdict: 'approve', reason: marker, edits });
+      await castVote(world.client, id, { ...ANA, verdict: 'approve', reason: marker, edits: { to: `${marker}!` } });
+      await castVote(world.client, id, { by: 'eve', verdict: 'approve', reason: marker, edits });
       await accept(world.client.decide(id, { ...ANA, verdict: 'approve', reason: marker, edits }));
       await execute({ ...call, edits });
     },

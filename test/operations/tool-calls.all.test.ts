@@ -5,6 +5,7 @@ import { openDatabase } from '../../src/store/open.ts';
 import { holdOpenWork } from '../../src/store/operations/hold-open-work.ts';
 import { prune } from '../../src/worker/retention/prune.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 
 const RULES = 'allow: [{ tool: search }, { tool: mail, budget: { max: 10, per: 30d } }]';
 const SECRET = 'private-words';
@@ -60,7 +61,7 @@ it('runs a call that was open in a restored backup only after a confirmation', a
   const { store, folder } = world.mandate;
   const call = { session: 'held', tool: 'refund', input: {}, callId: 'one', waitSeconds: 0 };
   const { id = '' } = await world.call(call);
-  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
   const database = await openDatabase({ file: join(folder, 'mandate.db') });
   await holdOpenWork(database, new Date().toISOString(), 'olga');
   await database.close();

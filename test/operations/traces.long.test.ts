@@ -8,6 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { openCli } from '../cli/support/mandate-cli.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { withDev } from '../support/dev-session.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { startReceiver } from '../support/receiver.ts';
@@ -57,7 +58,7 @@ it('follows a run and a tool call to their effects', async () => {
     const running = cli.run(['run', file, '--json']);
     const mandate = createMandate(client());
     const { requestId: id } = await until('the request', async () => (await mandate.inbox())[0]);
-    await mandate.decide(id, { verdict: 'approve', by: 'ana' });
+    await castVote(mandate, id, { verdict: 'approve', by: 'ana' });
     expect(await running).toMatchObject({ exitCode: 0 });
 
     const { key, url } = await cli.json<{ key: string; url: string }>(['keys', 'create', 'support']);

@@ -6,6 +6,7 @@ import type { InboxRow } from '../../src/contract/approval/inbox-row.ts';
 import { actionWorkflowId } from '../../src/contract/ids.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { createCallsOn } from './call-world.ts';
+import { castVote } from './cast-vote.ts';
 import { startMandate, type Mandate } from './mandate.ts';
 import { until } from './until.ts';
 
@@ -100,7 +101,7 @@ export class HookWorld {
   async decide(command: string, verdict: 'approve' | 'reject', edits?: { allowed_for: string }): Promise<string> {
     const { requestId } = await this.requestAbout(command);
     const decision = { by: 'ana', verdict, reason: 'because I say so' };
-    await this.client.decide(requestId, { ...decision, ...(edits !== undefined && { edits }) });
+    await castVote(this.client, requestId, { ...decision, ...(edits !== undefined && { edits }) });
     return requestId;
   }
 

@@ -6,6 +6,7 @@ import { ToolCall, type CallAnswer, type ToolCallInput } from '../../src/contrac
 import { NO_ANSWER } from '../../src/store/approval/requests.ts';
 import { issueAgentKey } from './agent-key.ts';
 import { createCallsOn } from './call-deps.ts';
+import { castVote } from './cast-vote.ts';
 import type { Mandate } from './open-mandate.ts';
 
 const RULES = `
@@ -87,7 +88,7 @@ export async function fillCalls(world: Mandate, folder: string): Promise<Readonl
   );
   await call('change_address', { order: '10533', street: 'Lindenstrasse 12', city: 'Leipzig', postcode: '04109' });
   const { id: approved = '' } = await call('close_account', { user: 'u-7730' });
-  await createMandate(world.client).decide(approved, { by: 'ana', verdict: 'approve' });
+  await castVote(createMandate(world.client), approved, { by: 'ana', verdict: 'approve' });
 
   const errors = ['Request timed out after 30 s', ...Array.from({ length: 4 }, () => 'not enough balance')];
   for (const [index, error] of errors.entries()) {

@@ -1,6 +1,7 @@
 import { createMandate, type RunRequest } from '../../src/client.ts';
 import { digestOf, sha256Hex } from '../../src/contract/canonical.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
+import { castVote } from './cast-vote.ts';
 import { aMandate, grantIn } from './mandates.ts';
 import type { Mandate } from './open-mandate.ts';
 import { aGate, anAgentStage, DONE, type Script } from './pipelines.ts';
@@ -20,12 +21,12 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
   // What the agent did before: one comment was approved, and one rejected.
   const before = await mandate.start(triage([1]));
   for (const request of await waiting(before.runId, 1))
-    await mandate.decide(request, { by: 'ana', verdict: 'approve' });
+    await castVote(mandate, request, { by: 'ana', verdict: 'approve' });
   await mandate.result(before.runId);
 
   const refused = await mandate.start(triage([4720]));
   for (const request of await waiting(refused.runId, 1))
-    await mandate.decide(request, { by: 'ben', verdict: 'reject', reason: 'The fix is not released yet' });
+    await castVote(mandate, request, { by: 'ben', verdict: 'reject', reason: 'The fix is not released yet' });
   const missing = { type: 'error', errorType: 'NoSuchOrder', message: 'The order 1016 is not in the shop' };
   const stages = [agent('read', 'clerk', [DONE]), agent('refund', 'clerk', [missing, 'exit:1'])];
   const failed = await mandate.start({ pipeline: { name: 'refund-orders', stages }, requester: 'lena' });

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } fro
 import path from 'node:path';
 import { createMandate, type InboxItem, type RunReport } from '../../src/client.ts';
 import { agentWorkflowId } from '../../src/contract/ids.ts';
+import { castVote } from './cast-vote.ts';
 import type { Mandate } from './open-mandate.ts';
 import { until } from './until.ts';
 
@@ -112,7 +113,7 @@ export async function startScriptedTask(
     async decideNext(reason) {
       const item = await nextRequest();
       const decision = reason === undefined ? { verdict: 'approve' as const } : { verdict: 'reject' as const, reason };
-      await client.decide(item.requestId, { by: 'ana', ...decision });
+      await castVote(client, item.requestId, { by: 'ana', ...decision });
       return item;
     },
     result: () => client.result(runId),

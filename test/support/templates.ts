@@ -7,6 +7,7 @@ import { built } from '../cli/support/built.ts';
 import { parse } from 'yaml';
 import { createMandate, type RunReport, type RunRequest } from '../../src/client.ts';
 import { isEnded } from '../../src/policy/approval/state.ts';
+import { castVote } from './cast-vote.ts';
 import type { Mandate } from './mandate.ts';
 import type { Receiver } from './receiver.ts';
 import { until } from './until.ts';
@@ -112,7 +113,7 @@ export async function startTemplate(name: TemplateName, world: World): Promise<T
       300,
     );
   const approve = async (requestId: string): Promise<void> => {
-    await client.decide(requestId, { by: approver, verdict: 'approve' });
+    await castVote(client, requestId, { by: approver, verdict: 'approve' });
   };
   return {
     runId,

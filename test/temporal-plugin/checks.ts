@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import type { PayloadCodec } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
+import { castVote } from '../support/cast-vote.ts';
 import { resetPoints } from '../support/resets.ts';
 import { until } from '../support/until.ts';
 import type { Shop } from './shop.ts';
@@ -100,7 +101,7 @@ export function checkActivities(shop: Shop): void {
 
     it('fails after a rejection', async () => {
       const handle = await shop.start([refund(250)]);
-      await shop.world.client.decide(await shop.askedBy(handle), { by: 'ana', verdict: 'reject', reason: 'No.' });
+      await castVote(shop.world.client, await shop.askedBy(handle), { by: 'ana', verdict: 'reject', reason: 'No.' });
 
       expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.rejected' }], []]);
     });

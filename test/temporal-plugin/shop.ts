@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Client, type WorkflowHandle } from '@temporalio/client';
 import { afterAll, beforeAll, inject } from 'vitest';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 import type { Application } from './application.ts';
 
@@ -96,7 +97,7 @@ export class Shop {
 
   async approve(caller: Caller, edits?: { amount: number }): Promise<void> {
     const id = await this.askedBy(caller);
-    await this.world.client.decide(id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
+    await castVote(this.world.client, id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
   }
 
   /** Returns the length of the history when the workflow has asked Mandate so often. */

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, expect, it, vi, type Mock } from 'vitest';
 import { govern, type GovernOptions, type ToolContext } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 
 const RULES = `
@@ -48,7 +49,7 @@ it('executes the edited arguments after the approval, with the id of the action'
     'the request',
     async () => (await world.client.inbox({ run: `session/support/${session}` }))[0]?.requestId,
   );
-  await world.client.decide(actionId, { by: 'ana', verdict: 'approve', edits: { amount: 200 } });
+  await castVote(world.client, actionId, { by: 'ana', verdict: 'approve', edits: { amount: 200 } });
 
   expect(await running).toBe('ok');
   expect(tool.mock.calls).toEqual([[{ order: 'A-1', amount: 200 }, { actionId }]]);

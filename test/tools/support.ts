@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, vi } from 'vitest';
 import { CallError, govern, type GovernOptions, type ToolContext } from '../../src/tools.ts';
 import type { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 
 export type Input = Record<string, unknown>;
@@ -28,7 +29,7 @@ export function createToolHelpers(getWorld: () => CallWorld) {
 
   async function approve(id: string, more: object = {}): Promise<void> {
     const { client } = getWorld();
-    await client.decide(id, { by: 'ana', verdict: 'approve', ...more });
+    await castVote(client, id, { by: 'ana', verdict: 'approve', ...more });
     // A busy worker applies the decision after the answer.
     await until('the approval', async () => (await client.request(id)).status === 'approved');
   }

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { agentWorkflowId } from '../../src/contract/ids.ts';
 import { failOrphanedActivities } from '../../src/worker/orphaned-activities.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { startChildWorker } from '../support/start-child-worker.ts';
@@ -36,6 +37,6 @@ it('goes on at once where a process of this machine has left it, and not after i
     "The agents' worker was killed. Mandate restarts only agents that may run twice (repeatable: true in the pipeline). For other agents, start a new run.",
   );
   await mandate.work(['agents', 'executor']);
-  await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
   expect(await client.result(runId)).toMatchObject({ status: 'completed' });
 });

@@ -5,6 +5,7 @@ import { newId } from '../../src/lib/new-id.ts';
 import { createMandate } from '../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../src/contract/ids.ts';
 import { aRequest, ask, eventsOf } from '../support/ask.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { aDispatch, startDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aRunRequest } from '../support/pipelines.ts';
@@ -82,7 +83,7 @@ describe.each([60_000, 120_000])('data with a depth of %i', (depth) => {
       await handle.signal(signal, deep({ by: 'ops', reason: 'DEEP' }));
     }
     const requestId = await until('a request', async () => (await client.show(runId)).waitingForRequests[0]);
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect(await client.result(runId)).toMatchObject({ status: 'completed' });
     expect((await recorded(runId, 'message.refused')).map(({ message }) => message)).toEqual([

@@ -7,6 +7,7 @@ import { processProposal } from '../../src/policy/agent/proposal.ts';
 import { requestText } from '../../src/policy/approval/request-text.ts';
 import { anAgentInput, closesItem, openedAgent } from '../support/agent-record.ts';
 import { ask } from '../support/ask.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 
@@ -127,7 +128,7 @@ describe('a request that has ended', () => {
   it('by a decision names its author, and needs no further one', async () => {
     const handle = await ask(mandate.client, { rule: { quorum: 2 } });
     const requestId = requestIdOf(handle.workflowId);
-    await client.decide(requestId, { by: 'ben', verdict: 'reject', reason: 'the notes are wrong' });
+    await castVote(client, requestId, { by: 'ben', verdict: 'reject', reason: 'the notes are wrong' });
 
     const answer = await client.decide(requestId, ANA);
     expect(answer).toMatchObject({

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as MandateClient } from '../../src/client.ts';
 import { aRequest, eventsOf } from '../support/ask.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
@@ -37,7 +38,7 @@ it('shows decisions at once, with one event for each change', async () => {
   const { requestId, workflowId } = await client.ask(aRequest({ run: 'run-8', rule: { quorum: 2 } }));
   await until('the request', async () => (await client.inbox({ run: 'run-8' })).length === 1);
 
-  await client.decide(requestId, { by: 'ana', verdict: 'approve', reason: 'read it' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve', reason: 'read it' });
 
   expect(await client.inbox({ run: 'run-8', who: 'ana' })).toEqual([]);
   expect(await client.inbox({ run: 'run-8', who: 'ben' })).toMatchObject([

@@ -8,6 +8,7 @@ import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { aRequest, ask } from '../support/ask.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { until } from '../support/until.ts';
@@ -73,11 +74,11 @@ describe("Temporal's own interface", () => {
       }),
     );
     await describes(workflowId, new RegExp(`Send a note: needs 2 more from ana, ben; ${DEADLINE}`));
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
     await describes(workflowId, /needs 1 more from ben; /);
     expect(await runTemporal('metadata', '-w', workflowId)).toMatch(/needs 1 more from ben; /);
 
-    await client.decide(requestId, { by: 'ben', verdict: 'approve', edits: { text: 'Ship it on Tuesday.' } });
+    await castVote(client, requestId, { by: 'ben', verdict: 'approve', edits: { text: 'Ship it on Tuesday.' } });
     await describes(workflowId, /needs 1 more from ana; /);
     await describes(workflowId, /needs 1 more from ana, zoe; /);
     await until('zoe to find it', async () => (await idsFoundBy("MandateApprovers='zoe'")).includes(workflowId));
@@ -91,13 +92,13 @@ describe("Temporal's own interface", () => {
       until('a request', async () => (await client.inbox({ run: runId }))[0]?.requestId);
 
     await describes(workflowId, new RegExp(`May it begin\\?: needs 1 more from ana; ${DEADLINE}`));
-    await client.decide(await requestOf(), { by: 'ana', verdict: 'approve' });
+    await castVote(client, await requestOf(), { by: 'ana', verdict: 'approve' });
     await describes(workflowId, /one.*: needs 1 more from ana; /);
     const requestId = await requestOf();
     await until('ana to find it', async () =>
       (await idsFoundBy(`MandateApprovers='ana' and MandateRun='${runId}'`)).includes(`action/${requestId}`),
     );
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect((await client.result(runId)).status).toBe('completed');
     expect(await runTemporal('describe', '-w', workflowId)).not.toContain('needs 1 more');

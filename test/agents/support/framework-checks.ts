@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, type TestContext } from 'vitest';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 import { createFrameworkProject, type Framework, type FrameworkProject } from './frameworks.ts';
 import { RefundAgent, type RunOptions, type World } from './refund-agent.ts';
@@ -45,7 +46,7 @@ export function useFrameworks(useDatabase?: () => Promise<Record<string, string>
 }
 
 export async function approve({ client }: World, id: string, edits?: { amount: number }): Promise<void> {
-  await client.decide(id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
+  await castVote(client, id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
   // A busy worker applies the decision after the answer.
   await until('the approval', async () => (await client.request(id)).status === 'approved');
 }
@@ -98,7 +99,7 @@ async function checkPause(agent: RefundAgent, world: World): Promise<void> {
 
 async function checkRejection(agent: RefundAgent, { client }: World): Promise<void> {
   const run = await agent.start();
-  await client.decide(await run.asked(), { by: 'ana', verdict: 'reject', reason: 'The order was delivered.' });
+  await castVote(client, await run.asked(), { by: 'ana', verdict: 'reject', reason: 'The order was delivered.' });
 
   expect(await run.ended).toMatchObject({ told: expect.stringContaining('The order was delivered.') });
   expect(agent.payments()).toEqual([]);

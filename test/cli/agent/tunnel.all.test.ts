@@ -5,6 +5,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
 import { openTunnel } from '../../../src/cli/agent/tunnel.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { SELF_SIGNED } from '../../support/self-signed.ts';
 import { until } from '../../support/until.ts';
 import { HookHome } from './hook-home.ts';
@@ -47,7 +48,7 @@ it("asks the team's Mandate through HTTPS_PROXY, and checks its certificate", as
 
   const approved = laptop.call('npm publish', { env });
   const { requestId } = await until('the request', async () => (await team.client.inbox())[0]);
-  await team.client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(team.client, requestId, { by: 'ana', verdict: 'approve' });
 
   expect(await approved).toBe('');
   expect([...asked]).toEqual(['hooks.example:443']);

@@ -8,6 +8,7 @@ import { openStore } from '../../../src/store/open.ts';
 import { anAgentCall } from '../../support/agent-call-request.ts';
 import { aRequest } from '../../support/ask.ts';
 import { createCallsOn } from '../../support/call-deps.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { until } from '../../support/until.ts';
 import { openCli, type Cli } from '../support/mandate-cli.ts';
@@ -122,7 +123,7 @@ describe('a tool call', () => {
     const client = createMandate(mandate.client);
     const approve = async (id: string): Promise<void> => {
       await until('the request', async () => (await client.inbox()).some(({ requestId }) => requestId === id));
-      await client.decide(id, { by: 'ana', verdict: 'approve' });
+      await castVote(client, id, { by: 'ana', verdict: 'approve' });
       await until('the approval', async () => (await client.request(id)).status === 'approved');
     };
     const [done, waiting] = [await send('lint'), await send('edit')];

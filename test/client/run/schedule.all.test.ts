@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client, type ScheduleView } from '../../../src/client.ts';
 import { listClockChanges } from '../../../src/client/run/clock-changes.ts';
 import { scheduleId } from '../../../src/contract/ids.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -37,7 +38,7 @@ it('starts scheduled runs, and skips one while the previous run waits for people
     const schedule = await mandate.schedules.show('nightly');
     return schedule.skipped > 0 && schedule;
   });
-  await mandate.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(mandate, requestId, { by: 'ana', verdict: 'approve' });
 
   expect(runId).toMatch(/^nightly-\d{4}-/);
   expect(busy).toMatchObject({ running: [runId], skipped: 1, lastRun: runId });

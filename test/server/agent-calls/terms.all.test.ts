@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 
 let world: HookWorld;
@@ -41,7 +42,7 @@ it('asks the approvers of a line with its quorum', async () => {
   const requestId = await world.decide('make release', 'approve');
   expect(await world.call('make release')).toContain('Waiting for approval');
 
-  await world.client.decide(requestId, { by: 'ben', verdict: 'approve' });
+  await castVote(world.client, requestId, { by: 'ben', verdict: 'approve' });
   expect(await world.call('make release')).toBe('mandate ');
   expect(await world.client.draft(requestId)).toMatchObject({ kind: 'tool_call', status: 'completed' });
 });

@@ -6,6 +6,7 @@ import { createMandate, type Mandate } from '../../../src/client.ts';
 import type { ApprovalRequestInput, InboxItem } from '../../../src/contract/approval/request.ts';
 import { anAgentCall } from '../../support/agent-call-request.ts';
 import { aRequest } from '../../support/ask.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { OVERLAPS } from '../../support/overlaps.ts';
 import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
@@ -269,7 +270,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const button = page.getByRole('button', { name: /^Approve/ });
       expect(await button.isEnabled()).toBe(true);
 
-      await mandate.decide(id, { by: 'ben', verdict: 'approve' });
+      await castVote(mandate, id, { by: 'ben', verdict: 'approve' });
 
       await page.getByText(/^Approved by ben at (\w+ )?\d\d:\d\d\.$/).waitFor();
       expect(await button.isDisabled()).toBe(true);
@@ -366,8 +367,8 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const ana = await newPerson();
       const tag = `${ana} ${look.viewport?.width}`;
       const [yes, no] = [await ask(ana, { title: `Paint ${tag}` }), await ask(ana, { title: `Sell ${tag}` })];
-      await mandate.decide(yes, { by: ana, verdict: 'approve' });
-      await mandate.decide(no, { by: ana, verdict: 'reject', reason: 'too cheap' });
+      await castVote(mandate, yes, { by: ana, verdict: 'approve' });
+      await castVote(mandate, no, { by: ana, verdict: 'reject', reason: 'too cheap' });
       const page = await world.signIn(ana, look);
       await page.goto(`${world.url}/inbox?tab=decided`);
 

@@ -5,6 +5,7 @@ import { actionWorkflowId } from '../../../src/contract/ids.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
@@ -158,7 +159,7 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
   it('tells the reason of a rejection until the person lifts it', async () => {
     const call = aCall('other');
     const id = idOf(await execute(call));
-    await world.client.decide(id, { by: 'ana', verdict: 'reject', reason: 'wrong customer' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'reject', reason: 'wrong customer' });
 
     expect(await execute(call)).toMatchObject({
       status: 'rejected',

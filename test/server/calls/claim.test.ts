@@ -8,6 +8,7 @@ import { MAX_REQUEST_BYTES } from '../../../src/contract/request-size.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
 import { until } from '../../support/until.ts';
 
@@ -54,7 +55,7 @@ function waitForRequest(call: ToolCallInput): Promise<string> {
 
 async function approve(call: ToolCallInput): Promise<string> {
   const id = await waitForRequest(call);
-  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
   await until('the approval', async () => (await askWithoutClaim(call)).status === 'ready');
   return id;
 }

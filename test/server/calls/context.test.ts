@@ -14,6 +14,7 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import { readDirectly } from '../../../src/contract/read-activities.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { findColumns, pruneContent } from '../../support/erasure.ts';
 import { until } from '../../support/until.ts';
@@ -76,7 +77,7 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
     const { id = '' } = await world.call(call);
     const waiting = world.call({ ...call, waitSeconds: 50 });
     await until('the wait', async () => (await world.client.inbox()).find((row) => row.requestId === id)?.waitsUntil);
-    await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
 
     expect(await waiting).toEqual({ status: 'ready', id });
     expect(await world.call({ ...call, context: facts({ status: 'shipped' }) })).toEqual({
@@ -113,7 +114,7 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
     expect([again, id === first]).toMatchObject([{ status: 'waiting', edits }, false]);
     expect(await world.client.request(id)).toMatchObject({ approvers: ['ben'], action: { payload: edits } });
     expect(await world.call(call)).toMatchObject({ status: 'waiting', id, edits });
-    await world.client.decide(id, { by: 'ben', verdict: 'approve' });
+    await castVote(world.client, id, { by: 'ben', verdict: 'approve' });
 
     expect(await execute(edited)).toMatchObject({ status: 'run', id, edits });
     expect(await world.call({ ...call, input: edits })).toMatchObject({ status: 'done', id });
@@ -218,7 +219,7 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
       await execute(denied),
       await execute(aCall(facts({ total: secret }))),
     ];
-    await world.client.decide(answers[3]?.id ?? '', { by: 'ben', verdict: 'reject', reason: 'no' });
+    await castVote(world.client, answers[3]?.id ?? '', { by: 'ben', verdict: 'reject', reason: 'no' });
     await world.post('/calls/watched', { ...call, attempt: randomUUID(), outcome: 'happened' });
     const { events = [] } = await client.workflow.getHandle(actionWorkflowId(id)).fetchHistory();
     const history = JSON.stringify(events).replaceAll(/[\w+/=]{40,}/g, (text) =>

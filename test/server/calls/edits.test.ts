@@ -12,6 +12,7 @@ import { readRequestRules } from '../../../src/server/approval/rule-line.ts';
 import { loadEntryNames } from '../../../src/server/record/ledger-rows.ts';
 import type { StoredRequest } from '../../../src/store/approval/requests.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { findColumns, pruneContent } from '../../support/erasure.ts';
 
 const RULES = `
@@ -48,7 +49,7 @@ it('names the edited value in each entry of the ledger from the edit on', async 
   const { store } = world.mandate;
   const [call, attempt] = [aCall('refund'), randomUUID()];
   const { id = '' } = await world.call(call);
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
   expect(await world.call({ ...call, attempt })).toMatchObject({ status: 'run', edits: { amount: 60 } });
   await world.report(id, { attempt, outcome: 'happened' });
 
@@ -77,7 +78,7 @@ it("shows the edited amount as money, with the other calls for the customer, and
   await pay(11, 'mia');
   await pay(22, 'tom');
   const { id = '' } = await pay(12_990, 'mia');
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 6_000 } });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 6_000 } });
   const item = await createReader(readDirectly(createReadActivities(world.mandate))).request(id);
   const { state } = (await store.requests.get(id)) as StoredRequest;
 
@@ -98,16 +99,16 @@ it('adds the new value to a title that does not show it, and keeps the inbox cur
   const findTitle = async (): Promise<unknown> =>
     (await world.client.inbox()).find((row) => row.requestId === id)?.title;
 
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
   expect(await findTitle()).toBe('Credit for A (edited: amount: 60)');
   const { digest } = await world.client.request(id);
-  await world.client.decide(id, { by: 'ben', verdict: 'approve', digest, edits: { amount: 50 } });
+  await castVote(world.client, id, { by: 'ben', verdict: 'approve', digest, edits: { amount: 50 } });
   expect(await findTitle()).toBe('Credit for A (edited: amount: 50)');
 });
 
 it('makes the title of a line without one again', async () => {
   const { id = '' } = await world.call(aCall('pay'));
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
 
   expect((await world.client.request(id)).title).toMatch(/^pay\(.*amount: 60.*\) \(edited\)$/);
 });
@@ -133,7 +134,7 @@ it('keeps the facts that an approver saw beside those of the claim, until retent
   const [seen, claimed] = [randomUUID(), randomUUID()];
   const [call, attempt] = [aCall('pay', { context: { total: 150, note: seen } }), randomUUID()];
   const { id = '' } = await world.call(call);
-  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
   await world.call({ ...call, context: { total: 15_000, note: claimed }, attempt });
   await world.report(id, { attempt, outcome: 'happened' });
 

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { closeGap, openGap } from '../../support/gap.ts';
 import { until } from '../../support/until.ts';
 
@@ -23,7 +24,7 @@ it('runs an allowed call during a gap only after a person was told that it may h
     title: 'May have happened: pay(amount: 900)',
     warning: `Mandate was restored, and has no record of the time from ${gap.from} to ${gap.until}. This action may have happened in that time.`,
   });
-  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
   expect(await world.call(call)).toMatchObject({ status: 'run', id });
 
   await closeGap(store);
@@ -32,7 +33,7 @@ it('runs an allowed call during a gap only after a person was told that it may h
 
 it('holds a call that was approved before a gap', async () => {
   const call = { session: randomUUID(), tool: 'refund', input: { amount: 90 } };
-  await world.client.decide((await world.call(call)).id ?? '', { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, (await world.call(call)).id ?? '', { by: 'ana', verdict: 'approve' });
   await openGap(world.mandate.store);
 
   expect(await world.call(call)).toMatchObject({

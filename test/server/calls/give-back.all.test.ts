@@ -11,6 +11,7 @@ import { govern } from '../../../src/tools.ts';
 import { backUp } from '../../support/backup.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
 import { openStore } from '../../../src/store/open.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 
 const RULES = `
@@ -63,7 +64,7 @@ async function sendDuringStall(call: ToolCallInput, leaves: readonly boolean[]):
 
 async function approve(call: ToolCallInput, edits?: { amount: number }): Promise<string> {
   const { id = '' } = await world.call({ ...call, attempt: undefined });
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
   return id;
 }
 

@@ -10,6 +10,7 @@ import {
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { aDispatch } from '../../support/dispatches.ts';
 import { tokenFor } from '../../support/tokens.ts';
 
@@ -102,7 +103,7 @@ it('refuses the outcome of a call that does not exist', async () => {
 it('denies every call while the rules file has a mistake, and keeps an approval', async () => {
   const asked = aCall('other');
   const { id = '' } = await world.call(asked);
-  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
   world.writeRules('alow: [{ tool: ping }]');
 
   expect(await world.call(aCall())).toMatchObject({ status: 'denied', message: expect.stringContaining('alow') });
@@ -138,7 +139,7 @@ it('lets a standing approval cover a call as often as it was granted', async () 
     reason: 'a trial',
   };
   await world.client.grant({ requester: 'ben', mandate, approval: { approvers: [{ id: 'ana' }] } });
-  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
 
   expect(await world.call(aCall('covered'))).toMatchObject({ status: 'run' });
   expect(await world.call(aCall('covered'))).toMatchObject({ status: 'waiting' });

@@ -9,6 +9,7 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import { findActionReversibility, mayBeIrreversible } from '../../../src/policy/approval/request-undo.ts';
 import { createCallDeps } from '../../support/call-deps.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
@@ -45,7 +46,7 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
 
   async function lower(call: ToolCallInput): Promise<string> {
     const { id = '' } = await world.call(call);
-    await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: LOW });
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: LOW });
     return id;
   }
 
@@ -148,7 +149,7 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
 
     const { id = '' } = await execute({ ...call, callId: 'b' });
     expect((await world.client.request(id)).context['concern']).toContain('already executed');
-    await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
     expect(await execute({ ...call, callId: 'b' }, { outcome: 'failed' })).toMatchObject({ status: 'run', id });
     expect(await execute({ ...call, callId: 'c' })).toMatchObject({ status: 'waiting' });
   });
@@ -172,19 +173,19 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
   it('asks again about an edit into irreversible arguments', async () => {
     const [call, edits] = [aCall('refund', HIGH), { amount: 5_000 }];
     const { id: first = '' } = await world.call(call);
-    await world.client.decide(first, { by: 'ana', verdict: 'approve', edits });
+    await castVote(world.client, first, { by: 'ana', verdict: 'approve', edits });
 
     const { id = '', status } = await world.call(call);
     expect(status).toBe('waiting');
     expect(await world.client.request(id)).toMatchObject({ irreversible: true, action: { payload: edits } });
-    await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
     expect(await execute(call)).toMatchObject({ status: 'run', id, edits });
   });
 
   it('asks again if an approved call has become irreversible', async () => {
     const call = aCall('tag');
     const { id = '' } = await world.call(call);
-    await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
     world.writeRules(RULES.replace('tag, irreversible: false', 'tag, irreversible: true'));
 
     const again = await world.call(call);

@@ -11,6 +11,7 @@ import { openStore, type Store } from '../../../src/store/open.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { backUp, copyPostgresql } from '../../support/backup.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
@@ -130,7 +131,7 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
   it('does not use a restored approval again', async () => {
     const call = aCall('other');
     await world.mandate.work(['worker']);
-    await world.client.decide((await world.call(call)).id ?? '', { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, (await world.call(call)).id ?? '', { by: 'ana', verdict: 'approve' });
     await world.mandate.rest();
     const backup = await copyDatabase();
     const id = await execute(call);

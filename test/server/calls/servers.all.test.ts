@@ -11,6 +11,7 @@ import { pauseKey } from '../../../src/policy/pause.ts';
 import { openDatabase, openStore, type Store } from '../../../src/store/open.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
@@ -146,7 +147,7 @@ describeOnSharedDatabases('calls on several servers', (useDatabase) => {
     expect(await world.calls.govern('keyed', { ...call, attempt: undefined })).toMatchObject({ status: 'ready' });
     const { id = '' } = await createCallsOn(world.mandate, rules).govern('keyed', { ...call, session: 'second' });
     await until('the request', () => world.client.request(id).catch(() => undefined));
-    await world.client.decide(id, { by: 'ana', verdict: 'reject', reason: 'not this one' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'reject', reason: 'not this one' });
 
     expect(await world.calls.govern('keyed', { ...call, session: 'third' })).toMatchObject({ status: 'rejected', id });
   });

@@ -7,6 +7,7 @@ import { createAllowForSessionEdit } from '../../../src/policy/approval/agent-ca
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 
 const RULES = loadRulesText(
@@ -55,7 +56,11 @@ async function findOffer({ id = '' }: CallAnswer): Promise<Readonly<Record<strin
 
 async function grant(session: string, key = randomUUID()): Promise<void> {
   const asked = await call(session, 'pay', { amount: 1 }, { key });
-  await world.client.decide(asked.id ?? '', { by: 'ana', verdict: 'approve', edits: { ...(await findOffer(asked)) } });
+  await castVote(world.client, asked.id ?? '', {
+    by: 'ana',
+    verdict: 'approve',
+    edits: { ...(await findOffer(asked)) },
+  });
 }
 
 it('allows a tool with any arguments for the rest of the session, under the same rule', async () => {
@@ -79,7 +84,7 @@ it('allows a tool with any arguments for the rest of the session, under the same
 
 it('keeps a plain approval to one call', async () => {
   const session = randomUUID();
-  await world.client.decide((await call(session, 'pay', { amount: 1 })).id ?? '', { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, (await call(session, 'pay', { amount: 1 })).id ?? '', { by: 'ana', verdict: 'approve' });
 
   expect(await call(session, 'pay', { amount: 2 })).toMatchObject({ status: 'waiting' });
 });

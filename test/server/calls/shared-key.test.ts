@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 
 const RULES = `
 approvers: [ana]
@@ -57,7 +58,7 @@ it("leaves a request and its approval alone when another session's call is denie
   const refund = aRefund(90);
   const { id = '' } = await world.call(refund('kim'));
   expect(await world.call(refund('max'))).toMatchObject({ status: 'denied' });
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 61 } });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 61 } });
 
   expect(await world.call(refund('max'))).toEqual({ status: 'denied', message: expect.not.stringContaining('61') });
   expect(await execute({ ...refund('kim'), edits: { amount: 61 } })).toBe(id);

@@ -9,6 +9,7 @@ import { unappliedAnswer, type OrderSender } from '../../../src/contract/orders.
 import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import { NO_ANSWER } from '../../../src/store/approval/requests.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
@@ -22,7 +23,7 @@ describeOnSharedDatabases('taking an approval back', (useDatabase) => {
   async function approvedCall(): Promise<{ call: ToolCallInput; requestId: string }> {
     const call = { session: randomUUID(), tool: 'refund', input: { amount: 90 } };
     const { id: requestId = '' } = await world.call(call);
-    await world.client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
     return { call, requestId };
   }
 

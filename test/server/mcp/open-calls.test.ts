@@ -9,6 +9,7 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import type { RelayStep, RunOutcome } from '../../../src/mcp/gate.ts';
 import { openDatabase } from '../../../src/store/open.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { findFiles } from '../../support/erasure.ts';
 import { McpCalls } from '../../support/mcp-calls.ts';
@@ -63,7 +64,7 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
 
     expect(read(await mcp.ask('pay', input, { id: 'two' }))).toContain('Waiting');
     const asked = (await world.client.inbox()).find(({ warning }) => warning?.includes(id));
-    await world.client.decide(asked?.requestId ?? '', { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, asked?.requestId ?? '', { by: 'ana', verdict: 'approve' });
     await mcp.end(await mcp.ask('pay', input, { id: 'two' }), HAPPENED);
     expect(await mcp.ask('pay', input, { id: 'two' })).toMatchObject({ do: 'run' });
   });

@@ -12,6 +12,7 @@ import { createAllowLine } from '../../../src/server/overview/allow-line.ts';
 import type { ServerOptions } from '../../../src/server/routes.ts';
 import { anAgentCall } from '../../support/agent-call-request.ts';
 import { createCallsOn } from '../../support/call-deps.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnEachDatabase, openFresh, type Fresh } from '../../support/databases.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { PageWorld } from '../../support/page-world.ts';
@@ -82,7 +83,7 @@ describe('a suggested rule', () => {
     const restart = (replicas: number) =>
       calls.govern('ops', ToolCall.parse({ session: randomUUID(), tool: 'restart', input: { name: 'web', replicas } }));
     for (let count = 0; count < 3; count += 1)
-      await client.decide((await restart(2)).id ?? '', { by: 'ana', verdict: 'approve' });
+      await castVote(client, (await restart(2)).id ?? '', { by: 'ana', verdict: 'approve' });
     const read = (options: Partial<ServerOptions> = {}) =>
       readSuggestions(
         new PageWorld(mandate.store, { loadRules: async () => loadCodingAgentRules(folder), ...options }),

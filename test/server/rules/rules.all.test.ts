@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createSource, readInto } from '../../../src/rules/source-file.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { until } from '../../support/until.ts';
@@ -63,7 +64,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     await refund('A-3', 60.5);
     const id = await refund('=50%_ü', 900);
     await until('the request', async () => (await world.client.inbox()).some(({ requestId }) => requestId === id));
-    await world.client.decide(id, { verdict: 'reject', by: 'ana', reason: 'too much' });
+    await castVote(world.client, id, { verdict: 'reject', by: 'ana', reason: 'too much' });
     await until('the end', async () => (await rowsOf('type=draft.ended')).length === 1);
   });
   afterAll(() => world.stop());

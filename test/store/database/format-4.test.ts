@@ -8,6 +8,7 @@ import { findCall } from '../../../src/calls/report.ts';
 import { startWorkflow } from '../../../src/calls/workflow.ts';
 import { NO_WORKFLOW } from '../../../src/store/call/tool-calls.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 
 // Written by version 0.2.0 under these rules: a refund of 200 waits for ana, she has approved 30 in place of 300, and no
@@ -53,7 +54,7 @@ it.each([
   if (status === 'waiting') {
     await startWorkflow(client, state);
     await until('the question', async () => (await store.requests.get(id))?.state.question);
-    await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
   }
   expect(await world.call(call)).toMatchObject({ status: 'run', id, ...(edits && { edits }) });
   await world.report(id, { attempt: call.attempt, outcome: 'happened', result: 'paid' });

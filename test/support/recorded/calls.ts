@@ -4,6 +4,7 @@ import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
 import { createCallsOn } from '../call-deps.ts';
+import { castVote } from '../cast-vote.ts';
 import type { Path } from './path.ts';
 
 interface Claimed {
@@ -19,7 +20,7 @@ function claimed(end: (call: Claimed) => Promise<unknown>): Path {
     const [calls, client, attempt] = [createCallsOn(mandate), createMandate(mandate.client), randomUUID()];
     const call = ToolCall.parse({ session: randomUUID(), tool: 'refund', input: { amount: 90 }, attempt });
     const { id = '' } = await calls.govern('support', call);
-    await client.decide(id, { by: 'ana', verdict: 'approve' });
+    await castVote(client, id, { by: 'ana', verdict: 'approve' });
     await calls.govern('support', call);
     await end({ id, attempt, calls, client });
     const handle = mandate.client.workflow.getHandle(actionWorkflowId(id));

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createMandate, type Mandate, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
+import { castVote } from '../cast-vote.ts';
 import { aDispatch, approve, startDispatch } from '../dispatches.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest } from '../pipelines.ts';
 import { createShop } from '../shop.ts';
@@ -45,7 +46,7 @@ const nothing = (): Promise<void> => Promise.resolve();
 
 async function decide(client: Mandate, runId: string, verdict: 'approve' | 'reject'): Promise<void> {
   const requestId = await until('a request', async () => (await client.show(runId)).waitingForRequests[0]);
-  await client.decide(requestId, { by: 'ana', verdict, ...(verdict === 'reject' ? { reason: 'no' } : {}) });
+  await castVote(client, requestId, { by: 'ana', verdict, ...(verdict === 'reject' ? { reason: 'no' } : {}) });
 }
 
 async function atWork(client: Mandate, runId: string): Promise<void> {

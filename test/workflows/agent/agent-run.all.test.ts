@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { Json } from '../../../src/contract/json.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
@@ -31,7 +32,7 @@ describe('an agent that waits for people', () => {
       );
       const waitMs = request === 'ended' ? 0 : timeoutSeconds * 1_000 + 500;
       await sleep(waitMs);
-      if (request !== 'ended') await client.decide(request.requestId, { by: 'ana', verdict: 'approve' });
+      if (request !== 'ended') await castVote(client, request.requestId, { by: 'ana', verdict: 'approve' });
       const report = await client.result(runId);
       const wasSlow = Date.now() - startedMs - waitMs >= timeoutSeconds * 1_000;
       if (report.status !== 'completed' && wasSlow) return false;

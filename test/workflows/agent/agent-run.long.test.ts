@@ -4,6 +4,7 @@ import type { HeartbeatDetails } from '../../../src/activities/agent/turn/agent-
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
@@ -57,7 +58,7 @@ describe("a restart of the agents' machine while people think", () => {
       });
       if (attempt < 5) await restartAgents();
     }
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
   });
@@ -70,12 +71,12 @@ describe("a restart of the agents' machine while people think", () => {
     const { runId } = await client.start(aRunRequest([stage], { items: ['one'] }));
     const requestId = await openRequest(runId);
     await until('the agent waiting for people', async () => (await lastBeat(runId))?.isWaiting);
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
     await restartAgents();
     await until('the turn to be given up', async () => (await recordOf(runId))?.abandoned);
 
     expect((await client.request(requestId)).votes).toMatchObject([{ by: 'ana' }]);
-    await client.decide(requestId, { by: 'ben', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ben', verdict: 'approve' });
     const report = await client.result(runId);
 
     expect(report).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
@@ -98,7 +99,7 @@ describe("a restart of the agents' machine while people think", () => {
       return raw.pendingActivities?.[0]?.activityType?.name === 'finishAgent' && (await lastBeat(runId))?.isWaiting;
     });
     await restartAgents();
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
   });
@@ -112,7 +113,7 @@ it('an agent whose workflow is reset proposes the same draft again, and it is ca
   await reset(mandate, handle, execution, first);
 
   expect(await openRequest(runId)).toBe(requestId);
-  await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
   expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
 });

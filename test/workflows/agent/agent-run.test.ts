@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import { PHASES } from '../../../src/policy/agent/phase.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { isGone } from '../../support/processes.ts';
@@ -118,7 +119,7 @@ describe('an agent', () => {
     expect(await client.decide(requestId, { by: 'worker-1', verdict: 'approve' })).toMatchObject({
       outcome: 'NotAnApprover',
     });
-    await client.decide(requestId, { by: 'ana', verdict: 'reject', reason: 'too bold' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'reject', reason: 'too bold' });
 
     expect((await client.result(runId)).stages[0]?.error).toMatch(
       /the plan of agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --from STAGE --of \w+$/,
@@ -134,7 +135,7 @@ describe('an agent', () => {
     };
     const { runId } = await client.start(aRunRequest([anAgentStage(script, { ...ANA, plan })], { items: ['one'] }));
     const first = await requestOf(runId);
-    await client.decide(first, { by: 'ana', verdict: 'approve' });
+    await castVote(client, first, { by: 'ana', verdict: 'approve' });
     const proposed = await until('its proposal', async () =>
       (await client.inbox({ run: runId })).find(({ kind }) => kind === 'ledger_done'),
     );
@@ -143,9 +144,9 @@ describe('an agent', () => {
     for (const requestId of [`${first}-2`, agent?.requestId ?? '']) {
       const action = { kind: 'x', target: {}, payload: {} };
       await client.ask({ title: 'x', requester: 'shop', approvers: [{ id: 'eve' }], action }, { requestId });
-      await client.decide(requestId, { by: 'eve', verdict: 'approve' });
+      await castVote(client, requestId, { by: 'eve', verdict: 'approve' });
     }
-    await client.decide(proposed.requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, proposed.requestId, { by: 'ana', verdict: 'approve' });
 
     const { status, stages } = await client.result(runId);
     expect({ status, error: stages[0]?.error }).toEqual({

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId, TASK_QUEUES } from '../../../src/contract/ids.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE, type Script } from '../../support/pipelines.ts';
 import { stateOf } from '../../support/processes.ts';
@@ -155,7 +156,7 @@ async function clarify(runId: string): Promise<void> {
   const requestId = await until('the question', async () => (await client.inbox({ run: runId }))[0]?.requestId);
   expect(await mandate.store.agents.get(`agent/${runId}/work`)).toMatchObject({ status: 'PAUSED' });
   const { digest } = await client.request(requestId);
-  await client.decide(requestId, { by: 'ana', verdict: 'approve', digest, edits: ADVICE });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve', digest, edits: ADVICE });
 }
 
 it.each([
@@ -243,9 +244,9 @@ it('asks people once about each finding of an agent or a check', async () => {
 
   const { requestId } = await asked(/a password/);
   expect(await mandate.store.agents.get(`agent/${runId}/work`)).toMatchObject({ status: 'PAUSED', phase: 'EXECUTE' });
-  await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
   const second = await asked(/a dead link/);
-  await client.decide(second.requestId, { by: 'ana', verdict: 'reject', reason: 'mend it' });
+  await castVote(client, second.requestId, { by: 'ana', verdict: 'reject', reason: 'mend it' });
 
   const { status, stages } = await client.result(runId);
   expect({ status, error: stages[0]?.error }).toEqual({
@@ -276,11 +277,11 @@ it('holds the whole run until people have decided about a finding', async () => 
 
   const asked = await request('finding');
   await until('the program beside it to be halted', isHalted);
-  await client.decide(await request('gate'), { by: 'ana', verdict: 'approve' });
+  await castVote(client, await request('gate'), { by: 'ana', verdict: 'approve' });
   await until('the end of the gate', async () => (await client.inbox({ run: runId })).length === 1);
   expect([(await client.show(runId)).status, await afterIs()]).toEqual(['paused', 'pending']);
 
-  await client.decide(asked, { by: 'ana', verdict: 'approve' });
+  await castVote(client, asked, { by: 'ana', verdict: 'approve' });
   await until('the next stage', async () => (await afterIs()) === 'completed');
   await until('the program to continue', () => !isHalted());
   await client.operate(runId, { order: 'cancel', by: 'gus' });

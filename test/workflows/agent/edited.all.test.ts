@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -23,7 +24,7 @@ it.each([
   const { runId } = await client.start(aRunRequest([stage], { items: ['one'] }));
   const requestId = await until('a request', async () => (await client.inbox({ run: runId }))[0]?.requestId);
 
-  await client.decide(requestId, { by: 'ana', verdict: 'approve', edits });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve', edits });
 
   await client.result(runId);
   const [answer] = await mandate.store.outputs.list({ run: runId });

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest, DONE, type Script } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -111,7 +112,7 @@ it('asks people with the handler `ask`, even if the stage asks no one, and shows
     approvers: ['gus'],
     context: { concern: expect.stringContaining('item-7004') },
   });
-  await client.decide(requestId, { by: 'gus', verdict: 'reject', reason: 'no such item' });
+  await castVote(client, requestId, { by: 'gus', verdict: 'reject', reason: 'no such item' });
 
   const report = await client.result(runId);
   expect(report.interventions).toMatchObject([{ outcome: 'asked', handler: 'ask' }]);

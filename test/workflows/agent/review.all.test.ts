@@ -6,6 +6,7 @@ import { viewRequest } from '../../../src/cli/approval/request-view.ts';
 import { promptText } from '../../../src/cli/run/prompt.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
 import { createMandate, type InboxItem, type Mandate as Client } from '../../../src/client.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { writeFiles } from '../../support/git-world.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { reset } from '../../support/resets.ts';
@@ -55,7 +56,7 @@ describe('a review', () => {
     const { requestId } = await task.nextRequest();
     gitIn(task.folder, 'commit', '--allow-empty', '--message', 'Move the base');
     gitIn(task.folder, 'push', 'origin', 'main');
-    await client.decide(requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: use 3' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: use 3' });
     const item = await task.nextRequest();
 
     expect(item).toMatchObject({ title: 'Round the total', review: { task: TASK }, context: { project: 'shop' } });

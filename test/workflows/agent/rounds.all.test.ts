@@ -4,6 +4,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findSandboxFault } from '../../../src/activities/agent/sandbox.ts';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -60,7 +61,7 @@ describe('an agent with maxRounds', () => {
     const run = await start(WRITE_ROUND, { budget: { maxRounds: 2 } }, UNTIL_THIRD);
     const requestId = await run.request();
     expect(run.packets()).toHaveLength(2);
-    await client.decide(requestId, { by: 'gus', verdict: 'approve', edits: { newLimit: 3 } });
+    await castVote(client, requestId, { by: 'gus', verdict: 'approve', edits: { newLimit: 3 } });
 
     expect((await client.result(run.runId)).status).toBe('completed');
     expect(run.packets().map(({ feedback }) => feedback)).toEqual([
@@ -76,9 +77,9 @@ await close('first', 'one');
 await close('second', packet.feedback?.message ?? 'two')`;
     const actions = [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ana' }] } }];
     const run = await start(propose, { budget: { maxRounds: 2 } }, { actions });
-    await client.decide(await run.request(), { by: 'ana', verdict: 'approve' });
-    await client.decide(await run.request(), { by: 'ana', verdict: 'reject', reason: 'Request changes: three' });
-    await client.decide(await run.request(), { by: 'ana', verdict: 'approve' });
+    await castVote(client, await run.request(), { by: 'ana', verdict: 'approve' });
+    await castVote(client, await run.request(), { by: 'ana', verdict: 'reject', reason: 'Request changes: three' });
+    await castVote(client, await run.request(), { by: 'ana', verdict: 'approve' });
     const report = await client.result(run.runId);
 
     expect(report.status).toBe('completed');

@@ -4,6 +4,7 @@ import { digestOf } from '../../../src/contract/canonical.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import { decideUpdate } from '../../../src/workflows/messages.ts';
 import { aRequest, ask, decideWith, eventsOf, signalRaw } from '../../support/ask.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -151,7 +152,7 @@ describe('the id of a request', () => {
     const other = await client.ask(aRequest({ action: { kind: 'note', target: {}, payload: {} } }), { requestId });
 
     const wrong = await client.decide(requestId, { by: 'ana', verdict: 'approve', digest: digestOf('another') });
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect(wrong).toMatchObject({ outcome: 'DigestMismatch', status: 'pending' });
     expect(await again.result()).toEqual(await first.result());

@@ -4,6 +4,7 @@ import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startCutProxy, type CutProxy } from '../../support/cut-proxy.ts';
 import { startImpatientServer, type OwnServer } from '../../support/impatient-server.ts';
 import { openMandate, type Mandate } from '../../support/open-mandate.ts';
@@ -65,7 +66,7 @@ it('continues a run with a long history as new, with its running stages', async 
   const { runId, requests } = await continued();
   // Once more, with stages that were adopted before.
   await flood(runId);
-  for (const requestId of requests) await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  for (const requestId of requests) await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
   expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
   expect(await typesOf(runId, 'run.started')).toBe(1);
@@ -84,7 +85,7 @@ it('continues in a new history also when only requests have reported to it', asy
   for (let sent = 0; sent < SUGGESTED_AT; sent += 1)
     await run.signal('waiting', { requestId: 'other', text: `${sent}` });
   await until('a new history', async () => (await run.describe()).runId !== first);
-  await client.decide(request?.requestId ?? '', { by: 'ana', verdict: 'approve' });
+  await castVote(client, request?.requestId ?? '', { by: 'ana', verdict: 'approve' });
 
   expect(await client.result(runId)).toMatchObject({ status: 'completed' });
   expect(await typesOf(runId, 'stage.started')).toBe(1);

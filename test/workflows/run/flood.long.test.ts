@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { runWorkflowId } from '../../../src/contract/ids.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -38,7 +39,7 @@ it('a run that gets 20,000 signals takes them all, records few, and can be decid
     async () => ((await mandate.store.runs.get(runId))?.refused ?? 0) >= SIGNALS,
     500,
   );
-  await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
   expect((await client.result(runId)).status).toBe('completed');
   const refused = (await mandate.recorded(runId)).filter((type) => type === 'message.refused');

@@ -1,6 +1,7 @@
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type RunEvent } from '../../../src/client.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startCutProxy } from '../../support/cut-proxy.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
@@ -52,7 +53,7 @@ it('continues after the given event, and ends with the run', async () => {
   for await (const event of mandate.follow(runId)) {
     if (event.type !== 'approval.requested') continue;
     asked = event.position;
-    await mandate.decide(event.body.requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(mandate, event.body.requestId, { by: 'ana', verdict: 'approve' });
   }
 
   expect(await types(asked)).toEqual(['approval.decision', 'approval.ended', 'stage.ended', 'run.ended']);

@@ -3,6 +3,7 @@ import { createMandate, type Mandate as Client, type RunReport, type RunRequest 
 import { approvalWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { aRequest } from '../../support/ask.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aCondition, aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
@@ -43,7 +44,7 @@ it('a run with an unreachable approver does not start', async () => {
 describe('a gate', () => {
   it('continues the run after an approval', async () => {
     const { runId } = await client.start(aRunRequest([aGate(), anAgentStage()]));
-    await client.decide(await requestOf(runId), { by: 'ana', verdict: 'approve' });
+    await castVote(client, await requestOf(runId), { by: 'ana', verdict: 'approve' });
 
     expect((await client.result(runId)).stages.map(({ status }) => status)).toEqual(['completed', 'completed']);
   });
@@ -58,7 +59,7 @@ describe('a gate', () => {
 
   it('rejects the run when a person rejects', async () => {
     const { runId } = await client.start(aRunRequest([aGate(), anAgentStage()]));
-    await client.decide(await requestOf(runId), { by: 'ana', verdict: 'reject', reason: 'not on a Friday' });
+    await castVote(client, await requestOf(runId), { by: 'ana', verdict: 'reject', reason: 'not on a Friday' });
     const report = await client.result(runId);
 
     expect(report).toMatchObject({ status: 'rejected', agents: [] });
@@ -87,7 +88,7 @@ describe('a gate', () => {
       outcome: 'unchanged',
       message: expect.stringContaining(`what the run waits for with "mandate show ${runId}"`),
     });
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
     expect((await client.result(runId)).status).toBe('completed');
   });
@@ -102,7 +103,7 @@ it('is not paused by an overdue request of another client that names it', async 
 
   expect(await client.show(runId)).toMatchObject({ status: 'running' });
   expect(await client.runs({ limit: 1 })).toMatchObject([{ runId, status: 'running' }]);
-  await client.decide(gate, { by: 'ana', verdict: 'approve' });
+  await castVote(client, gate, { by: 'ana', verdict: 'approve' });
   expect((await client.result(runId)).status).toBe('completed');
 });
 
@@ -119,9 +120,9 @@ describe('branches', () => {
     const condition = 'stages.work.outputs.found.severity == "high"';
     const choice = aCondition(condition, [gate('yes')], [gate('no')]);
     const { runId } = await client.start(aRunRequest([both(script), choice]));
-    await client.decide(await requestOf(runId), { by: 'ana', verdict: 'approve' });
+    await castVote(client, await requestOf(runId), { by: 'ana', verdict: 'approve' });
     await until('the choice', async () => (await client.show(runId)).stages.at(-2)?.status === 'running');
-    await client.decide(await requestOf(runId), { by: 'ana', verdict: 'approve' });
+    await castVote(client, await requestOf(runId), { by: 'ana', verdict: 'approve' });
 
     const { stages } = await client.result(runId);
     expect(stages.map(({ name, status }) => `${name} ${status}`).join(', ')).toBe(
@@ -139,10 +140,10 @@ describe('branches', () => {
     const overdue = await until('the pause', async () => (await client.show(runId)).overdue);
     const first = (await client.inbox({ run: runId })).find(({ requestId }) => requestId !== overdue);
 
-    await client.decide(first?.requestId ?? '', { by: 'ana', verdict: 'approve' });
+    await castVote(client, first?.requestId ?? '', { by: 'ana', verdict: 'approve' });
     await until('the end of the gate', async () => (await statusOf('first')) === 'completed');
     expect(await statusOf('next')).toBe('pending');
-    await client.decide(overdue, { by: 'ana', verdict: 'approve' });
+    await castVote(client, overdue, { by: 'ana', verdict: 'approve' });
 
     await until('the next stage', async () => (await statusOf('next')) === 'running');
     await client.operate(runId, { order: 'cancel', by: 'ana' });
@@ -233,7 +234,7 @@ describe('an operator', () => {
     const requestId = await requestOf(runId);
 
     const paused = await client.operate(runId, { order: 'pause', ...gus });
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
     const held = await until('the effect to wait', async () => (await client.draft(requestId)).deferred);
 
     expect(paused).toMatchObject({ outcome: 'accepted', status: 'paused', goesOn: ['agent worker-1 in stage work'] });
@@ -245,7 +246,7 @@ describe('an operator', () => {
     const next = await until('the gate', async () =>
       (await client.show(runId)).waitingForRequests.find((each) => each !== requestId),
     );
-    await client.decide(next, { by: 'ana', verdict: 'approve' });
+    await castVote(client, next, { by: 'ana', verdict: 'approve' });
 
     expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
   });
@@ -345,7 +346,7 @@ describe('from outside', () => {
 
     it.each(['gate', 'agent'] as const)('continues with the running %s', async (stage) => {
       const { runId, requestId } = await resetAtWork(stage);
-      await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+      await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
       expect(await client.result(runId)).toMatchObject({ status: 'completed', approvals: [{ requestId }] });
       expect(await entriesOf(runId, 'stage.started')).toHaveLength(1);

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE, type Script } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
@@ -70,7 +71,7 @@ it('tells an agent that may not start twice with the answer to its next proposal
   const { runId } = await client.start(aRunRequest([stage], { items: ['one'] }));
   const request = await untilAsked(runId);
   const answer = await client.operate(runId, { order: 'redirect', by: 'olga', adjustments: 'Keep it short.' });
-  await client.decide(request, { by: 'ana', verdict: 'approve' });
+  await castVote(client, request, { by: 'ana', verdict: 'approve' });
 
   expect((await client.result(runId)).status).toBe('completed');
   expect(answer).toMatchObject({ outcome: 'accepted', message: expect.stringMatching(/is not repeatable/) });
@@ -124,7 +125,7 @@ it('says which agents can be redirected', async () => {
   const unnamed = await redirect({});
   const unknown = await redirect({ stage: 'twice' });
   const early = await redirect({ stage: 'once' });
-  await client.decide(request, { by: 'ana', verdict: 'approve' });
+  await castVote(client, request, { by: 'ana', verdict: 'approve' });
   await client.result(runId);
   const late = await redirect({});
 

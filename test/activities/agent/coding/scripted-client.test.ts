@@ -18,6 +18,7 @@ import { agentWorkflowId } from '../../../../src/contract/ids.ts';
 import type { AgentLifecycle } from '../../../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../../../src/policy/agent/record.ts';
 import { createCallsOn } from '../../../support/call-deps.ts';
+import { castVote } from '../../../support/cast-vote.ts';
 import { ENFORCEMENT } from '../../../support/enforcement.ts';
 import { createGitWorld, writeFiles } from '../../../support/git-world.ts';
 import { startMandate, type Mandate } from '../../../support/mandate.ts';
@@ -160,7 +161,7 @@ it.each<[string, (changing: AgentLifecycle) => void]>([
     async () => (await requireAgentRecord(id, deps.store)).coding?.callRequests?.[0],
   );
   await agents.update(id, stop);
-  await createMandate(mandate.client).decide(requestId, { by: 'ana', verdict: 'approve' });
+  await castVote(createMandate(mandate.client), requestId, { by: 'ana', verdict: 'approve' });
 
   expect(await refusal).toBeTypeOf('string');
   expect(calls.allowed).toBe(0);
