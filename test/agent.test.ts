@@ -1,18 +1,16 @@
-import { createRequire } from 'node:module';
-import { pathToFileURL } from 'node:url';
 import { expect, expectTypeOf, it } from 'vitest';
 import type { z } from 'zod';
 import type { Decision, Output, Packet, Proposal } from '../src/agent.ts';
 import type { CommandAgentOptions } from '../src/activities/agent/command/command.ts';
 import type { AgentEvent, AgentPacket, DecisionLine, OutputEvent } from '../src/contract/agent/protocol.ts';
-import { aDecision, aPacket, program, runAgent, type Turn } from './support/agents/run-agent.ts';
+import { aDecision, aPacket, runAgent, type Turn } from './support/agents/run-agent.ts';
+import { bundleProgram } from './support/bundle-program.ts';
 
-const TSX = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
+const KIT = await bundleProgram(new URL('support/agents/kit.mjs', import.meta.url));
 
 /** Runs an agent whose program has this body. */
 function runWithKit(body: string, options: Partial<CommandAgentOptions> = {}): Promise<Turn> {
-  const [node = '', ...args] = program('kit.mjs', body);
-  return runAgent([node, '--import', TSX, ...args], options);
+  return runAgent([process.execPath, KIT, body], options);
 }
 
 const propose = (item: string, id = ''): string =>

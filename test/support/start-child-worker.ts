@@ -1,14 +1,11 @@
-import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { inject } from 'vitest';
 import type { WorkerRole } from '../../src/worker/required-settings.ts';
+import { bundleProgram } from './bundle-program.ts';
 import type { Mandate } from './mandate.ts';
 import { until } from './until.ts';
 
-const PROGRAM = fileURLToPath(new URL('../workflows/children/worker.ts', import.meta.url));
-
-// Several child processes at once can take minutes to start on a busy machine.
-const STARTS_WITHIN_SECONDS = 600;
+const PROGRAM = new URL('../workflows/children/worker.ts', import.meta.url);
 
 export interface ChildOptions {
   readonly address: string;
@@ -45,7 +42,7 @@ export async function startChildWorker(
 
     holdAt,
   };
-  const child = execa(process.execPath, ['--import', 'tsx', PROGRAM, JSON.stringify(options)], {
+  const child = execa(process.execPath, [await bundleProgram(PROGRAM), JSON.stringify(options)], {
     reject: false,
     extendEnv: false,
     env: {
@@ -69,14 +66,10 @@ export async function startChildWorker(
     ended = true;
   });
   const says = (line: string): Promise<unknown> =>
-    until(
-      `the child to be ${line}`,
-      async () => {
-        if (ended) throw new Error(`The child ended: ${(await child).stderr}`);
-        return said.includes(`${line}\n`);
-      },
-      STARTS_WITHIN_SECONDS,
-    );
+    until(`the child to be ${line}`, async () => {
+      if (ended) throw new Error(`The child ended: ${(await child).stderr}`);
+      return said.includes(`${line}\n`);
+    });
 
   await says('ready');
   return {

@@ -1,17 +1,15 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
+import { built } from '../cli/support/built.ts';
 import type { Mandate } from './mandate.ts';
 import { LAX_RULES } from './open-mandate.ts';
 import { until } from './until.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
-
 /** The draft key that the executors of a test share. */
 export const DRAFT_KEYS = { MANDATE_DRAFT_KEYS: `test:${'ab'.repeat(32)}` };
 
-/** Runs `mandate worker --roles executor` from the sources. */
+/** Runs `mandate worker --roles executor`. */
 export interface ChildExecutor {
   readonly pid: number;
   kill(signal: NodeJS.Signals): void;
@@ -24,7 +22,7 @@ export async function startExecutor(mandate: Mandate, env: Record<string, string
   // It applies the same approval rules as the process that made the requests.
   const rules = path.join(mandate.folder, 'rules.yaml');
   await writeFile(rules, JSON.stringify({ approvals: { rules: LAX_RULES } }));
-  const child = execa(process.execPath, ['--import', 'tsx', PROGRAM, 'worker', '--roles', 'executor'], {
+  const child = execa(process.execPath, [await built(), 'worker', '--roles', 'executor'], {
     reject: false,
     // Effects that have started may take longer to settle.
     forceKillAfterDelay: false,

@@ -45,8 +45,7 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     onProgress: (line) => process.stderr.write(`${line}\n`),
   });
   const launcher = await writeLauncher(binary.path, path.join(folder, 'temporal'));
-  // The long tests leave it to the commands to find the program.
-  if (project.name === 'main' && launcher !== binary.path) process.env['TEMPORAL_CLI_PATH'] = launcher;
+  if (launcher !== binary.path) process.env['TEMPORAL_CLI_PATH'] = launcher;
   const starting = startTemporalServer({
     binary: launcher,
     dataFile: path.join(folder, 'temporal.db'),

@@ -1,6 +1,6 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
+import { bundleProgram } from '../../support/bundle-program.ts';
 
 export interface Child {
   /** Sends the start signal and returns the answer. */
@@ -17,12 +17,13 @@ export interface Order {
 const idle: ChildProcess[] = [];
 
 /** Gives real processes a task each, all waiting for the word. */
-export function startChildren(program: string, tasks: readonly object[]): Promise<Child[]> {
-  return Promise.all(tasks.map((task) => startChild({ program: new URL(program, import.meta.url).href, task })));
+export async function startChildren(program: string, tasks: readonly object[]): Promise<Child[]> {
+  const bundle = await bundleProgram(new URL(program, import.meta.url));
+  return Promise.all(tasks.map((task) => startChild({ program: bundle, task })));
 }
 
 async function startChild(order: Order): Promise<Child> {
-  const child = idle.pop() ?? newProcess();
+  const child = idle.pop() ?? (await newProcess());
   child.send(order);
   await once(child, 'message');
   return {
@@ -35,8 +36,8 @@ async function startChild(order: Order): Promise<Child> {
   };
 }
 
-function newProcess(): ChildProcess {
-  const child = fork(fileURLToPath(new URL('child.ts', import.meta.url)), { execArgv: ['--import', 'tsx'] });
+async function newProcess(): Promise<ChildProcess> {
+  const child = fork(await bundleProgram(new URL('child.ts', import.meta.url)), { execArgv: [] });
   // Waiting callers get this as an error.
   child.once('exit', (code) => child.emit('error', new Error(`A process of the test ended with ${code}.`)));
   child.unref();
