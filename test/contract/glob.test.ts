@@ -11,5 +11,5 @@ it('matches the same texts with and without a regular expression', () => {
     const source = `^${given.isInAnyFolder ? '(?:.*/)?' : ''}${toGlobRegExpSource(glob)}$`;
     expect(compileGlob(glob, given).test(text)).toBe(new RegExp(source, given.isCaseSensitive ? 's' : 'is').test(text));
   });
-  fc.assert(property, { seed: 1, numRuns: 5_000 });
+  fc.assert(property, { numRuns: 5_000 });
 });

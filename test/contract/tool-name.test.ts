@@ -45,7 +45,7 @@ it('a name that allows a tool also restricts it', () => {
     for (const paused of [pattern, name, toToolSubject(pattern)])
       expect(findToolPauses([pauseKey({ scope: 'tool', tool: paused })], subject, 'support')).toHaveLength(1);
   });
-  fc.assert(property, { seed: 40, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 it.each([

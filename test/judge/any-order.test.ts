@@ -77,7 +77,7 @@ it('gives the same judgement for any order of the lines in version 2', () => {
       expect(describe(after)).toEqual(describe(before));
     }
   });
-  fc.assert(property, { seed: 1, numRuns: RUNS });
+  fc.assert(property, { numRuns: RUNS });
 });
 
 it('never gives a milder verdict or drops an approver because a restriction is added in version 2', () => {
@@ -94,7 +94,7 @@ it('never gives a milder verdict or drops an approver because a restriction is a
       );
     }
   });
-  fc.assert(property, { seed: 2, numRuns: RUNS });
+  fc.assert(property, { numRuns: RUNS });
 });
 
 it('agrees with a separate model of version 2', () => {
@@ -103,7 +103,7 @@ it('agrees with a separate model of version 2', () => {
     for (const sample of selectSamples(file))
       expect({ sample, ...toOutcome(judge(rules, sample)) }).toEqual({ sample, ...judgeByModel(file, sample) });
   });
-  fc.assert(property, { seed: 3, numRuns: 2 * RUNS });
+  fc.assert(property, { numRuns: 2 * RUNS });
 });
 
 /**

@@ -105,5 +105,5 @@ it('never lets more run because a deny line is added at the top', () => {
       expect(hookAfter).toBeGreaterThanOrEqual(hookBefore);
     }
   });
-  fc.assert(property, { seed: 40, numRuns: 100 });
+  fc.assert(property, { numRuns: 100 });
 });

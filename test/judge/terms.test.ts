@@ -50,5 +50,5 @@ it('is met by exactly the approvals that meet each line, in any order of the lin
     expect(isMet(combined, voters)).toBe(lines.every((line) => isMet(line, voters)));
     expect(lines.every((line) => satisfies(combined, line))).toBe(true);
   });
-  fc.assert(property, { seed: 49, numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
 });

@@ -29,7 +29,7 @@ describeOnEachDatabase('the total of a budget', (fresh) => {
     const uses = new Map<number, { name: string; ms: number; amount: number }>();
     let ms = START_MS;
     await database.write(async (tx) => {
-      for (const [index, step] of fc.sample(STEP, { seed: 41, numRuns: 200 }).entries()) {
+      for (const [index, step] of fc.sample(STEP, { numRuns: 200 }).entries()) {
         const { name, amount, seconds, refundsBack } = step;
         ms += step.afterSeconds * 1_000;
         if (refundsBack !== null && uses.delete(index - refundsBack))
