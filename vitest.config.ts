@@ -23,8 +23,8 @@ const PROGRAM_SETUP = [
   'test/support/shells-notice.ts',
 ];
 
-// Reading extra certificates delays the start of each Node process, and these tests reach no registry.
-const OFFLINE = { NODE_EXTRA_CA_CERTS: '' };
+// Reading extra certificates delays the start of each Node process. test/support/registries.ts gives them to installers.
+const OFFLINE = { NODE_EXTRA_CA_CERTS: '', TEST_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '' };
 
 const PATIENT = { globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP], testTimeout: 900_000, hookTimeout: 900_000 };
 
@@ -56,7 +56,8 @@ export default defineConfig(({ mode }) => ({
     // for all its files. A file leaves behind no workers, no fake clock and no settings.
     isolate: false,
     // On macOS, the temporary folder is behind a link, and programs report the real paths.
-    env: { TMPDIR: realpathSync(tmpdir()) },
+    env: { ...OFFLINE, TMPDIR: realpathSync(tmpdir()) },
+    setupFiles: ['test/support/seed-setup.ts'],
     // For a machine that is busy with other work; what hangs is found out all the same.
     testTimeout: 300_000,
     hookTimeout: 300_000,
@@ -66,7 +67,6 @@ export default defineConfig(({ mode }) => ({
         test: {
           name: 'main',
           include: ['test/**/*.test.ts'],
-          env: OFFLINE,
           ...(mode === 'core' ? CORE : { exclude: [LONG, CLIENTS], globalSetup: SERVER_SETUP }),
         },
       },

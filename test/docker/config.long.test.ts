@@ -1,17 +1,9 @@
-import os from 'node:os';
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { installFromConda } from '../support/conda.ts';
+import { installCompose } from './install-compose.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const INSTALLED = path.join(os.homedir(), '.cache', 'mandate-test-compose');
-const COMMANDS = [
-  ['docker', 'compose'],
-  [path.join(INSTALLED, 'bin', 'docker-compose')],
-  [path.join(INSTALLED, 'lib', 'docker', 'cli-plugins', 'docker-compose')],
-];
 const MISSING =
   'NOT RUN: the test of the compose file, which needs Docker Compose: install it, or micromamba to have it installed.';
 
@@ -20,14 +12,8 @@ interface Service {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-async function findCompose(): Promise<readonly string[] | undefined> {
-  for (const [program = '', ...args] of COMMANDS)
-    if ((await execa(program, [...args, 'version'], { reject: false })).exitCode === 0) return [program, ...args];
-  return undefined;
-}
-
 it('is valid for Docker Compose, which passes the settings on', async ({ skip }) => {
-  const command = (await findCompose()) ?? (await installFromConda('docker-compose>=2', INSTALLED).then(findCompose));
+  const command = await installCompose();
   if (command === undefined) {
     if (process.env['CI'] !== undefined) throw new Error(MISSING);
     process.stdout.write(`\n${MISSING}\n`);

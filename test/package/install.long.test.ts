@@ -5,6 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
+import { ONLINE } from '../support/registries.ts';
 import { followPage } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -153,5 +154,11 @@ async function exportsOf(project: string): Promise<string[]> {
 function environment(project: string): Record<string, string | undefined> {
   const own = Object.entries(process.env).filter(([name]) => !/^(MANDATE_|TEMPORAL_|DATABASE_URL)/.test(name));
   const { MANDATE_CACHE, TEMPORAL_CLI_PATH } = process.env;
-  return { ...Object.fromEntries(own), MANDATE_CACHE, TEMPORAL_CLI_PATH, MANDATE_DATA: path.join(project, 'data') };
+  return {
+    ...Object.fromEntries(own),
+    ...ONLINE,
+    MANDATE_CACHE,
+    TEMPORAL_CLI_PATH,
+    MANDATE_DATA: path.join(project, 'data'),
+  };
 }

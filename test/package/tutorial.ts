@@ -5,12 +5,13 @@ import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { tryTo } from '../../src/tools/values.ts';
+import { ONLINE } from '../support/registries.ts';
 import { until } from '../support/until.ts';
 
 const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK)\b/g;
 const ANSWER = /^> (approve)$/;
 const WAITS = 'In another terminal';
-const NETWORK_SETTING = /^(PIP_.*|npm_config_registry|NODE_EXTRA_CA_CERTS|SSL_CERT_FILE|(https?|no)_proxy)$/i;
+const NETWORK_SETTING = /^(PIP_.*|npm_config_registry|SSL_CERT_FILE|(https?|no)_proxy)$/i;
 const OUTPUT_SECONDS = 180;
 
 /** A command of a page, with the lines below it. */
@@ -92,7 +93,11 @@ function readerOptions(home: string): { cwd: string; env: NodeJS.ProcessEnv; ext
   const env = { HOME: home, PATH: searchPath, MANDATE_CACHE: getCacheFolder(process.env), TEMPORAL_CLI_PATH };
   // The reader reaches the registries as this machine does.
   const network = Object.fromEntries(Object.entries(process.env).filter(([name]) => NETWORK_SETTING.test(name)));
-  const npm = { npm_config_cache: path.join(homedir(), '.npm'), npm_config_userconfig: path.join(homedir(), '.npmrc') };
+  const npm = {
+    npm_config_prefer_offline: 'true',
+    npm_config_cache: path.join(homedir(), '.npm'),
+    npm_config_userconfig: path.join(homedir(), '.npmrc'),
+  };
   return { cwd: home, env: { ...npm, ...network, ...env }, extendEnv: false };
 }
 
@@ -108,8 +113,10 @@ class Command {
     const state = `~/.${terminal}`;
     const script = `[ ! -f ${state} ] || . ${state}\n${text} || exit\n{ export -p; printf 'cd %q' "$PWD"; } > ${state}`;
     this.#text = text;
+    const options = readerOptions(home);
     this.#process = execa('bash', ['-c', `exec 2>&1\n${script}`], {
-      ...readerOptions(home),
+      ...options,
+      env: { ...options.env, ...(/\bnp[mx] /.test(text) && ONLINE) },
       reject: false,
       detached: true,
     });

@@ -4,6 +4,7 @@ import { execa } from 'execa';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 import { createFileOnce } from '../../src/dev/make-once.ts';
+import { ONLINE } from './registries.ts';
 
 /** Returns a folder `node_modules` with these versions, which npm installs once per machine. */
 export async function installNpmPackages(dependencies: Readonly<Record<string, string>>): Promise<string> {
@@ -14,7 +15,10 @@ export async function installNpmPackages(dependencies: Readonly<Record<string, s
     report(`Installing ${Object.keys(dependencies).join(' ')}, once`);
     mkdirSync(target);
     writeFileSync(join(target, 'package.json'), JSON.stringify({ private: true, dependencies }));
-    await execa('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'], { cwd: target });
+    await execa('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'], {
+      cwd: target,
+      env: ONLINE,
+    });
     return 'npm';
   });
   return join(folder, 'node_modules');

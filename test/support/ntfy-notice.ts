@@ -19,13 +19,17 @@ let found: string | undefined;
 
 /** Skips the tests of phones if ntfy is missing. CI fails in that case; developers are told at the end. */
 export async function setup(project: TestProject): Promise<void> {
-  found = (await findNtfy()) ?? (await installFromConda('ntfy>=2.16', INSTALLED).then(findNtfy));
+  found = await installNtfy();
   project.provide('ntfy', found ?? '');
   if (found === undefined && process.env['CI'] !== undefined) throw new Error(MISSING);
 }
 
 export function teardown(): void {
   if (found === undefined) process.stdout.write(`\n${MISSING}\n`);
+}
+
+export async function installNtfy(): Promise<string | undefined> {
+  return (await findNtfy()) ?? (await installFromConda('ntfy>=2.16', INSTALLED).then(findNtfy));
 }
 
 async function findNtfy(): Promise<string | undefined> {

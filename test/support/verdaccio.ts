@@ -7,6 +7,7 @@ import { withFileLock } from '../../src/dev/lock.ts';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { spawnProcessEndingWithParent } from '../../src/dev/temporal-process.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
+import { ONLINE } from './registries.ts';
 import { until } from './until.ts';
 
 /** A real npm registry on this machine without an upstream. */
@@ -25,7 +26,7 @@ const INSTALL_MS = 300_000;
 
 /** Starts Verdaccio, which is installed once per machine. Fails if npm's registry cannot be reached. */
 export async function startVerdaccio(): Promise<Verdaccio> {
-  const program = await installed();
+  const program = await installVerdaccio();
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-verdaccio-'));
   const [port = 0] = await findFreePorts(1);
   const config = path.join(folder, 'config.yaml');
@@ -85,7 +86,7 @@ interface Program {
   readonly verdaccio: string;
 }
 
-async function installed(): Promise<Program> {
+export async function installVerdaccio(): Promise<Program> {
   const node = Number(process.versions.node.split('.')[0]) >= OLDEST_NODE ? undefined : nodePackage();
   const shelf = path.join(getCacheFolder(process.env), 'verdaccio');
   const folder = path.join(shelf, `${VERDACCIO}${node === undefined ? '' : `-node-${NODE}`}`);
@@ -114,6 +115,7 @@ async function install(shelf: string, folder: string, node: string | undefined):
     await writeFile(path.join(staging, 'package.json'), packageFile(node));
     await execa('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--no-package-lock'], {
       cwd: staging,
+      env: ONLINE,
       timeout: INSTALL_MS,
     });
     const program = programIn(staging, node);

@@ -6,17 +6,8 @@ import { installNpmPackages } from '../support/npm-packages.ts';
 import { installPythonPackages } from '../support/python.ts';
 import { nodePackage } from '../support/verdaccio.ts';
 import { createNodeApplication, createPythonApplication, type Application } from './application.ts';
+import { INTEGRATIONS, PYTHON_INTEGRATIONS } from './integrations.ts';
 import { Shop } from './shop.ts';
-
-/** The newest integrations, with the versions that they require. */
-const PACKAGES = {
-  '@temporalio/ai-sdk': '1.23.0',
-  '@temporalio/openai-agents': '1.23.0',
-  ai: '7.1.5',
-  '@ai-sdk/openai-compatible': '3.0.103',
-  [nodePackage()]: '24.21.0',
-};
-const PYTHON_PACKAGES = ['temporalio==1.38.0', 'temporalio-openai-agents==1.1.0'];
 
 // It calls the tool and the amount in its prompt, and then repeats what it has read.
 const model = await startModel((replies, request) => {
@@ -27,11 +18,11 @@ const model = await startModel((replies, request) => {
 afterAll(() => model.close());
 
 async function createWithNode(): Promise<Application> {
-  const modules = await installNpmPackages(PACKAGES);
+  const modules = await installNpmPackages(INTEGRATIONS);
   return { ...(await createNodeApplication(modules)), program: join(modules, nodePackage(), 'bin', 'node') };
 }
 
-const createWithPython = async () => createPythonApplication(await installPythonPackages(PYTHON_PACKAGES));
+const createWithPython = async () => createPythonApplication(await installPythonPackages(PYTHON_INTEGRATIONS));
 
 // The activity `tool` has the option `forModel`, and `refund` does not.
 describe.each([

@@ -4,6 +4,7 @@ import { execa } from 'execa';
 import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { createFileOnce } from '../../../src/dev/make-once.ts';
 import { reportNotRun } from '../../support/not-run.ts';
+import { ONLINE } from '../../support/registries.ts';
 
 /** A coding agent that people use, and how to run it with a model on loopback. */
 export interface CodingAgent {
@@ -196,7 +197,7 @@ export async function installCodingAgent(agent: CodingAgent): Promise<string | u
       writeFileSync(join(target, 'package.json'), JSON.stringify(manifest));
       const options = ['--no-audit', '--no-fund', '--loglevel=error'];
       // Grok Build would also install itself in the user's home folder.
-      const env = { GROK_HOME: join(target, 'home') };
+      const env = { ...ONLINE, GROK_HOME: join(target, 'home') };
       await execa('npm', ['install', ...options, `${agent.package}@${agent.version}`], { cwd: target, env });
       return 'npm';
     });

@@ -49,9 +49,14 @@ export interface FrameworkProject {
   command(framework: Framework): readonly [string, string] | undefined;
 }
 
-/** Installs the frameworks once per machine. The caller removes the folder. */
+/** Installs the frameworks once per machine. Returns their `node_modules`, and the Python that has LangGraph. */
+export function installFrameworks(): Promise<[string, string | undefined]> {
+  return Promise.all([installNpmPackages(PACKAGES), installPython()]);
+}
+
+/** The caller removes the folder. */
 export async function createFrameworkProject(): Promise<FrameworkProject> {
-  const [modules, python] = await Promise.all([installNpmPackages(PACKAGES), installPython()]);
+  const [modules, python] = await installFrameworks();
   const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
   symlinkSync(modules, join(folder, 'node_modules'), 'junction');
   cpSync(AGENTS, folder, { recursive: true });

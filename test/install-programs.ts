@@ -1,0 +1,43 @@
+// Installs the programs and packages of the long tests ahead. A test would also install them, but that takes the
+// processor from the tests beside it, which then miss their deadlines.
+import pLimit from 'p-limit';
+import { getCacheFolder } from '../src/config/cache-folder.ts';
+import { ensureTemporal } from '../src/dev/temporal-binary.ts';
+import { HOOKED_AGENTS, installCodingAgent } from './agents/support/coding-agents.ts';
+import { installFrameworks } from './agents/support/frameworks.ts';
+import { installCompose } from './docker/install-compose.ts';
+import {
+  installConformanceSuite,
+  installOAuthExample,
+  installPlaywrightServer,
+  installRealServers,
+} from './mcp/support/real-servers.ts';
+import { installNpmPackages } from './support/npm-packages.ts';
+import { installNtfy } from './support/ntfy-notice.ts';
+import { findPrometheus } from './support/prometheus.ts';
+import { installPythonPackages, PYTHON_FRAMEWORKS } from './support/python.ts';
+import { installVerdaccio } from './support/verdaccio.ts';
+import { INTEGRATIONS, PYTHON_INTEGRATIONS } from './temporal-plugin/integrations.ts';
+
+const { env } = process;
+const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
+
+const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
+  installFrameworks,
+  () => installPythonPackages(PYTHON_FRAMEWORKS),
+  () => installPythonPackages(PYTHON_INTEGRATIONS),
+  () => installNpmPackages(INTEGRATIONS),
+  installVerdaccio,
+  ...Object.values(HOOKED_AGENTS).map((agent) => () => installCodingAgent(agent)),
+  installRealServers,
+  installPlaywrightServer,
+  installConformanceSuite,
+  installOAuthExample,
+  () => ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress }),
+  installNtfy,
+  installCompose,
+  () => findPrometheus('promtool'),
+];
+
+// Several at once, because each waits for its registry for much of its time.
+await pLimit(5).map(INSTALLATIONS, (install) => install());
