@@ -1,6 +1,7 @@
 FROM node:20.20.2-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json tsconfig.build.json ./
+COPY packages packages
 COPY scripts scripts
 COPY src src
 # Installing builds dist too; afterwards only what it needs to run is kept, with the interceptors for traces.

@@ -2,7 +2,17 @@
 // command's time. The workflows are also bundled ahead for Temporal's worker.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -13,6 +23,7 @@ import { buildToolsPackage, mergeDeclarations } from './tools-package.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const src = join(root, 'src');
+const python = join(root, 'packages', 'python');
 const dist = join(root, 'dist');
 const require = createRequire(import.meta.url);
 const { exports, ...manifest } = require('../package.json');
@@ -84,8 +95,10 @@ await buildQuickCommands();
 // Temporal's bundler reads these again and rejects files that require Node's modules.
 await compile([...WORKFLOWS, ...exported.filter(isWorkflow)], { packages: 'external' });
 
-cpSync(src, dist, { recursive: true, filter: (file) => !/(?:\.tsx?|__pycache__)$/.test(file) });
-writeFileSync(join(dist, 'mandate_tools.py'), mergePythonPackage(join(src, 'python', 'mandate_tools')));
+const isAsset = (file) => !/(?:\.tsx?|__pycache__)$/.test(file) && file !== join(src, 'python');
+cpSync(src, dist, { recursive: true, filter: isAsset });
+cpSync(python, join(dist, 'python'), { recursive: true, filter: isAsset });
+writeFileSync(join(dist, 'mandate_tools.py'), mergePythonPackage(join(python, 'mandate_tools')));
 const { bundleWorkflows, getPrebuiltBundlePath } = await built('worker/workflow-bundle.js');
 writeFileSync(getPrebuiltBundlePath(), shortenMap((await bundleWorkflows()).code));
 const { listStoredOutputs } = await built('cli/commands.js');
@@ -129,7 +142,7 @@ async function buildQuickCommands() {
 /** Throws if the source imports a package that is no dependency, such as a test library, which would be bundled. */
 function requireDeclaredImports(inputs) {
   for (const [file, { imports }] of Object.entries(inputs)) {
-    if (!file.startsWith('src/')) continue;
+    if (!/^(?:src|packages)\//.test(file)) continue;
     for (const { path, original = path } of imports) {
       const name = /^(?:@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/.exec(original)?.[0];
       if (name !== undefined && !Object.hasOwn(dependencies, name))
@@ -143,9 +156,10 @@ async function buildDeclarations() {
   const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
   execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
   const toolsTypes = {
-    index: mergeDeclarations(join(dist, 'tools.d.ts')),
-    temporal: mergeDeclarations(join(dist, 'temporal-plugin.d.ts')),
+    index: mergeDeclarations(join(dist, 'packages', 'tools', 'index.d.ts')),
+    temporal: mergeDeclarations(join(dist, 'packages', 'tools', 'temporal', 'index.d.ts')),
   };
+  for (const name of readdirSync(join(dist, 'src'))) renameSync(join(dist, 'src', name), join(dist, name));
   writeFileSync(join(dist, 'tools.d.ts'), toolsTypes.index);
   const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));
   for (const file of needed) {

@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 
 const ENTRY_POINTS = {
-  index: 'src/tools.ts',
-  temporal: 'src/temporal-plugin.ts',
+  index: 'packages/tools/index.ts',
+  temporal: 'packages/tools/temporal/index.ts',
   // The plugin adds this file to the application's bundle of workflows.
-  'temporal-workflow': 'src/temporal-plugin/workflow.ts',
+  'temporal-workflow': 'packages/tools/temporal/workflow.ts',
 };
 const PEERS = ['activity', 'common', 'worker', 'workflow'].map((name) => `@temporalio/${name}`);
 const RELATIVE_STATEMENT = /^(import|export) (type )?\{([^}]*)\} from ['"](\.[^'"]+)\.[jt]s['"];\n/gm;

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CallError, govern, NothingHappened, type ToolContext } from '../src/tools.ts';
+import { CallError, govern, NothingHappened, type ToolContext } from '../packages/tools/index.ts';
 import { issueAgentKey } from '../test/support/agent-key.ts';
 import type { Environment } from './environment.ts';
 import { planBatch, type Job } from './jobs.ts';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createMandate } from '../src/client.ts';
-import { CallError, govern } from '../src/tools.ts';
+import { CallError, govern } from '../packages/tools/index.ts';
 import { issueAgentKey } from '../test/support/agent-key.ts';
 import type { Environment } from './environment.ts';
 import { ALLOWED_AMOUNT } from './jobs.ts';

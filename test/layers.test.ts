@@ -51,20 +51,25 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
 
 interface Import {
   readonly from: string;
-  /** A file in `src`, or the name of a module. */
+  /** A path from `src`, or the name of a module. */
   readonly to: string;
   readonly typesOnly: boolean;
   /** Whether it is loaded on demand. */
   readonly isLater: boolean;
 }
 
-const imports = readdirSync(SRC, { recursive: true, encoding: 'utf8' })
-  .map((file) => file.replaceAll('\\', '/'))
-  .filter((file) => /\.tsx?$/.test(file))
-  .flatMap(importsOf);
+const TOOLS = '../packages/tools/';
+const imports = ['', TOOLS].flatMap(listSources).flatMap(importsOf);
 
 it('every layer imports only from lower layers, and no forbidden module', () => {
   expect(shown(imports.filter(isForbidden))).toEqual([]);
+});
+
+it('the package that users embed imports nothing from src', () => {
+  const files = imports.filter(({ from, to }) => from.startsWith(TOOLS) && /\.tsx?$/.test(to));
+
+  expect(files).not.toEqual([]);
+  expect(shown(files.filter(({ to }) => !to.startsWith(TOOLS)))).toEqual([]);
 });
 
 it('no imports are circular', () => {
@@ -120,6 +125,12 @@ it('the pipe of an MCP session loads no schemas, no SDK and no judge', () => {
   expect([...loaded].filter((each) => /^(?:@m|yaml|zod|undici|judge\/rule-set)/.test(each))).toEqual([]);
 });
 
+function listSources(folder: string): string[] {
+  return readdirSync(new URL(folder, SRC), { recursive: true, encoding: 'utf8' })
+    .map((file) => folder + file.replaceAll('\\', '/'))
+    .filter((file) => /\.tsx?$/.test(file));
+}
+
 function shown(some: readonly Import[]): string[] {
   return [...new Set(some.map(({ from, to }) => `${from} -> ${to}`))].sort();
 }
@@ -148,5 +159,6 @@ function isForbidden({ from, to, typesOnly }: Import): boolean {
 
 /** Returns the first folder. A file such as `worker.ts` belongs to the folder `worker`. */
 function layerOf(file: string): string {
+  if (file.startsWith(TOOLS)) return file.startsWith(`${TOOLS}temporal/`) ? 'temporal-plugin' : 'tools';
   return file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
 }

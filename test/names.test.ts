@@ -5,8 +5,8 @@ const SRC = new URL('../src/', import.meta.url);
 
 /** Files that may repeat the names of others. */
 const EXEMPT = [
-  // Projects copy them, so they can import nothing from Mandate.
-  /^(?:agent\.ts$|tools[./])/,
+  // Projects copy it, so it can import nothing from Mandate.
+  /^agent\.ts$/,
   // They never change, so they cannot give way to a new name.
   /^store\/database\/migrations\//,
   // Each coding client has the same files, with the same export.

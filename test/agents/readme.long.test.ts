@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { createMandate, loadPipeline } from '../../src/client.ts';
-import { govern } from '../../src/tools.ts';
+import { govern } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';

@@ -28,7 +28,7 @@ it('the index, or its page about pipelines, links to every page of the manual', 
 });
 
 it('messages, comments and examples name only pages that exist', () => {
-  const files = [...['src', 'examples', 'deploy'].flatMap(filesIn), 'docker-compose.yml'];
+  const files = [...['src', 'packages', 'examples', 'deploy'].flatMap(filesIn), 'docker-compose.yml'];
   const texts = files.filter((name) => /\.(tsx?|mjs|py|ya?ml)$/.test(name) && !name.includes('node_modules')).map(read);
   const named = texts.flatMap((text) => text.match(/(?<![\w/])docs\/[\w/-]+\.md/g) ?? []);
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
-import { tryTo } from '../../src/tools/values.ts';
+import { tryTo } from '../../packages/tools/values.ts';
 import { ONLINE } from '../support/registries.ts';
 import { until } from '../support/until.ts';
 

@@ -8,7 +8,7 @@ import { digestOf } from '../../src/contract/canonical.ts';
 import { withFileLock } from '../../src/dev/lock.ts';
 
 /** The folder of the pip package. As PYTHONPATH, it makes `mandate_tools` importable. */
-export const PYTHON_SOURCE = fileURLToPath(new URL('../../src/python', import.meta.url));
+export const PYTHON_SOURCE = fileURLToPath(new URL('../../packages/python', import.meta.url));
 
 /** The versions that were tried last. They need Python 3.10 or newer. */
 export const PYTHON_FRAMEWORKS = [

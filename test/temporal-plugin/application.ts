@@ -27,7 +27,7 @@ export async function createNodeApplication(modules = join(ROOT, 'node_modules')
 
 export function createPythonApplication(python: string): Application {
   const folder = copyFixtures();
-  cpSync(join(ROOT, 'src', 'python', 'mandate_tools'), join(folder, 'mandate_tools'), { recursive: true });
+  cpSync(join(ROOT, 'packages', 'python', 'mandate_tools'), join(folder, 'mandate_tools'), { recursive: true });
   return { folder, program: python, extension: 'py' };
 }
 

@@ -1,8 +1,8 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import type { WorkerOptions } from '@temporalio/worker';
 import { expect, it, vi } from 'vitest';
-import { getActivityActionId, MandatePlugin, type PluginOptions } from '../../src/temporal-plugin.ts';
-import { govern } from '../../src/tools.ts';
+import { getActivityActionId, MandatePlugin, type PluginOptions } from '../../packages/tools/temporal/index.ts';
+import { govern } from '../../packages/tools/index.ts';
 import { startServer } from '../tools/support.ts';
 
 const ACCESS = { url: 'http://127.0.0.1:1', agentKey: 'mdk_test' };

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { govern, NothingHappened, type ContextCall, type GovernOptions } from '../../src/tools.ts';
+import { govern, NothingHappened, type ContextCall, type GovernOptions } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
 import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toTimelineEvents } from '../../src/server/record/timeline-event.ts';
-import { govern, NothingHappened, type GovernOptions } from '../../src/tools.ts';
+import { govern, NothingHappened, type GovernOptions } from '../../packages/tools/index.ts';
 import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';
@@ -197,7 +197,7 @@ print(mandate_tools.govern(session="${randomUUID()}", name="ping", retry_seconds
     const env = {
       ...environment(),
       MANDATE_URL: url,
-      PYTHONPATH: fileURLToPath(new URL('../../src/python', import.meta.url)),
+      PYTHONPATH: fileURLToPath(new URL('../../packages/python', import.meta.url)),
     };
 
     expect(await aTool('ping', { url }).call({})).toBe('ok');
@@ -472,7 +472,7 @@ for amount in [40, 40, 9000, 250, 1, 1, 2, 2]:
 
 it('passes the tests of the Python file', async () => {
   const file = fileURLToPath(new URL('test_mandate_tools.py', import.meta.url));
-  const env = { ...environment(), PYTHONPATH: fileURLToPath(new URL('../../src/python', import.meta.url)) };
+  const env = { ...environment(), PYTHONPATH: fileURLToPath(new URL('../../packages/python', import.meta.url)) };
   const running = execa('python3', ['-B', file], { env, reject: false });
   // The Python tests name the edit that they want in the arguments.
   let isRunning = true;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { govern, mustWait, runCall } from '../../src/tools.ts';
+import { govern, mustWait, runCall } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
 import { createToolHelpers } from './support.ts';
@@ -85,7 +85,7 @@ async def main():
     task.cancel()
     await asyncio.gather(task, return_exceptions=True)
 asyncio.run(main())`;
-  const PYTHONPATH = fileURLToPath(new URL('../../src/python', import.meta.url));
+  const PYTHONPATH = fileURLToPath(new URL('../../packages/python', import.meta.url));
   const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, PYTHONPATH };
   const running = execa('python3', ['-Bc', program], { env });
   // The program knows its request when it says where to decide.

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, expect, it, vi, type Mock } from 'vitest';
-import { govern, type GovernOptions, type ToolContext } from '../../src/tools.ts';
+import { govern, type GovernOptions, type ToolContext } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';

@@ -3,7 +3,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, vi } from 'vitest';
-import { CallError, govern, type GovernOptions, type ToolContext } from '../../src/tools.ts';
+import { CallError, govern, type GovernOptions, type ToolContext } from '../../packages/tools/index.ts';
 import type { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';

@@ -5,11 +5,11 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { flushReports, govern } from '../../src/tools.ts';
+import { flushReports, govern } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { catchWarnings, createToolHelpers, startServer, type Input } from './support.ts';
 
-const SRC = fileURLToPath(new URL('../../src', import.meta.url));
+const PACKAGES = fileURLToPath(new URL('../../packages', import.meta.url));
 const RULES = `
 approvers: [ana]
 deny: [{ tool: cancel, when: context.status != "pending" }]
@@ -158,12 +158,17 @@ describe.each([
   function run(url: string, options: object = {}) {
     const cwd = mkdtempSync(join(tmpdir(), 'watched-'));
     onTestFinished(() => rmSync(cwd, { recursive: true }));
-    buildSync({ entryPoints: [join(SRC, 'tools.ts')], outfile: join(cwd, 'tools.mjs'), bundle: true, format: 'esm' });
+    buildSync({
+      entryPoints: [join(PACKAGES, 'tools', 'index.ts')],
+      outfile: join(cwd, 'tools.mjs'),
+      bundle: true,
+      format: 'esm',
+    });
     writeFileSync(join(cwd, file), source);
     const env = {
       MANDATE_URL: url,
       MANDATE_AGENT_KEY: world.key,
-      PYTHONPATH: `${SRC}/python`,
+      PYTHONPATH: `${PACKAGES}/python`,
       PYTHONDONTWRITEBYTECODE: '1',
     };
     return execa(program, [file, JSON.stringify(options)], { cwd, env });

@@ -60,7 +60,7 @@ export async function createFrameworkProject(): Promise<FrameworkProject> {
   const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
   symlinkSync(modules, join(folder, 'node_modules'), 'junction');
   cpSync(AGENTS, folder, { recursive: true });
-  cpSync(join(ROOT, 'src', 'python', 'mandate_tools'), join(folder, 'mandate_tools'), { recursive: true });
+  cpSync(join(ROOT, 'packages', 'python', 'mandate_tools'), join(folder, 'mandate_tools'), { recursive: true });
   await build({
     entryPoints: [...FRAMEWORKS.filter((each) => each !== 'python'), 'situations'].map((each) =>
       join(folder, `${each}.mts`),
@@ -85,11 +85,10 @@ export async function createFrameworkProject(): Promise<FrameworkProject> {
 
 /** Compiles the agents against the frameworks' types, and returns the errors. */
 export async function compileAgents({ folder }: FrameworkProject): Promise<string> {
-  const paths = { 'mandate/tools': ['./src/tools.ts'] };
+  const paths = { 'mandate/tools': ['./src/index.ts'] };
   const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', skipLibCheck: true, noEmit: true };
   const options = { ...compilerOptions, allowImportingTsExtensions: true, types: ['node'], paths };
-  for (const each of ['tools.ts', 'tools'])
-    cpSync(join(ROOT, 'src', each), join(folder, 'src', each), { recursive: true });
+  cpSync(join(ROOT, 'packages', 'tools'), join(folder, 'src'), { recursive: true });
   writeFileSync(join(folder, 'src', 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: ['*.mts'] }));
   const { all, exitCode } = await execa('tsc', ['-p', folder], { preferLocal: true, reject: false, all: true });

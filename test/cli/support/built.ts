@@ -33,9 +33,11 @@ async function build(): Promise<string> {
 /** Returns whether a source is newer than the last file that a build writes. */
 export function isStale(): boolean {
   const help = statSync(join(ROOT, 'dist', 'cli', 'help.json'), { throwIfNoEntry: false });
-  const src = join(ROOT, 'src');
-  const changed = readdirSync(src, { recursive: true, encoding: 'utf8' }).map(
-    (file) => statSync(join(src, file)).mtimeMs,
+  const changed = ['src', 'packages'].flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+      // Python writes these while the tests run.
+      .filter((file) => /\.\w+$/.test(file) && !file.includes('__pycache__'))
+      .map((file) => statSync(join(ROOT, folder, file)).mtimeMs),
   );
   return help === undefined || Math.max(...changed) > help.mtimeMs;
 }

@@ -7,7 +7,7 @@ import { Client } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { Calls } from '../../../src/calls/gate.ts';
 import { ToolCall, type CallAnswer, type ToolCallInput } from '../../../src/contract/call/call.ts';
-import { govern } from '../../../src/tools.ts';
+import { govern } from '../../../packages/tools/index.ts';
 import { backUp } from '../../support/backup.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
 import { openStore } from '../../../src/store/open.ts';
@@ -171,7 +171,7 @@ sys.stdin.read()
 
 it("lets Python's govern report a claim whose answer was lost", async () => {
   const session = randomUUID();
-  const folder = fileURLToPath(new URL('../../../src/python', import.meta.url));
+  const folder = fileURLToPath(new URL('../../../packages/python', import.meta.url));
   const env = { PATH: process.env['PATH'], PYTHONPATH: folder, MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key };
   const running = promisify(execFile)('python3', ['-B', '-c', PYTHON, session], { env });
 

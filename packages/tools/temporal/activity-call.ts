@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { Context } from '@temporalio/activity';
 import { defaultPayloadConverter, type Headers } from '@temporalio/common';
-import { findKey, type Call } from '../tools/call.ts';
-import type { GovernOptions } from '../tools/options.ts';
-import { evaluate, tryTo, typeOf } from '../tools/values.ts';
+import { findKey, type Call } from '../call.ts';
+import type { GovernOptions } from '../options.ts';
+import { evaluate, tryTo, typeOf } from '../values.ts';
 import type { PluginOptions } from './options.ts';
 import { CALL_HEADER, type CallHeader } from './protocol.ts';
 

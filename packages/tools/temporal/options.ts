@@ -1,5 +1,5 @@
 import type { Context } from '@temporalio/activity';
-import type { GovernOptions } from '../tools/options.ts';
+import type { GovernOptions } from '../options.ts';
 
 type ForTools = 'name' | 'session' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
 
