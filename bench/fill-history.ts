@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { createArtifactStore } from '../src/activities/artifact-store.ts';
+import { createArtifactStore } from '../src/store/artifact-store.ts';
 import type { Store } from '../src/store/open.ts';
 import { executeAction } from '../test/support/executed-action.ts';
 import { aGate, aRunRequest } from '../test/support/pipelines.ts';

@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { endProcessGroup } from '../src/activities/agent/command/process.ts';
+import { endProcessGroup } from '../src/agent-runtime/command/process.ts';
 import { createMandate, type Mandate } from '../src/client.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { figureOfTimes, type Figure, type Times } from './figure.ts';

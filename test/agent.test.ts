@@ -1,7 +1,7 @@
 import { expect, expectTypeOf, it } from 'vitest';
 import type { z } from 'zod';
 import type { Decision, Output, Packet, Proposal } from '../src/agent.ts';
-import type { CommandAgentOptions } from '../src/activities/agent/command/command.ts';
+import type { CommandAgentOptions } from '../src/agent-runtime/command/command.ts';
 import type { AgentEvent, AgentPacket, DecisionLine, OutputEvent } from '../src/contract/agent/protocol.ts';
 import { aDecision, aPacket, runAgent, type Turn } from './support/agents/run-agent.ts';
 import { bundleProgram } from './support/bundle-program.ts';

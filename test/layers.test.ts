@@ -9,6 +9,9 @@ const NODE = /^node:/;
 const OUTSIDE = /^node:(?!crypto$)/;
 const TEMPORAL = /^@temporalio\//;
 
+// The layers that reach the database or act on the world.
+const BACKEND = ['store', 'kinds', 'pull-request', 'notifications', 'agent-runtime', 'activities', 'calls'];
+
 /** From the lowest to the highest layer. Each may import from the layers before it, except what is listed after its name. */
 const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   'code-folder': [OUTSIDE, TEMPORAL],
@@ -25,19 +28,24 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   git: [TEMPORAL],
   store: [TEMPORAL],
   rules: [TEMPORAL],
+  kinds: [TEMPORAL],
+  'pull-request': [TEMPORAL],
+  // The channel `log` writes to the log of its activity.
+  notifications: [/^@temporalio\/(?!activity$)/],
+  'agent-runtime': [TEMPORAL],
   activities: [/^@temporalio\/(worker|workflow)$/],
   // The gate of tool calls.
   calls: [/^@temporalio\/(worker|workflow)$/],
   // It imports only types from the activities.
-  workflows: [NODE, 'store', 'activities', 'calls'],
+  workflows: [NODE, ...BACKEND],
   config: [TEMPORAL],
   temporal: ['store'],
-  pipeline: ['store', 'activities', 'calls', 'workflows'],
+  pipeline: [...BACKEND, 'workflows'],
   client: ['store', 'config'],
   // The role `mail` has neither a database nor keys.
   mailbox: ['store'],
   // The relay also runs in the pipe of each session, so it loads as little as possible.
-  mcp: [TEMPORAL, /^zod$/, 'store', 'activities', 'calls'],
+  mcp: [TEMPORAL, /^zod$/, ...BACKEND],
   server: [/^@temporalio\/(worker|workflow)$/],
   worker: [],
   dev: [],

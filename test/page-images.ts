@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { chromium, type Browser, type BrowserContextOptions } from 'playwright-core';
-import { createArtifactStore } from '../src/activities/artifact-store.ts';
+import { createArtifactStore } from '../src/store/artifact-store.ts';
 import { createMandate } from '../src/client.ts';
 import { cancelStandingRequest } from '../src/client/standing-approval.ts';
 import { TOOL_CALL } from '../src/contract/call/call.ts';

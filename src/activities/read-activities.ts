@@ -8,7 +8,7 @@ import { isEnded } from '../policy/approval/state.ts';
 import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
 import type { Store } from '../store/open.ts';
-import { viewCodingAgentSession } from './agent/view-agent-session.ts';
+import { viewCodingAgentSession } from '../agent-runtime/view-agent-session.ts';
 import { readShownFacts } from './approval/shown-facts.ts';
 import { readActivity, readReview } from './review/read-review.ts';
 import { createRunEventPoller } from './run/event-reader.ts';

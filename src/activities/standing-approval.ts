@@ -8,8 +8,8 @@ import { checkCoverage, type Coverage, type CoverageQuery } from '../policy/stan
 import type { Store } from '../store/open.ts';
 import { findEntitled } from './approval/current-rights.ts';
 import type { RequestDeps } from './approval/request-deps.ts';
-import { mergeNonDelegableClasses } from './kinds/non-delegable.ts';
-import type { ReadyAction } from './kinds/table.ts';
+import { mergeNonDelegableClasses } from '../kinds/non-delegable.ts';
+import type { ReadyAction } from '../kinds/table.ts';
 
 /** An action that a standing approval could cover. */
 export interface DraftToCover {

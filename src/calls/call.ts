@@ -1,4 +1,4 @@
-import { summarizeCall } from '../activities/kinds/tool-call.ts';
+import { summarizeCall } from '../kinds/tool-call.ts';
 import type { Action } from '../contract/action.ts';
 import { ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import { TOOL_CALL, type ToolCall } from '../contract/call/call.ts';

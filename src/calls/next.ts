@@ -1,4 +1,4 @@
-import { explainStop } from '../activities/agent/calls/explain.ts';
+import { explainStop } from '../agent-runtime/calls/explain.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { NtfySetting } from '../activities/notification/ntfy-channel.ts';
-import type { SlackSetting } from '../activities/notification/slack/web-api.ts';
+import type { NtfySetting } from '../notifications/ntfy-channel.ts';
+import type { SlackSetting } from '../notifications/slack/web-api.ts';
 import { AccessToken, BaseUrl } from '../lib/http/setting.ts';
 
 /** Settings of ntfy, Slack and GitHub. */

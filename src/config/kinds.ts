@@ -1,5 +1,5 @@
-import { loadKind } from '../activities/kinds/load-kind.ts';
-import { replaceConfiguredKinds } from '../activities/kinds/table.ts';
+import { loadKind } from '../kinds/load-kind.ts';
+import { replaceConfiguredKinds } from '../kinds/table.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { Config } from './config.ts';
 import { BadConfiguration } from './configuration-errors.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { MailOauth } from '../activities/notification/mail-oauth.ts';
+import type { MailOauth } from '../notifications/mail-oauth.ts';
 import { EmailAddress } from '../contract/approval/principal.ts';
 import { BadConfiguration } from './configuration-errors.ts';
 

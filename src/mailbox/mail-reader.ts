@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { Runtime } from '@temporalio/worker';
-import { createAccessTokenProvider } from '../activities/notification/mail-oauth.ts';
-import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
+import { createAccessTokenProvider } from '../notifications/mail-oauth.ts';
+import { createMailCodeDeriver } from '../notifications/mail-secret.ts';
 import { startWorkflowOnce } from '../lib/start-workflow-once.ts';
 import type { IncomingMail } from '../config/mail.ts';
 import { replyWorkflowId, TASK_QUEUES } from '../contract/ids.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ImapFlow } from 'imapflow';
-import { createAccessTokenProvider, type AccessTokenProvider } from '../activities/notification/mail-oauth.ts';
-import { parseMailServerUrl } from '../activities/notification/mailer.ts';
+import { createAccessTokenProvider, type AccessTokenProvider } from '../notifications/mail-oauth.ts';
+import { parseMailServerUrl } from '../notifications/mailer.ts';
 import type { IncomingMail } from '../config/mail.ts';
 import { MAX_MAIL_BYTES } from './read-message.ts';
 

@@ -1,5 +1,5 @@
 import { MailParser } from 'mailparser';
-import { hashReplyToken } from '../activities/notification/mail-secret.ts';
+import { hashReplyToken } from '../notifications/mail-secret.ts';
 import { findFirstDistinctReplyTokens, type MailEvidence } from '../contract/reply.ts';
 import { parseMailDecision, type Reply } from '../policy/reply/reply.ts';
 

@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
-import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
-import { createSlackApi } from '../activities/notification/slack/web-api.ts';
+import { createMailCodeDeriver } from '../notifications/mail-secret.ts';
+import { createSlackApi } from '../notifications/slack/web-api.ts';
 import { startReplyWorkflowForAnswer } from '../activities/reply/take-answer.ts';
 import type { Mandate } from '../client.ts';
 import type { Config } from '../config/config.ts';

@@ -1,5 +1,5 @@
 import type { Hono } from 'hono';
-import type { ArtifactStore } from '../activities/artifact-store.ts';
+import type { ArtifactStore } from '../store/artifact-store.ts';
 import type { Calls } from '../calls/gate.ts';
 import type { Mandate } from '../client.ts';
 import type { StandingRequestStatus } from '../contract/standing-approval.ts';

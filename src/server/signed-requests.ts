@@ -1,4 +1,4 @@
-import type { InteractionHandler } from '../activities/notification/slack/interaction.ts';
+import type { InteractionHandler } from '../notifications/slack/interaction.ts';
 import type { Mandate } from '../client.ts';
 import type { Config } from '../config/config.ts';
 import type { GithubEvent } from '../contract/github-events.ts';

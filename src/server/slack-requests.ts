@@ -1,4 +1,4 @@
-import { handleInteraction } from '../activities/notification/slack/interaction.ts';
+import { handleInteraction } from '../notifications/slack/interaction.ts';
 import { tryParseJson } from '../contract/json.ts';
 import type { Page } from './routes.ts';
 import { isSignedWith } from './is-same-secret.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import type { Answer } from '../activities/notification/channel.ts';
-import { createChannels, type Channels } from '../activities/notification/channels.ts';
-import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
+import type { Answer } from '../notifications/channel.ts';
+import { createChannels, type Channels } from '../notifications/channels.ts';
+import { createMailCodeDeriver } from '../notifications/mail-secret.ts';
 import { startReplyWorkflowForAnswer } from '../activities/reply/take-answer.ts';
 import type { Config } from '../config/config.ts';
 import { readOutgoingMailSettings } from '../config/mail.ts';

@@ -8,14 +8,14 @@ import { attendCalls } from '../calls/report.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { omitFacts } from '../activities/omit-facts.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
-import { validateAgentUser } from '../activities/agent/agent-user.ts';
-import { listDatabaseHosts } from '../activities/agent/sandbox-ports.ts';
-import { createArtifactStore } from '../activities/artifact-store.ts';
+import { validateAgentUser } from '../agent-runtime/agent-user.ts';
+import { listDatabaseHosts } from '../agent-runtime/sandbox-ports.ts';
+import { createArtifactStore } from '../store/artifact-store.ts';
 import { getDraftKeyPath, createKeyFileReader } from '../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys, type DraftKeys } from '../activities/dispatch/draft-keys.ts';
 import type { ExecutorDeps } from '../activities/dispatch/executor-deps.ts';
 import { parseFounderKeys } from '../activities/dispatch/founder-keys.ts';
-import { createHandlers, type Handlers } from '../activities/enforcement/handlers.ts';
+import { createHandlers, type Handlers } from '../agent-runtime/enforcement/handlers.ts';
 import {
   createAgentActivities,
   createCommitStatusActivities,
@@ -28,7 +28,7 @@ import {
   createEndAgentActivities,
 } from '../activities/index.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
-import { listChannelNames } from '../activities/notification/channels.ts';
+import { listChannelNames } from '../notifications/channels.ts';
 import { copyRestrictionsWhenMade } from '../activities/recovery/restriction-copies.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';

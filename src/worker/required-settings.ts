@@ -1,4 +1,4 @@
-import { createChannels } from '../activities/notification/channels.ts';
+import { createChannels } from '../notifications/channels.ts';
 import type { Config } from '../config/config.ts';
 import { rethrowAsBadConfiguration } from '../config/configuration-errors.ts';
 import { readIncomingMailSettings, readOutgoingMailSettings } from '../config/mail.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';

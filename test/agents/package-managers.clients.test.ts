@@ -1,8 +1,8 @@
 import path from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { proposeCommands } from '../../src/activities/agent/coding/propose.ts';
-import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { proposeCommands } from '../../src/agent-runtime/coding/propose.ts';
+import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { hasProgram, writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { reportNotRun } from '../support/not-run.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { CodingAdapter } from '../../src/contract/run/pipeline.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';

@@ -2,12 +2,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createArtifactStore } from '../../src/activities/artifact-store.ts';
-import {
-  parseActionWithItsKind,
-  replaceConfiguredKinds,
-  type ExecutionContext,
-} from '../../src/activities/kinds/table.ts';
+import { createArtifactStore } from '../../src/store/artifact-store.ts';
+import { parseActionWithItsKind, replaceConfiguredKinds, type ExecutionContext } from '../../src/kinds/table.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { loadConfiguredKinds, takeCredentials } from '../../src/config/kinds.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../src/contract/dispatch/kinds.ts';

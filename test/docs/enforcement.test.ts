@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createPlugInHandler } from '../../src/activities/enforcement/handlers.ts';
+import { createPlugInHandler } from '../../src/agent-runtime/enforcement/handlers.ts';
 import { BUILT_IN } from '../../src/policy/enforcement/handling.ts';
 import { BASE_LADDER } from '../../src/policy/enforcement/ladder.ts';
 import { EnforcementSettings } from '../../src/policy/enforcement/settings.ts';

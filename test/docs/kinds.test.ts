@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { parseActionWithItsKind } from '../../src/activities/kinds/table.ts';
+import { parseActionWithItsKind } from '../../src/kinds/table.ts';
 import type { Action } from '../../src/contract/action.ts';
 import { BuiltInKind } from '../../src/contract/dispatch/kinds.ts';
 import { firstCells, tablesOf } from './tables.ts';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createWebhookChannel } from '../../src/activities/notification/webhook-channel.ts';
+import { createWebhookChannel } from '../../src/notifications/webhook-channel.ts';
 import { NotificationClass } from '../../src/contract/notification.ts';
 import { ReplyRefusal } from '../../src/contract/reply.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { confineTo } from '../../src/activities/agent/sandbox.ts';
+import { confineTo } from '../../src/agent-runtime/sandbox.ts';
 import { CLIENT_IDS, CODING_CLIENTS } from '../../src/contract/coding-clients.ts';
 import type { Context } from '../../src/judge/context.ts';
 import { addMoves } from '../../src/judge/hook/moves.ts';

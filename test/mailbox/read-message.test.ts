@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hashReplyToken } from '../../src/activities/notification/mail-secret.ts';
+import { hashReplyToken } from '../../src/notifications/mail-secret.ts';
 import { canonicalize } from '../../src/contract/canonical.ts';
 import { MailEvidence } from '../../src/contract/reply.ts';
 import { extractMailEvidence } from '../../src/mailbox/read-message.ts';

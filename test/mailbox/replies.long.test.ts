@@ -3,7 +3,7 @@ import { ImapFlow } from 'imapflow';
 import Sqlite from 'libsql';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { newId } from '../../src/lib/new-id.ts';
-import { createMailCodeDeriver } from '../../src/activities/notification/mail-secret.ts';
+import { createMailCodeDeriver } from '../../src/notifications/mail-secret.ts';
 import { verifyAuthorOfMessageReply } from '../../src/activities/reply/verify-mail.ts';
 import { canonicalize, sha256Hex } from '../../src/contract/canonical.ts';
 import type { ReplyOutcome } from '../../src/contract/reply.ts';

@@ -3,7 +3,7 @@ import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, truncate, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createArtifactStore } from '../../src/activities/artifact-store.ts';
+import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { createBackup } from '../../src/cli/operations/create-backup.ts';
 import { restoreBackup, type Restored } from '../../src/cli/operations/restore-backup.ts';
 import { readConfig, type Config } from '../../src/config/config.ts';

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { defaultPayloadConverter } from '@temporalio/common';
 import { Webhook } from 'standardwebhooks';
 import { expect, it } from 'vitest';
-import { createMailCodeDeriver } from '../../src/activities/notification/mail-secret.ts';
+import { createMailCodeDeriver } from '../../src/notifications/mail-secret.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { parsePayloadKeys } from '../../src/config/payload-keys.ts';
 import { signWebhook } from '../../src/lib/sign-webhook.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, inject, it, onTestFinished } from 'vitest';
-import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { built } from '../cli/support/built.ts';
 import { startClosingServer } from '../support/closing-server.ts';
 import { describeOnPostgresql } from '../support/databases.ts';

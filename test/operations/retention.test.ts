@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createArtifactStore } from '../../src/activities/artifact-store.ts';
+import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { describeEarlierData } from '../../src/cli/operations/earlier-data.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';

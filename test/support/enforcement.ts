@@ -1,4 +1,4 @@
-import { createHandlers, type Handlers } from '../../src/activities/enforcement/handlers.ts';
+import { createHandlers, type Handlers } from '../../src/agent-runtime/enforcement/handlers.ts';
 import { EnforcementSettings } from '../../src/policy/enforcement/settings.ts';
 
 export const BUILT_IN_HANDLERS: Handlers = createHandlers([], () => undefined);

@@ -1,5 +1,5 @@
-import { createMailChannel } from '../../src/activities/notification/mail-channel.ts';
-import { createMailCodeDeriver } from '../../src/activities/notification/mail-secret.ts';
+import { createMailChannel } from '../../src/notifications/mail-channel.ts';
+import { createMailCodeDeriver } from '../../src/notifications/mail-secret.ts';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import { readOutgoingMailSettings } from '../../src/config/mail.ts';
 import type { ApprovalRequestInput, InboxItem } from '../../src/contract/approval/request.ts';

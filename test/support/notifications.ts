@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { createArtifactStore } from '../../src/activities/artifact-store.ts';
-import type { Channel } from '../../src/activities/notification/channel.ts';
-import type { MessageSettings } from '../../src/activities/notification/channels.ts';
-import { prepareDeliveryMessage } from '../../src/activities/notification/compose-message.ts';
+import { createArtifactStore } from '../../src/store/artifact-store.ts';
+import type { Channel } from '../../src/notifications/channel.ts';
+import type { MessageSettings } from '../../src/notifications/channels.ts';
+import { prepareDeliveryMessage } from '../../src/notifications/compose-message.ts';
 import type { NotificationDeps } from '../../src/activities/notification/notification-activities.ts';
 import type { Delivery, NewNotification, Notification } from '../../src/contract/notification.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';

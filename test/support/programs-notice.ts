@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { reportNotRun } from './not-run.ts';
 
 const PROGRAMS = ['git-lfs', 'gpg', 'gpg-agent', 'lsof', 'ps', 'python3', 'script', 'ssh-keygen'];

@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { create } from 'tar';
-import { createArtifactStore, type ArtifactStore } from '../../src/activities/artifact-store.ts';
-import type { ExecutorSettings } from '../../src/activities/kinds/kind.ts';
-import type { publishArtifact } from '../../src/activities/kinds/publish/publish-artifact.ts';
+import { createArtifactStore, type ArtifactStore } from '../../src/store/artifact-store.ts';
+import type { ExecutorSettings } from '../../src/kinds/kind.ts';
+import type { publishArtifact } from '../../src/kinds/publish/publish-artifact.ts';
 import type { Store } from '../../src/store/open.ts';
 import { openMigratedStore } from './migrated-sqlite.ts';
 

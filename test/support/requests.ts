@@ -2,7 +2,7 @@ import type { Client } from '@temporalio/client';
 import { defaultDataConverter } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { createRequestActivities, type RequestActivities } from '../../src/activities/index.ts';
-import { createChannels } from '../../src/activities/notification/channels.ts';
+import { createChannels } from '../../src/notifications/channels.ts';
 import type { RequestDeps } from '../../src/activities/approval/request-deps.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import type {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { createArtifactStore } from '../../src/activities/artifact-store.ts';
+import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import type { LedgerEntryType } from '../../src/contract/ledger.ts';

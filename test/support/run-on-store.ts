@@ -1,5 +1,5 @@
 import { openRun } from '../../src/activities/run/open-run.ts';
-import { createChannels } from '../../src/activities/notification/channels.ts';
+import { createChannels } from '../../src/notifications/channels.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import type { RunRequest } from '../../src/client.ts';
 import type { StageEnd } from '../../src/policy/run/record.ts';

@@ -1,4 +1,4 @@
-import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 
 /** Tells at the end that the tests of the sandbox were skipped, and why. */
 export async function setup(): Promise<() => void> {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createHandlers, UnknownHandler, type Handlers } from '../../src/activities/enforcement/handlers.ts';
+import { createHandlers, UnknownHandler, type Handlers } from '../../src/agent-runtime/enforcement/handlers.ts';
 import { BASE_LADDER } from '../../src/policy/enforcement/ladder.ts';
 import { casesOf } from './cases.ts';
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { createHandlers, createPlugInHandler } from '../../src/activities/enforcement/handlers.ts';
+import { createHandlers, createPlugInHandler } from '../../src/agent-runtime/enforcement/handlers.ts';
 import type { Recommendation } from '../../src/contract/enforcement.ts';
 import { casesOf } from './cases.ts';
 import { ladderOf, type LadderFields } from './ladders.ts';

@@ -4,12 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { createNtfyChannel } from '../../src/activities/notification/ntfy-channel.ts';
-import {
-  createPhoneAddress,
-  formatPhoneAddress,
-  type PhoneAddress,
-} from '../../src/activities/notification/phone-address.ts';
+import { createNtfyChannel } from '../../src/notifications/ntfy-channel.ts';
+import { createPhoneAddress, formatPhoneAddress, type PhoneAddress } from '../../src/notifications/phone-address.ts';
 import { createMandate } from '../../src/client.ts';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createSlackChannel } from '../../src/activities/notification/slack/channel.ts';
+import { createSlackChannel } from '../../src/notifications/slack/channel.ts';
 import { createMandate } from '../../src/client.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { requestIdOf } from '../../src/contract/ids.ts';

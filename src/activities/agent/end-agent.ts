@@ -8,9 +8,9 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { cancelWorkflow } from '../cancel-workflow.ts';
 import { listCallWorkflows } from '../../policy/agent/call-workflows.ts';
 import { recoverInterruptedTurn } from './recover-turn.ts';
-import { forgetShell } from './shell.ts';
+import { forgetShell } from '../../agent-runtime/shell.ts';
 import { withdrawAgentDrafts } from './turn/drafts.ts';
-import { buildAgentOutcome, ensureAgent, requireAgentRecord, toRevocation } from './agent-record.ts';
+import { buildAgentOutcome, ensureAgent, requireAgentRecord, toRevocation } from '../../agent-runtime/agent-record.ts';
 
 /** Activities that end an agent, even if its machine is lost. */
 export interface EndAgentActivities {

@@ -3,14 +3,19 @@ import { isAgentClosed, isAgentWorking, type AgentRecord } from '../../policy/ag
 import { applyVerification } from '../../policy/agent/rounds.ts';
 import { buildReport } from '../../policy/run/report.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
-import type { AgentDeps } from './agent-deps.ts';
+import type { AgentDeps } from '../../agent-runtime/agent-deps.ts';
 import type { AgentWork } from './turn/agent-work.ts';
-import { injectDueFault } from './chaos.ts';
-import { runPhaseChecks } from './checks.ts';
+import { injectDueFault } from '../../agent-runtime/chaos.ts';
+import { runPhaseChecks } from '../../agent-runtime/checks.ts';
 import { finishChange, type FinishInput } from './coding/finish.ts';
 import { waitUntilDraftsSettled } from './turn/drafts.ts';
-import { wouldTimeoutCancelRun, expiredDraftIds, NOBODY_DECIDED, requireAgentRecord } from './agent-record.ts';
-import { findDamagedOutputs, saveOutputManifest } from './package.ts';
+import {
+  wouldTimeoutCancelRun,
+  expiredDraftIds,
+  NOBODY_DECIDED,
+  requireAgentRecord,
+} from '../../agent-runtime/agent-record.ts';
+import { findDamagedOutputs, saveOutputManifest } from '../../agent-runtime/package.ts';
 
 /** Runs VERIFY, PACKAGE and REPORT until the agent's EXIT. Fails the agent if its outputs were changed in between. */
 export async function finishStage(

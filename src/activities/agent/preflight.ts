@@ -4,19 +4,19 @@ import { isAgentClosed, isAgentWorking, type AgentRecord } from '../../policy/ag
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { renderCommand, createCommandContext } from '../../policy/run/template.ts';
 import { listDeclaredHosts } from '../../policy/sandbox-access.ts';
-import type { AgentDeps } from './agent-deps.ts';
-import { digestProtectedPaths, validateBaselineFileCounts } from './baseline.ts';
-import { injectDueFault } from './chaos.ts';
-import { runPhaseChecks } from './checks.ts';
-import { ensureAgent } from './agent-record.ts';
-import { checkClient } from './coding/check-client.ts';
-import { TASK_CLIENTS } from './coding/clients.ts';
-import { describeOutput, recordBaseFailures } from './coding/base-checks.ts';
-import { prepareClone, type Prepared } from './coding/prepare.ts';
+import type { AgentDeps } from '../../agent-runtime/agent-deps.ts';
+import { digestProtectedPaths, validateBaselineFileCounts } from '../../agent-runtime/baseline.ts';
+import { injectDueFault } from '../../agent-runtime/chaos.ts';
+import { runPhaseChecks } from '../../agent-runtime/checks.ts';
+import { ensureAgent } from '../../agent-runtime/agent-record.ts';
+import { checkClient } from '../../agent-runtime/coding/check-client.ts';
+import { TASK_CLIENTS } from '../../agent-runtime/coding/clients.ts';
+import { describeOutput, recordBaseFailures } from '../../agent-runtime/coding/base-checks.ts';
+import { prepareClone, type Prepared } from '../../agent-runtime/coding/prepare.ts';
 import { findProgram, type ProgramSearchResult } from '../../lib/find-program.ts';
-import { getBaseFolder } from './base-folder.ts';
-import { findSandboxFault, isSandboxed } from './sandbox.ts';
-import { findPortFault } from './sandbox-ports.ts';
+import { getBaseFolder } from '../../files/base-folder.ts';
+import { findSandboxFault, isSandboxed } from '../../agent-runtime/sandbox.ts';
+import { findPortFault } from '../../agent-runtime/sandbox-ports.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 
 /** Runs BOOTSTRAP and PREFLIGHT, and also PLAN if the pipeline is the plan. */

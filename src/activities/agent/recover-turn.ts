@@ -3,7 +3,7 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { isAgentClosed } from '../../policy/agent/record.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
-import { getNextAgentStep, ensureAgent, applyPendingRevocation } from './agent-record.ts';
+import { getNextAgentStep, ensureAgent, applyPendingRevocation } from '../../agent-runtime/agent-record.ts';
 import { startActionWorkflow } from './turn/drafts.ts';
 
 /**

@@ -3,8 +3,8 @@ import { ApplicationFailure } from '@temporalio/common';
 import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
+import type { RetryIfUnavailable } from '../../agent-runtime/turn-recorder.ts';
 import type { AgentWork } from './turn/agent-work.ts';
-import type { RetryIfUnavailable } from './turn/turn-events.ts';
 
 export interface TaskDeps {
   readonly store: Pick<Store, 'agents' | 'locks'>;

@@ -19,7 +19,7 @@ import type { RequestChanges, RequestState } from '../../policy/approval/request
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import { checkActionForApproval, type AdmittedAction } from '../dispatch/admission.ts';
-import { parseActionWithItsKind } from '../kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { findStandingApproval } from '../standing-approval.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { findCallPath } from './call-path.ts';

@@ -9,7 +9,7 @@ import type { ApprovalQuestion, RequestState } from '../../policy/approval/reque
 import { findChanges, getTool } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { checkActionForApproval } from '../dispatch/admission.ts';
-import { summarizeCall, summarizeValues } from '../kinds/tool-call.ts';
+import { summarizeCall, summarizeValues } from '../../kinds/tool-call.ts';
 
 type Subject = ApprovalQuestion['subject'];
 type Describe = (action: Action) => string | undefined;

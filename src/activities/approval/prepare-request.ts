@@ -6,8 +6,8 @@ import type { PossibleApproval } from '../../policy/run/approvals.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { mergeApprovers } from '../../policy/approval/state.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
-import { countIndependentChannels } from '../notification/channels.ts';
-import { findRoute } from '../notification/route.ts';
+import { countIndependentChannels } from '../../notifications/channels.ts';
+import { findRoute } from '../../notifications/route.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 type ReachDeps = Pick<RequestDeps, 'store' | 'channels'>;

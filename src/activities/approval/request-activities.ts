@@ -8,7 +8,7 @@ import { draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.
 import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
 import { recordOutcome } from '../dispatch/settle-outcome.ts';
-import type { ExecutionResult } from '../kinds/define-kind.ts';
+import type { ExecutionResult } from '../../kinds/define-kind.ts';
 import { requireCallFromWorkflow, type ActivityCall } from './activity-call.ts';
 import { endDuplicateRequests } from './earlier-rejections.ts';
 import { judgeMessages } from './judge-messages.ts';

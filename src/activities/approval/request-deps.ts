@@ -3,7 +3,7 @@ import type { StandingApprovalApprovers } from '../../contract/standing-approval
 import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
-import type { Channels } from '../notification/channels.ts';
+import type { Channels } from '../../notifications/channels.ts';
 import type { OperatorDeps } from '../run/verify-order.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import type { VerifyDeps } from './verify-decision.ts';

@@ -7,7 +7,7 @@ import { errorMessage, truncate } from '../../contract/text.ts';
 import { parseExternalInput } from '../../failures.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
-import { requireCertainRefusal } from '../kinds/refusal.ts';
+import { requireCertainRefusal } from '../../kinds/refusal.ts';
 import { createProviderApi } from '../../lib/http/api.ts';
 import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 

@@ -10,7 +10,7 @@ import {
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { MAX_REQUEST_BYTES } from '../../contract/request-size.ts';
 import { truncate } from '../../contract/text.ts';
-import { parseActionWithItsKind } from '../kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 
 /** An action that people may be asked about. */
 export interface AdmittedAction {

@@ -19,7 +19,7 @@ import type { Stop } from '../../store/run/stops.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
 import { GitError } from '../../git/git.ts';
-import type { ReadyAction } from '../kinds/table.ts';
+import type { ReadyAction } from '../../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { judgeDraft, explainRevocation, type ExecutableDraft, type DraftRefusal } from './judge-draft.ts';
 import { lookUpHeldDraft } from './held-draft.ts';

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { createFailure } from '../../failures.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
-import type { ExecutionResult } from '../kinds/define-kind.ts';
+import type { ExecutionResult } from '../../kinds/define-kind.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import { claimDraft, type ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';

@@ -6,7 +6,7 @@ import type { Draft } from '../../contract/dispatch/draft.ts';
 import { requestIdOf } from '../../contract/ids.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { parseActionWithItsKind } from '../kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
 import { executeDraft } from './execute-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';

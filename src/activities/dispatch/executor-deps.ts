@@ -2,8 +2,8 @@ import type { ApprovalRulesDeps } from '../approval/approval-rules.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
 import type { Store } from '../../store/open.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
-import type { ArtifactStore } from '../artifact-store.ts';
-import type { ExecutorSettings } from '../kinds/kind.ts';
+import type { ArtifactStore } from '../../store/artifact-store.ts';
+import type { ExecutorSettings } from '../../kinds/kind.ts';
 import type { DraftKeys } from './draft-keys.ts';
 import type { FounderKeys } from './founder-keys.ts';
 

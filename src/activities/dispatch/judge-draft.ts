@@ -6,8 +6,8 @@ import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
 import { findObstacle, type ClaimFacts, type Obstacle } from '../../policy/dispatch/obstacle.ts';
 import { findRejection } from '../approval/earlier-rejections.ts';
-import { mergeNonDelegableClasses } from '../kinds/non-delegable.ts';
-import { parseActionWithItsKind, type ReadyAction } from '../kinds/table.ts';
+import { mergeNonDelegableClasses } from '../../kinds/non-delegable.ts';
+import { parseActionWithItsKind, type ReadyAction } from '../../kinds/table.ts';
 import { findRequiredAttestations } from './attestation-check.ts';
 import { readClaimFacts } from './claim-facts.ts';
 import type { ExecutorDeps } from './executor-deps.ts';

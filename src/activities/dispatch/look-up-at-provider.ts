@@ -1,10 +1,10 @@
 import type { SignedDraft } from '../../contract/dispatch/draft.ts';
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
-import { parseActionWithItsKind } from '../kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { callWithRetries } from '../retry.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
-import type { LookUpResult } from '../kinds/define-kind.ts';
+import type { LookUpResult } from '../../kinds/define-kind.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
 /** Asks the witness of a kind whether an action happened. Never throws for a provider that fails. */

@@ -4,7 +4,7 @@ import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
-import type { LookUpResult } from '../kinds/define-kind.ts';
+import type { LookUpResult } from '../../kinds/define-kind.ts';
 import { requireCurrentRequest, getNextRequestStep } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { recordOutcome } from './settle-outcome.ts';

@@ -7,7 +7,7 @@ import type { ClaimCopy } from '../../store/approval/requests.ts';
 import type { StandingApprovalUse } from '../../store/standing-approvals.ts';
 import type { ProviderPause } from '../../store/dispatch/permits.ts';
 import { buildDraftUpdate } from '../approval/request-change.ts';
-import type { ExecutionResult } from '../kinds/define-kind.ts';
+import type { ExecutionResult } from '../../kinds/define-kind.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 

@@ -5,9 +5,9 @@ import { cappedRetryDelayMs } from '../../policy/notification/retry.ts';
 import type { Store } from '../../store/open.ts';
 import { runLoggedAttempt } from '../retry.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
-import { TryLater, Undeliverable } from './channel.ts';
-import type { Channels } from './channels.ts';
-import { prepareDeliveryMessage, type ComposeDeps } from './compose-message.ts';
+import { TryLater, Undeliverable } from '../../notifications/channel.ts';
+import type { Channels } from '../../notifications/channels.ts';
+import { prepareDeliveryMessage, type ComposeDeps } from '../../notifications/compose-message.ts';
 
 export interface DeliverDeps extends ComposeDeps {
   readonly store: ComposeDeps['store'] & Pick<Store, 'calls'>;

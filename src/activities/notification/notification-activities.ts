@@ -14,19 +14,19 @@ import { findReasonToStopRetrying } from '../../policy/notification/retry.ts';
 import type { StoredNotification } from '../../store/notification/notifications.ts';
 import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
-import type { ArtifactStore } from '../artifact-store.ts';
+import type { ArtifactStore } from '../../store/artifact-store.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
 import { attemptDelivery, hasSameDestination } from './deliver.ts';
-import { deliveryFacts, undeliveredFacts } from './delivery-facts.ts';
-import { isOutdated } from './outdated.ts';
+import { deliveryFacts, undeliveredFacts } from '../../notifications/delivery-facts.ts';
+import { isOutdated } from '../../notifications/outdated.ts';
 import {
   createRouteDeliveries,
   approverDeliveries,
   runEndDeliveries,
   addRecipients,
   type RecipientDeps,
-} from './recipients.ts';
-import { findRoute } from './route.ts';
+} from '../../notifications/recipients.ts';
+import { findRoute } from '../../notifications/route.ts';
 import { attachRunReport } from './run-report.ts';
 
 export interface NotificationActivities {

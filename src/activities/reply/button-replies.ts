@@ -1,8 +1,8 @@
 import { AnswerInput, type ChannelReply } from '../../contract/answer.ts';
 import { decisionReplyText } from '../../policy/notification/answer-text.ts';
 import type { Store } from '../../store/open.ts';
-import { usesLinkedAddresses, type Channel } from '../notification/channel.ts';
-import type { Channels } from '../notification/channels.ts';
+import { usesLinkedAddresses, type Channel } from '../../notifications/channel.ts';
+import type { Channels } from '../../notifications/channels.ts';
 import { recordAnswer, type JudgedAnswer } from './judge-answer.ts';
 import type { ReplySource } from './reply-source.ts';
 

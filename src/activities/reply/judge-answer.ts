@@ -6,8 +6,8 @@ import type { MailDecision } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import type { Channel } from '../notification/channel.ts';
-import { findAddress, findAddressId } from '../notification/compose-message.ts';
+import type { Channel } from '../../notifications/channel.ts';
+import { findAddress, findAddressId } from '../../notifications/compose-message.ts';
 import type { ReplyJudgement } from './reply-source.ts';
 
 /** `principal` is the person to whom the message was sent. */

@@ -4,9 +4,9 @@ import { parseExternalInput } from '../../failures.ts';
 import { decisionResultMail, refusedReplyMail } from '../../policy/notification/mail-text.ts';
 import { parseMessageIds } from '../../policy/reply/sender.ts';
 import type { Store } from '../../store/open.ts';
-import type { MailOauth } from '../notification/mail-oauth.ts';
-import { createMailCodeDeriver, type MailCodeDeriver } from '../notification/mail-secret.ts';
-import { createMailer } from '../notification/mailer.ts';
+import type { MailOauth } from '../../notifications/mail-oauth.ts';
+import { createMailCodeDeriver, type MailCodeDeriver } from '../../notifications/mail-secret.ts';
+import { createMailer } from '../../notifications/mailer.ts';
 import { judgeMail, type MailJudgement } from './judge-mail.ts';
 import type { ReplySource } from './reply-source.ts';
 

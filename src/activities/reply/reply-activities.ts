@@ -12,7 +12,7 @@ import { answerLateDecision, isOpen } from '../../policy/approval/request-state.
 import type { MailDecision } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
-import type { Channels } from '../notification/channels.ts';
+import type { Channels } from '../../notifications/channels.ts';
 import { createButtonReplies } from './button-replies.ts';
 import { createMailReplies, type MailReplySettings } from './mail-replies.ts';
 

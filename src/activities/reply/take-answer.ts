@@ -4,8 +4,8 @@ import { replyWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
-import type { Answer } from '../notification/channel.ts';
-import { hashReplyToken, type MailCodeDeriver } from '../notification/mail-secret.ts';
+import type { Answer } from '../../notifications/channel.ts';
+import { hashReplyToken, type MailCodeDeriver } from '../../notifications/mail-secret.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 
 export interface AnswerTaker {

@@ -4,7 +4,7 @@ import type { Action } from '../../contract/action.ts';
 import { CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
 import { Digest } from '../../contract/canonical.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';
-import type { ArtifactStore } from '../artifact-store.ts';
+import type { ArtifactStore } from '../../store/artifact-store.ts';
 
 type Artifacts = Pick<ArtifactStore, 'getArtifactPath' | 'read'>;
 

@@ -35,7 +35,7 @@ import type { Store } from '../../store/open.ts';
 import { endAgent } from '../agent/end-agent.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import type { RequestDeps } from '../approval/request-deps.ts';
-import type { Handlers } from '../enforcement/handlers.ts';
+import type { Handlers } from '../../agent-runtime/enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
 import { verifyOperatorOfRunOrder, type OperatorDeps, type OrderVerification } from './verify-order.ts';
 

@@ -20,7 +20,7 @@ import type { Store } from '../../store/open.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { setRequesterFromOptionalProof } from '../approval/requester.ts';
 import { validatePossibleApprovals } from '../approval/prepare-request.ts';
-import { UnknownHandler } from '../enforcement/handlers.ts';
+import { UnknownHandler } from '../../agent-runtime/enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
 import { planStageSteps, type RunDeps } from './judge-run.ts';
 

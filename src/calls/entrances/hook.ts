@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { appliesToSession, readDecision } from '../../activities/agent/calls/decision-validity.ts';
-import { createCallTitle, toSessionId } from '../../activities/agent/calls/describe-call.ts';
+import { appliesToSession, readDecision } from '../../agent-runtime/calls/decision-validity.ts';
+import { createCallTitle, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { readDecision } from '../../activities/agent/calls/decision-validity.ts';
-import { toRecordedCall, toSessionId } from '../../activities/agent/calls/describe-call.ts';
-import { explainEnd, explainPause, explainStop } from '../../activities/agent/calls/explain.ts';
-import type { AskedCallAnswer, QuestionTerms, TaskGate } from '../../activities/agent/calls/task-gate.ts';
+import { readDecision } from '../../agent-runtime/calls/decision-validity.ts';
+import { toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
+import { explainEnd, explainPause, explainStop } from '../../agent-runtime/calls/explain.ts';
+import type { AskedCallAnswer, QuestionTerms, TaskGate } from '../../agent-runtime/calls/task-gate.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { appliesToSession, readDecision } from '../../activities/agent/calls/decision-validity.ts';
+import { appliesToSession, readDecision } from '../../agent-runtime/calls/decision-validity.ts';
 import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { CallAnswer } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';

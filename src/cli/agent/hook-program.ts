@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { toSessionId } from '../../activities/agent/calls/describe-call.ts';
+import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
 import { keepSessionProject } from '../../config/session-project.ts';

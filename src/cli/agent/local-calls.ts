@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { toRecordedCall, toSessionId } from '../../activities/agent/calls/describe-call.ts';
+import { toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
 import type { Judgement } from '../../judge/rule-set.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';

@@ -1,6 +1,6 @@
 import { statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
+import { createCallTitle } from '../../agent-runtime/calls/describe-call.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';

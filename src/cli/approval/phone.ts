@@ -1,13 +1,13 @@
 import { isatty } from 'node:tty';
 import type { Command } from 'commander';
-import { createNtfyChannel } from '../../activities/notification/ntfy-channel.ts';
+import { createNtfyChannel } from '../../notifications/ntfy-channel.ts';
 import {
   createPhoneAddress,
   isDefaultPublicServer,
   formatPhoneAddress,
   createSubscriptionLink,
   type PhoneAddress,
-} from '../../activities/notification/phone-address.ts';
+} from '../../notifications/phone-address.ts';
 import { readConfig } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';

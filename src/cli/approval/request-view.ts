@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { createArtifactStore } from '../../activities/artifact-store.ts';
+import { createArtifactStore } from '../../store/artifact-store.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { InboxItem } from '../../client.ts';
 import type { Config } from '../../config/config.ts';

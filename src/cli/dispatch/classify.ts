@@ -1,6 +1,6 @@
 import { text as readAll } from 'node:stream/consumers';
 import type { Command } from 'commander';
-import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { readConfig } from '../../config/config.ts';
 import { describeReadError, readUserFile } from '../../files/read-file.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';

@@ -1,9 +1,9 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
-import { SHELL_VARIABLES, TASK_CLIENTS } from '../../activities/agent/coding/clients.ts';
-import { findRoot, readCopies } from '../../activities/agent/coding/copies.ts';
-import { findPortFault, listDatabaseHosts } from '../../activities/agent/sandbox-ports.ts';
-import { saveShell } from '../../activities/agent/shell.ts';
+import { SHELL_VARIABLES, TASK_CLIENTS } from '../../agent-runtime/coding/clients.ts';
+import { findRoot, readCopies } from '../../agent-runtime/coding/copies.ts';
+import { findPortFault, listDatabaseHosts } from '../../agent-runtime/sandbox-ports.ts';
+import { saveShell } from '../../agent-runtime/shell.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { isOwnSetting } from '../../contract/agent/agent.ts';
 import { expandHome, getHomeFolder } from '../../files/home.ts';

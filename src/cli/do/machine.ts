@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
-import { checkClient } from '../../activities/agent/coding/check-client.ts';
-import { findSandboxFault } from '../../activities/agent/sandbox.ts';
+import { checkClient } from '../../agent-runtime/coding/check-client.ts';
+import { findSandboxFault } from '../../agent-runtime/sandbox.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import type { Task } from './task-pipeline.ts';

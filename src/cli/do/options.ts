@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { z } from 'zod';
-import { TASK_CLIENTS } from '../../activities/agent/coding/clients.ts';
+import { TASK_CLIENTS } from '../../agent-runtime/coding/clients.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';

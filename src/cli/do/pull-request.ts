@@ -1,8 +1,8 @@
-import { isGitHubHost, openGitHub } from '../../activities/kinds/github/access.ts';
-import { Repo, type GitHubSettings } from '../../activities/kinds/github/settings.ts';
-import { readFeedback } from '../../activities/pull-request/feedback.ts';
-import { listBranchPulls, nameState, readOpenPull, type Pull } from '../../activities/pull-request/pull.ts';
-import { GitHubReader, PullRequestError } from '../../activities/pull-request/reader.ts';
+import { isGitHubHost, openGitHub } from '../../kinds/github/access.ts';
+import { Repo, type GitHubSettings } from '../../kinds/github/settings.ts';
+import { readFeedback } from '../../pull-request/feedback.ts';
+import { listBranchPulls, nameState, readOpenPull, type Pull } from '../../pull-request/pull.ts';
+import { GitHubReader, PullRequestError } from '../../pull-request/reader.ts';
 import { findBase, type FoundBase } from '../../git/base.ts';
 import { findForge } from '../../git/forge.ts';
 import { git } from '../../git/git.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdir, open, opendir, readdir, realpath, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
-import { digestFile } from '../../activities/artifact-store.ts';
+import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, type Config } from '../../config/config.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { writeDurably } from '../../lib/durable-file.ts';

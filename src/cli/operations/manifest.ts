@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
-import { digestFile } from '../../activities/artifact-store.ts';
+import { digestFile } from '../../store/artifact-store.ts';
 import { Digest } from '../../contract/canonical.ts';
 import { tryParseJson } from '../../contract/json.ts';
 import { MIGRATIONS } from '../../store/database/migrations.ts';

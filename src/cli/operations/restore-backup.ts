@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { digestFile } from '../../activities/artifact-store.ts';
+import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import type { Gap } from '../../contract/global-stop.ts';

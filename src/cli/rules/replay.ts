@@ -1,4 +1,4 @@
-import { summarizeCall } from '../../activities/kinds/tool-call.ts';
+import { summarizeCall } from '../../kinds/tool-call.ts';
 import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
 import { placeBudgets, toRuling, type Ruling } from '../../calls/ruling.ts';
 import type { PastToolCall } from '../../contract/rules.ts';

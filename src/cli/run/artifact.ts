@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { isatty } from 'node:tty';
 import type { Command } from 'commander';
-import { createArtifactStore } from '../../activities/artifact-store.ts';
+import { createArtifactStore } from '../../store/artifact-store.ts';
 import { readConfig } from '../../config/config.ts';
 import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';

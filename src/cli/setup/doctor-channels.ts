@@ -1,5 +1,5 @@
-import { findSlackAccount, findSlackWorkspaceName } from '../../activities/notification/slack/channel.ts';
-import { parsePhoneAddress } from '../../activities/notification/phone-address.ts';
+import { findSlackAccount, findSlackWorkspaceName } from '../../notifications/slack/channel.ts';
+import { parsePhoneAddress } from '../../notifications/phone-address.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import type { Config } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';

@@ -3,7 +3,7 @@ import { access, constants } from 'node:fs/promises';
 import path from 'node:path';
 import { getDraftKeyPath, readKeyFile } from '../../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys } from '../../activities/dispatch/draft-keys.ts';
-import { listChannelNames, createChannels } from '../../activities/notification/channels.ts';
+import { listChannelNames, createChannels } from '../../notifications/channels.ts';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { checkDataFolderIsPrivate } from '../../config/data-folder.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';

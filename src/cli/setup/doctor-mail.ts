@@ -1,4 +1,4 @@
-import { createMailer } from '../../activities/notification/mailer.ts';
+import { createMailer } from '../../notifications/mailer.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { readIncomingMailSettings, readOutgoingMailSettings, type MailSettings } from '../../config/mail.ts';
 import { failureWithFix, passedCheck, unusedFeature, type CheckOutcome } from './diagnosis.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { listChannelNames, type ChannelSettings } from '../../activities/notification/channels.ts';
+import { listChannelNames, type ChannelSettings } from '../../notifications/channels.ts';
 import { readConfig } from '../../config/config.ts';
 import { isForApprovers, NotificationClass, RouteName } from '../../contract/notification.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';

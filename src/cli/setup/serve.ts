@@ -86,7 +86,7 @@ export async function startApproverPage(
   const { createMandate } = await import('../../client.ts');
   const { cancelStandingRequest } = await import('../../client/standing-approval.ts');
   const { registerDirectReads } = await import('../../client/read-from-worker.ts');
-  const { createArtifactStore } = await import('../../activities/artifact-store.ts');
+  const { createArtifactStore } = await import('../../store/artifact-store.ts');
   const { createReadActivities } = await import('../../activities/read-activities.ts');
   const { openStore } = await import('../../store/open.ts');
   const { createHttpUrl, startPageServer } = await import('../../server/server.ts');

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** The built-in kinds. Each has an executor of the same name in activities/kinds. */
+/** The built-in kinds. Each has an executor of the same name in src/kinds. */
 export const BuiltInKind = z.enum([
   'deploy_publish_prevalidated_artifact',
   'git_push',

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { askAboutCall, type AskingDeps } from '../../calls/hook/ask-people.ts';
-import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
+import { createCallTitle } from '../../agent-runtime/calls/describe-call.ts';
 import { NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';

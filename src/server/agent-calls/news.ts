@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isApprovalUsableInSession, hasUnexpiredDecision } from '../../activities/agent/calls/decision-validity.ts';
-import { toSessionId } from '../../activities/agent/calls/describe-call.ts';
-import { explainRejection } from '../../activities/agent/calls/explain.ts';
+import { isApprovalUsableInSession, hasUnexpiredDecision } from '../../agent-runtime/calls/decision-validity.ts';
+import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
+import { explainRejection } from '../../agent-runtime/calls/explain.ts';
 import {
   canModelReceiveContext,
   formatKeepWorkingAnswer,

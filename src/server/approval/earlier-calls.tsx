@@ -1,4 +1,4 @@
-import { describeCallAction } from '../../activities/agent/view-agent-session.ts';
+import { describeCallAction } from '../../agent-runtime/view-agent-session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { isSessionSeries } from '../../judge/series.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import type { ArtifactStore } from '../../activities/artifact-store.ts';
+import type { ArtifactStore } from '../../store/artifact-store.ts';
 import type { Action } from '../../contract/action.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';

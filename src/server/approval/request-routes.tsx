@@ -1,6 +1,6 @@
 import type { Context } from 'hono';
 import { newId } from '../../lib/new-id.ts';
-import { viewCodingAgentSession } from '../../activities/agent/view-agent-session.ts';
+import { viewCodingAgentSession } from '../../agent-runtime/view-agent-session.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';

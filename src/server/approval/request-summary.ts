@@ -1,5 +1,5 @@
 import { ownValue } from '../../contract/own-value.ts';
-import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { getReversibility, type Reversibility } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';

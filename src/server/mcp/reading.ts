@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { explainStop } from '../../activities/agent/calls/explain.ts';
+import { explainStop } from '../../agent-runtime/calls/explain.ts';
 import type { AttemptOutcome } from '../../contract/dispatch/limits.ts';
 import type { ReadLease } from '../../mcp/gate.ts';
 import {

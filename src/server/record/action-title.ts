@@ -1,4 +1,4 @@
-import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
+import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 

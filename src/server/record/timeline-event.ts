@@ -1,4 +1,4 @@
-import { describeCallAction, toSessionCall } from '../../activities/agent/view-agent-session.ts';
+import { describeCallAction, toSessionCall } from '../../agent-runtime/view-agent-session.ts';
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
 import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';

@@ -1,6 +1,6 @@
 import { rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { createArtifactStore } from '../../activities/artifact-store.ts';
+import { createArtifactStore } from '../../store/artifact-store.ts';
 import type { Config } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { newId } from '../../lib/new-id.ts';

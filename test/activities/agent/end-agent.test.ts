@@ -1,6 +1,6 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { expect, it } from 'vitest';
-import { ensureAgentRecord, ensureAgent } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgentRecord, ensureAgent } from '../../../src/agent-runtime/agent-record.ts';
 import { createEndAgentActivities } from '../../../src/activities/agent/end-agent.ts';
 import type { AgentOutcome } from '../../../src/contract/agent/agent.ts';
 import type { AgentEndReason } from '../../../src/contract/agent/next.ts';

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { getNextAgentStep } from '../../../src/activities/agent/agent-record.ts';
+import { getNextAgentStep } from '../../../src/agent-runtime/agent-record.ts';
 import { withTaskLock } from '../../../src/activities/agent/task-lock.ts';
 import type { AgentWork } from '../../../src/activities/agent/turn/agent-work.ts';
 import { anAgentInput, openedAgent } from '../../support/agent-record.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { prepareRequest, validatePossibleApprovals } from '../../../src/activities/approval/prepare-request.ts';
-import { createChannels } from '../../../src/activities/notification/channels.ts';
+import { createChannels } from '../../../src/notifications/channels.ts';
 import { readConfig } from '../../../src/config/config.ts';
 import {
   ApprovalRequest,

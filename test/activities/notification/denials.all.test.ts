@@ -1,6 +1,6 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import type { Channel, Message } from '../../../src/activities/notification/channel.ts';
+import type { Channel, Message } from '../../../src/notifications/channel.ts';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import type { Store } from '../../../src/store/open.ts';

@@ -1,8 +1,8 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { TryLater, Undeliverable, type Channel, type Message } from '../../../src/activities/notification/channel.ts';
-import type { Channels } from '../../../src/activities/notification/channels.ts';
+import { TryLater, Undeliverable, type Channel, type Message } from '../../../src/notifications/channel.ts';
+import type { Channels } from '../../../src/notifications/channels.ts';
 import {
   createNotificationActivities,
   type NotificationActivities,

@@ -1,7 +1,7 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { expect, it } from 'vitest';
-import type { Channel } from '../../../src/activities/notification/channel.ts';
-import type { Channels } from '../../../src/activities/notification/channels.ts';
+import type { Channel } from '../../../src/notifications/channel.ts';
+import type { Channels } from '../../../src/notifications/channels.ts';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import type { RunRequest } from '../../../src/client.ts';
 import { describeOnSqlite } from '../../support/databases.ts';

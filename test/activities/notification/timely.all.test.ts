@@ -1,7 +1,7 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
-import type { Channel } from '../../../src/activities/notification/channel.ts';
+import type { Channel } from '../../../src/notifications/channel.ts';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { LedgerEntryType } from '../../../src/contract/ledger.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Channel } from '../../../src/activities/notification/channel.ts';
+import type { Channel } from '../../../src/notifications/channel.ts';
 import { recordAnswer, type JudgedAnswer } from '../../../src/activities/reply/judge-answer.ts';
 import type { AnswerEvidence } from '../../../src/contract/answer.ts';
 import type { SentMail } from '../../../src/store/notification/mails.ts';

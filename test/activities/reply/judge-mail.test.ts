@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import { hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
+import { hashReplyToken } from '../../../src/notifications/mail-secret.ts';
 import { judgeMail, type MailJudgement } from '../../../src/activities/reply/judge-mail.ts';
 import { extractMailEvidence } from '../../../src/mailbox/read-message.ts';
 import type { Store } from '../../../src/store/open.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { ensureAgent } from '../../../src/activities/agent/agent-record.ts';
-import { createChannels } from '../../../src/activities/notification/channels.ts';
+import { ensureAgent } from '../../../src/agent-runtime/agent-record.ts';
+import { createChannels } from '../../../src/notifications/channels.ts';
 import { tryAdvanceRun, type RunDeps } from '../../../src/activities/run/judge-run.ts';
 import { requireCanStart, openRun } from '../../../src/activities/run/open-run.ts';
 import { proveOrder, type OrderRequest, type RunRequest } from '../../../src/client.ts';

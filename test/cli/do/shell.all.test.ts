@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { findSandboxFault } from '../../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../../src/agent-runtime/sandbox.ts';
 import { writeFiles } from '../../support/git-world.ts';
 import { createShop, gitIn, type Shop } from '../../support/shop.ts';
 import { built, temporalSettings } from '../support/built.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, inject, it, onTestFinished } from 'vitest';
-import { findSandboxFault } from '../../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../../src/agent-runtime/sandbox.ts';
 import { openCli } from '../support/mandate-cli.ts';
 
 const KIND = `import { defineKind } from 'mandate/kinds';

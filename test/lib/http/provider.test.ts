@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseActionWithItsKind } from '../../../src/activities/kinds/table.ts';
+import { parseActionWithItsKind } from '../../../src/kinds/table.ts';
 
 const POSTED = { kind: 'social_post', payload: { text: 'hello' } };
 const PUBLISHED = {

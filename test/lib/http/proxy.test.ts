@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { sendHttpRequest } from '../../../src/lib/http/api.ts';
-import { createAccessTokenProvider } from '../../../src/activities/notification/mail-oauth.ts';
+import { createAccessTokenProvider } from '../../../src/notifications/mail-oauth.ts';
 import { PageSettings } from '../../../src/config/page.ts';
 import { createPendingSignIn, createSignInProvider } from '../../../src/server/sign-in/provider.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readEventLine } from '../../../src/activities/agent/command/event-line.ts';
+import { readEventLine } from '../../../src/agent-runtime/command/event-line.ts';
 import { createNotificationForFact } from '../../../src/policy/notification/fact-notification.ts';
 import { nextAgentStep } from '../../../src/policy/agent/next.ts';
 import { markProgramStarted } from '../../../src/policy/agent/program.ts';

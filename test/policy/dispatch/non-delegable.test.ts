@@ -1,5 +1,5 @@
 import { describe, expect, it, test } from 'vitest';
-import { NON_DELEGABLE, mergeNonDelegableClasses } from '../../../src/activities/kinds/non-delegable.ts';
+import { NON_DELEGABLE, mergeNonDelegableClasses } from '../../../src/kinds/non-delegable.ts';
 import { NonDelegable } from '../../../src/contract/dispatch/non-delegable.ts';
 import { mergeRestrictedClasses } from '../../../src/policy/dispatch/non-delegable.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { z } from 'zod';
-import { defineKind } from '../../../src/activities/kinds/define-kind.ts';
-import { replaceConfiguredKinds } from '../../../src/activities/kinds/table.ts';
+import { defineKind } from '../../../src/kinds/define-kind.ts';
+import { replaceConfiguredKinds } from '../../../src/kinds/table.ts';
 import { replaceConfiguredKindNames } from '../../../src/config/kind-names.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { viewCodingAgentSession } from '../../../src/activities/agent/view-agent-session.ts';
+import { viewCodingAgentSession } from '../../../src/agent-runtime/view-agent-session.ts';
 import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { createReader } from '../../../src/client/reader.ts';
 import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';

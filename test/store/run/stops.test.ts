@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ensureAgentRecord } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgentRecord } from '../../../src/agent-runtime/agent-record.ts';
 import type { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import { createDatabase } from '../../../src/store/database/database.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';

@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { type CommandAgentOptions, runCommandAgent } from '../../../src/activities/agent/command/command.ts';
-import type { AgentTurnOutcome } from '../../../src/activities/agent/command/turn-outcome.ts';
-import type { RefusedLine, TurnEvent } from '../../../src/activities/agent/command/turn-reader.ts';
+import { type CommandAgentOptions, runCommandAgent } from '../../../src/agent-runtime/command/command.ts';
+import type { AgentTurnOutcome } from '../../../src/agent-runtime/command/turn-outcome.ts';
+import type { RefusedLine, TurnEvent } from '../../../src/agent-runtime/command/turn-reader.ts';
 import type { AgentPacket, DecisionLine } from '../../../src/contract/agent/protocol.ts';
 
 export interface Turn {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { createMailCodeDeriver } from '../../../src/activities/notification/mail-secret.ts';
+import { createMailCodeDeriver } from '../../../src/notifications/mail-secret.ts';
 import { lookUpRequest } from '../../../src/client/approval/look-up-request.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import type { MailEvidence } from '../../../src/contract/reply.ts';

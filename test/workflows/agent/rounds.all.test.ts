@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findSandboxFault } from '../../../src/activities/agent/sandbox.ts';
+import { findSandboxFault } from '../../../src/agent-runtime/sandbox.ts';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';

@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
-import { createDirectoryRegistry } from '../../../src/activities/kinds/publish/directory-registry.ts';
+import { createArtifactStore } from '../../../src/store/artifact-store.ts';
+import { createDirectoryRegistry } from '../../../src/kinds/publish/directory-registry.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import {
   aDispatch,

@@ -11,13 +11,13 @@ import { checkOut } from '../../../git/clone.ts';
 import { GitError } from '../../../git/git.ts';
 import { listRewritten } from '../../../git/tree.ts';
 import { retryWhileUnavailable } from '../../retry-while-unavailable.ts';
-import type { AgentDeps } from '../agent-deps.ts';
-import { requireAgentRecord } from '../agent-record.ts';
-import { listLatestStageArtifacts, saveOutputManifest } from '../package.ts';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import { requireAgentRecord } from '../../../agent-runtime/agent-record.ts';
+import { listLatestStageArtifacts, saveOutputManifest } from '../../../agent-runtime/package.ts';
 import type { AgentWork } from '../turn/agent-work.ts';
 import { TurnEvents } from '../turn/turn-events.ts';
-import { foldersOf, runChecksIn, type Folders } from './clone.ts';
-import { deliver } from './deliver.ts';
+import { foldersOf, runChecksIn, type Folders } from '../../../agent-runtime/coding/clone.ts';
+import { deliver } from '../../../agent-runtime/coding/deliver.ts';
 
 /** Workflows of earlier releases pass only the secret, or nothing. */
 export interface FinishInput {

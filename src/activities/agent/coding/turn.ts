@@ -8,15 +8,15 @@ import { redactSecrets } from '../../../policy/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import { GitError } from '../../../git/git.ts';
 import { treeDigest } from '../../../git/tree.ts';
-import type { AgentDeps } from '../agent-deps.ts';
-import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
-import type { AgentProgram } from '../turn/run-agent-program.ts';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import type { AgentTurnOutcome } from '../../../agent-runtime/command/turn-outcome.ts';
+import type { AgentProgram } from '../../../agent-runtime/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
-import { storeChange } from './change.ts';
-import { TASK_CLIENTS, type Client } from './clients.ts';
-import { foldersOf } from './clone.ts';
-import { runClient, type CodingTurn } from './run-client.ts';
+import { storeChange } from '../../../agent-runtime/coding/change.ts';
+import { TASK_CLIENTS, type Client } from '../../../agent-runtime/coding/clients.ts';
+import { foldersOf } from '../../../agent-runtime/coding/clone.ts';
+import { runClient, type CodingTurn } from '../../../agent-runtime/coding/run-client.ts';
 
 const OUTAGE =
   /\b(?:50[0234]|529)\b|overloaded|high demand|connection error|(?:unable to|cannot) connect|fetch failed|stream disconnected/i;

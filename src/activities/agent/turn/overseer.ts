@@ -5,13 +5,13 @@ import { createOverseerQuestion } from '../../../policy/agent/next.ts';
 import { isAgentClosed } from '../../../policy/agent/record.ts';
 import type { ViolationType } from '../../../policy/agent/violation.ts';
 import { newId } from '../../../lib/new-id.ts';
-import type { AgentDeps } from '../agent-deps.ts';
-import { ensureWorkspace } from '../agent-user.ts';
-import { describeTurnFailure } from '../command/turn-outcome.ts';
-import type { TurnEvent } from '../command/turn-reader.ts';
-import { applyPendingRevocation, toRevocation } from '../agent-record.ts';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import { ensureWorkspace } from '../../../agent-runtime/agent-user.ts';
+import { describeTurnFailure } from '../../../agent-runtime/command/turn-outcome.ts';
+import type { TurnEvent } from '../../../agent-runtime/command/turn-reader.ts';
+import { applyPendingRevocation, toRevocation } from '../../../agent-runtime/agent-record.ts';
 import type { AgentWork } from './agent-work.ts';
-import { runAgentProgram } from './run-agent-program.ts';
+import { runAgentProgram } from '../../../agent-runtime/run-agent-program.ts';
 
 /** Asks the stage's overseer agent for new instructions if the agent repeated an error. */
 export async function consultOverseer(id: string, deps: AgentDeps, { signal }: AgentWork): Promise<void> {

@@ -13,10 +13,10 @@ import type { DraftState } from '../../../policy/dispatch/draft-state.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
 import type { Store } from '../../../store/open.ts';
 import { validateActionSize } from '../../dispatch/admission.ts';
-import { judgeWithDetectors, type EnforcementDeps } from '../../enforcement/enforce.ts';
+import { judgeWithDetectors, type EnforcementDeps } from '../../../agent-runtime/enforcement/enforce.ts';
 import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
-import type { AgentDeps } from '../agent-deps.ts';
-import { toRevocation } from '../agent-record.ts';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import { toRevocation } from '../../../agent-runtime/agent-record.ts';
 import { startActionWorkflow } from './drafts.ts';
 
 // More proposals than this would only flood approvers.

@@ -11,16 +11,14 @@ import type { ProposalAnswer } from '../../../policy/agent/proposal.ts';
 import { isAgentWorking, type AgentRecord } from '../../../policy/agent/record.ts';
 import { applyRequestedChanges, hasRounds, listRequestedChanges } from '../../../policy/agent/rounds.ts';
 import { newId } from '../../../lib/new-id.ts';
-import type { AgentDeps } from '../agent-deps.ts';
-import type { TurnEvent } from '../command/turn-reader.ts';
-import { findWorkspaceFile } from '../command/workspace-file.ts';
-import { wouldTimeoutCancelRun, NOBODY_DECIDED } from '../agent-record.ts';
-import type { Redirections } from './clarified-plans.ts';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import type { TurnEvent } from '../../../agent-runtime/command/turn-reader.ts';
+import { findWorkspaceFile } from '../../../agent-runtime/command/workspace-file.ts';
+import { wouldTimeoutCancelRun, NOBODY_DECIDED } from '../../../agent-runtime/agent-record.ts';
+import type { RetryIfUnavailable } from '../../../agent-runtime/turn-recorder.ts';
+import type { Redirections } from '../../../agent-runtime/clarified-plans.ts';
 import { hasActionStarted } from './drafts.ts';
 import { deriveDraftId, judgeProposal, submitProposal, waitForDraftOutcome } from './proposals.ts';
-
-/** Retries a database operation until it succeeds or the turn is cancelled. */
-export type RetryIfUnavailable = <T>(step: () => Promise<T>) => Promise<T>;
 
 interface TurnEventsOptions {
   readonly id: string;

@@ -12,24 +12,29 @@ import { pickLowerTier } from '../../../policy/agent/tier.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { createFailure } from '../../../failures.ts';
 import { retryWhileUnavailable } from '../../retry-while-unavailable.ts';
-import type { AgentDeps } from '../agent-deps.ts';
-import { ensureWorkspace } from '../agent-user.ts';
-import { digestProtectedPaths } from '../baseline.ts';
-import { injectDueFault } from '../chaos.ts';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import { ensureWorkspace } from '../../../agent-runtime/agent-user.ts';
+import { digestProtectedPaths } from '../../../agent-runtime/baseline.ts';
+import { injectDueFault } from '../../../agent-runtime/chaos.ts';
 import { runCodingTurn } from '../coding/turn.ts';
-import { describeTurnFailure, wasKilledFromOutside, type AgentTurnOutcome } from '../command/turn-outcome.ts';
-import type { RefusedLine, TurnEvent } from '../command/turn-reader.ts';
-import { applyPendingRevocation } from '../agent-record.ts';
+import {
+  describeTurnFailure,
+  wasKilledFromOutside,
+  type AgentTurnOutcome,
+} from '../../../agent-runtime/command/turn-outcome.ts';
+import type { RefusedLine, TurnEvent } from '../../../agent-runtime/command/turn-reader.ts';
+import { applyPendingRevocation } from '../../../agent-runtime/agent-record.ts';
 import { signalRunToContinue } from '../../run/continue-run.ts';
-import { getBaseFolder } from '../base-folder.ts';
+import { getBaseFolder } from '../../../files/base-folder.ts';
 import { NOT_REPEATABLE } from '../end-agent.ts';
-import { prepareAgentForTurn, type PriorQuestion } from './begin-turn.ts';
+import type { RetryIfUnavailable } from '../../../agent-runtime/turn-recorder.ts';
+import { prepareAgentForTurn, type PriorQuestion } from '../../../agent-runtime/begin-turn.ts';
 import type { AgentWork } from './agent-work.ts';
-import { findLatestPlanForAgent, Redirections } from './clarified-plans.ts';
+import { findLatestPlanForAgent, Redirections } from '../../../agent-runtime/clarified-plans.ts';
 import { consultOverseer } from './overseer.ts';
-import { runAgentProgram } from './run-agent-program.ts';
-import { withStoredLog } from './stored-log.ts';
-import { TurnEvents, type RetryIfUnavailable } from './turn-events.ts';
+import { runAgentProgram } from '../../../agent-runtime/run-agent-program.ts';
+import { withStoredLog } from '../../../agent-runtime/stored-log.ts';
+import { TurnEvents } from './turn-events.ts';
 
 export interface TurnInput extends PriorQuestion {
   readonly phase: Turn['phase'];

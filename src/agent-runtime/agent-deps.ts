@@ -1,0 +1,32 @@
+import type { HookRules } from '../judge/hook/faults.ts';
+import type { TierRules } from '../policy/agent/tier.ts';
+import type { PassedSecret } from '../policy/passed-secrets.ts';
+import type { ArtifactStore } from '../store/artifact-store.ts';
+import type { EnforcementDeps } from './enforcement/enforce.ts';
+import type { TaskGate } from './calls/task-gate.ts';
+import type { Copies } from './coding/copies.ts';
+
+/** Dependencies of the role `agents`. They include neither the draft key nor a provider's credentials. */
+export interface AgentDeps extends EnforcementDeps {
+  readonly artifacts: ArtifactStore;
+  /** Seconds without renewal after which another agent may take a task. */
+  readonly lockSeconds: number;
+  /** Permissions of each trust tier. */
+  readonly tierRules: TierRules;
+  /** The sandbox hides this folder. */
+  readonly dataFolder: string;
+  /** The configuration file and the files of secrets, which the sandbox hides too. */
+  readonly privateFiles?: readonly string[];
+  /** The hosts and ports of Temporal and the database, which the sandbox keeps closed. */
+  readonly ownHosts?: readonly string[];
+  /** What the user has passed to a coding agent's stage. No record and no commit may have the `secrets`. */
+  readonly passed?: {
+    readonly variables: Readonly<Record<string, string>>;
+    readonly copies: Copies;
+    readonly secrets: readonly PassedSecret[];
+  };
+  /** Returns the rules for coding agents of a checkout, and the mistakes in their file. */
+  readonly loadRules: (project: string) => HookRules;
+  /** Governs the calls of coding agents that need a person. */
+  readonly gate: TaskGate;
+}

@@ -1,0 +1,63 @@
+import type { ClarifiedPlan } from '../contract/agent/plan.ts';
+import type { AgentLifecycle } from '../policy/agent/agent-lifecycle.ts';
+import { isAgentWorking, type AgentRecord } from '../policy/agent/record.ts';
+import { applyReply, listRequestedChanges } from '../policy/agent/rounds.ts';
+import type { ApprovalState } from '../policy/approval/state.ts';
+import { toRequestStageEnd } from '../policy/run/stage-end.ts';
+import { newId } from '../lib/new-id.ts';
+import type { AgentDeps } from './agent-deps.ts';
+import { applyPendingRevocation } from './agent-record.ts';
+import { findDamagedOutputs } from './package.ts';
+import { readClarifiedPlans } from './clarified-plans.ts';
+
+/** The question that people answered before a turn. */
+export interface PriorQuestion {
+  readonly asked?: string;
+  /** The reason why the approvers could not be asked. */
+  readonly notAsked?: string;
+}
+
+/** Prepares an agent for a turn: applies the approvers' answer and the run's new instructions. Safe to repeat. */
+export async function prepareAgentForTurn(
+  id: string,
+  { asked, notAsked }: PriorQuestion,
+  { store, artifacts }: Pick<AgentDeps, 'store' | 'artifacts'>,
+): Promise<{ readonly agent: AgentRecord; readonly clarified: readonly ClarifiedPlan[] }> {
+  let before = await applyPendingRevocation(id, store);
+  if (before.status === 'RECOVERING') {
+    // Changed outputs are deleted, so that the agent can produce them again.
+    const corrupt = await findDamagedOutputs(before.spec, { store, artifacts });
+    await store.outputs.deleteOutputs(corrupt.map((output) => output.id));
+    before = await store.agents.update(id, (changing) => changing.finishRecovery());
+  }
+  const isAnswered = before.asking !== undefined && asked === before.requestId;
+  // If the request failed, its id may belong to another workflow.
+  const wasAsked = isAnswered && notAsked === undefined;
+  const answer = wasAsked ? (await store.requests.get(asked))?.state.question?.approval : undefined;
+  const agent = isAnswered
+    ? await store.agents.update(id, (changing) => applyAnswer(changing, answer, notAsked))
+    : before;
+  if (!isAgentWorking(agent)) return { agent, clarified: [] };
+  const clarified = await readClarifiedPlans(agent.spec.runId, store);
+  if (clarified.every((plan) => agent.acknowledged.includes(plan.id))) return { agent, clarified };
+  const now = await store.agents.update(id, (changing) =>
+    changing.receiveInstructions(clarified.map((plan) => plan.id)),
+  );
+  return { agent: now, clarified };
+}
+
+function applyAnswer(
+  changing: AgentLifecycle,
+  answer: ApprovalState | undefined,
+  notAsked = `Request ${changing.agent.requestId} is not in the database, so no decision was found. Start a new run.`,
+): void {
+  const isReply = changing.agent.asking?.about === 'answer' && answer?.status === 'rejected';
+  const reply = isReply ? listRequestedChanges(answer) : undefined;
+  if (reply !== undefined) return applyReply(changing, reply, newId());
+  const end = toRequestStageEnd(answer, notAsked);
+  if (end.status === 'failed') changing.failBecauseNotApproved(end.error);
+  else if (answer !== undefined) {
+    const people = answer.approvals.map(({ by }) => by);
+    changing.applyApproval(answer.action.payload, people, newId());
+  }
+}

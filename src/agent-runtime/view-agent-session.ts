@@ -1,0 +1,83 @@
+import { AgentSessionCall, type AgentSessionView } from '../contract/agent/session.ts';
+import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
+import type { LedgerEntry } from '../contract/ledger.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { truncate } from '../contract/text.ts';
+import type { RequestState } from '../policy/approval/request-state.ts';
+import { getArguments, getTool } from '../policy/call/call-request.ts';
+import { redactSecrets } from '../policy/secrets.ts';
+import type { Store } from '../store/open.ts';
+import { summarizeCall } from '../kinds/tool-call.ts';
+
+const MAX_CALLS = 200;
+const MAX_OUTPUT_LENGTH = 200;
+
+/** Returns a session with its latest calls from the ledger, newest first, and the status of their requests. */
+export async function viewCodingAgentSession(
+  sessionId: string,
+  store: Pick<Store, 'agentSessions' | 'ledger' | 'requests'>,
+  maxCalls = MAX_CALLS,
+): Promise<AgentSessionView | null> {
+  const session = await store.agentSessions.get(sessionId);
+  if (session === undefined) return null;
+  const all = await store.ledger.listEntries({
+    run: codingAgentSessionLedgerRun(sessionId),
+    beforePosition: Number.MAX_SAFE_INTEGER,
+    // The session also has the entries of each call's action.
+    limit: maxCalls * 10,
+  });
+  const entries = all.filter(({ type }) => type.startsWith('call.')).slice(0, maxCalls);
+  const ids = entries.flatMap(({ body }) => (typeof body['request'] === 'string' ? [body['request']] : []));
+  const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: maxCalls });
+  const statesById = new Map<unknown, RequestState>(states.map((state) => [state.requestId, state]));
+  const calls = entries.flatMap((entry) => toSessionCall(entry, statesById.get(entry.body['request'])) ?? []);
+  const used = new Set(
+    calls.flatMap(({ result, requestId }) => (result === 'approved' || result === 'allowed' ? [requestId] : [])),
+  );
+  // An approved call replaces the earlier entry of its request.
+  return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
+}
+
+/** Returns the title of an edited call. The ledger's entry about asking has the call as the model made it. */
+function describeEditedCall({ question, draft }: RequestState): string | undefined {
+  if (question?.subject.context['titleBeforeEdit'] !== undefined) return draft?.call?.question.title;
+  // Up to 0.2.0, an edit left the title as it was. The only edit of a hook's call is how long its approval lasts.
+  const isEdited = draft?.edited !== undefined && draft.request.action.target['client'] === undefined;
+  return isEdited ? summarizeCall(getTool(draft), getArguments(draft)) : undefined;
+}
+
+function describeState(state: RequestState): object {
+  const { question, draft } = state;
+  const result = draft?.receipt?.['result'];
+  const output = draft?.error ?? (result === undefined || typeof result === 'string' ? result : JSON.stringify(result));
+  return omitUndefined({
+    call: describeEditedCall(state),
+    status: question?.approval.status,
+    draftStatus: draft?.status,
+    output: output && truncate(redactSecrets(output), MAX_OUTPUT_LENGTH),
+  });
+}
+
+/** Returns the call in a ledger entry of a session. `state` is that of the entry's request. */
+export function toSessionCall({ type, time, body }: LedgerEntry, state?: RequestState): AgentSessionCall | undefined {
+  const { request: requestId, call, rule, because } = body;
+  return AgentSessionCall.safeParse({
+    result: type.replace('call.', ''),
+    time,
+    call,
+    rule,
+    because,
+    ...omitUndefined({ requestId }),
+    ...(state && describeState(state)),
+  }).data;
+}
+
+/** Returns an action as the call of its session, or undefined for the action of another kind. */
+export function describeCallAction(state: RequestState, time: string): AgentSessionCall | undefined {
+  const { requestId, question, draft } = state;
+  if (draft?.call === undefined) return undefined;
+  const { rule, because } = draft.call;
+  const claimed = question === undefined ? 'allowed' : 'approved';
+  const result = draft.begunAtMs === undefined ? 'asked' : claimed;
+  return { result, time, call: draft.call.question.title, rule, because, requestId, ...describeState(state) };
+}

@@ -1,0 +1,93 @@
+import type { Draft } from '../contract/dispatch/draft.ts';
+import type { UndoText } from '../contract/dispatch/kinds.ts';
+import type { JsonObject } from '../contract/json.ts';
+import type { Restriction } from '../policy/classify/restriction.ts';
+
+/**
+ * A schema of any zod version, of another library with Standard Schema, or an object with `safeParse`. It must be
+ * synchronous. Make it reject unknown fields (`z.strictObject`): approvers would see them, and they would have no
+ * effect.
+ */
+export type Schema<Output> = SafeParser<Output> | StandardSchema<Output>;
+
+interface SafeParser<Output> {
+  safeParse(
+    value: unknown,
+  ): { readonly success: true; readonly data: Output } | { readonly success: false; readonly error: unknown };
+}
+
+/** The part of https://standardschema.dev that is used. */
+interface StandardSchema<Output> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly validate: (value: unknown) => StandardResult<Output> | Promise<StandardResult<Output>>;
+  };
+}
+
+export type StandardResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[] };
+
+/** The input of a kind's functions in the executor. */
+export interface KindContext<Target, Payload, Credential extends string = string> {
+  readonly target: Target;
+  readonly payload: Payload;
+  /** The approved action. Its `id` is unique for each action: pass it on as the idempotency key. */
+  readonly draft: Draft;
+  /** The environment variables that the kind lists in `credentials`. */
+  readonly credentials: Readonly<Record<Credential, string>>;
+  /** Aborts when the time for the action is over. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The result of an execution. Return `failed` only if certainly nothing happened. Errors that `execute` throws mean an
+ * unknown outcome. `holdSeconds` is the pause that the provider requested.
+ */
+export type ExecutionResult =
+  { readonly happened: JsonObject } | { readonly failed: string; readonly holdSeconds?: number | undefined };
+
+export type LookUpResult = { readonly happened: JsonObject } | { readonly unknown: string };
+
+/** A kind of action: its input, its presentation to approvers, and its execution. */
+export interface KindDefinition<Target, Payload, Context> {
+  readonly target: Schema<Target>;
+  readonly payload: Schema<Payload>;
+  /** `yes`, `partly: WHAT REMAINS` or `no`; approvers see it, and rules for irreversible actions follow from it. */
+  readonly undo: UndoText;
+  /** The environment variables that only the executor reads, and passes to `check`, `execute` and `lookUp`. */
+  readonly credentials?: readonly string[];
+  /** Describes the action to approvers in one line. */
+  summarize(target: Target, payload: Payload): string;
+  /** The risk, if target and payload show it. */
+  risk?(target: Target, payload: Payload): string;
+  /** What an approver types to confirm an irreversible action. Default: `approve`. */
+  confirmation?(target: Target): string;
+  /**
+   * The service that receives the action, if the kind has several. A pause that it requests applies only to this
+   * service.
+   */
+  provider?(target: Target): string;
+  /** Finds non-delegable effects in target and payload. Default: none. */
+  nonDelegable?(target: Target, payload: Payload): readonly Restriction[];
+  /**
+   * Returns what prevents the action and what to do about it, or undefined. Runs before people are asked and again
+   * before execution, and must change nothing.
+   */
+  check?(context: Context): Promise<string | undefined> | string | undefined;
+  /** Returns what approvers should know beside `risk`, as one line. Runs in the executor after `check`. */
+  inspect?(context: Context): Promise<string | undefined>;
+  /** Performs the action once. */
+  execute(context: Context): Promise<ExecutionResult>;
+  /** Looks up whether an action with an unknown outcome happened. Not finding it proves nothing: return `unknown`. */
+  lookUp?(context: Context): Promise<LookUpResult>;
+}
+
+/** Defines a kind of action. Export it as `kind` from a module that the configuration file names under `kinds`. */
+export function defineKind<Target, Payload, const Credential extends string = never>(
+  definition: KindDefinition<Target, Payload, KindContext<Target, Payload, Credential>> & {
+    readonly credentials?: readonly Credential[];
+  },
+): KindDefinition<Target, Payload, KindContext<Target, Payload, Credential>> {
+  return definition;
+}

@@ -1,0 +1,68 @@
+import { randomUUID } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { JsonObject } from '../contract/json.ts';
+import { errorMessage, truncate } from '../contract/text.ts';
+import type { ArtifactStore } from '../store/artifact-store.ts';
+import type { ExecutionResult } from './define-kind.ts';
+
+const MAX_REASON = 10_000;
+// Temporal refuses a result of 2 MB, and a receipt is also in the ledger and in reports.
+const MAX_RECEIPT_BYTES = 64 * 1024;
+
+/**
+ * Checks the result of `execute`, because modules may be plain JavaScript. Throws if the result has no outcome, which
+ * is then unknown. An invalid receipt does not change the outcome.
+ */
+export function normalizeResult(result: ExecutionResult, kind: string): ExecutionResult {
+  const returned: Partial<{ happened: unknown; failed: unknown }> = Object(result);
+  if (typeof returned.failed === 'string') return { ...result, failed: truncate(returned.failed, MAX_REASON) };
+  if (returned.happened === undefined) {
+    throw new TypeError(`execute of ${kind} must return { happened: {…} } or { failed: "why" }`);
+  }
+  return { happened: toRecordableReceipt(returned.happened) };
+}
+
+/** Returns a receipt as JSON, or a note if it is not a JSON object. */
+export function toRecordableReceipt(value: unknown): JsonObject {
+  const exact = JsonObject.safeParse(value);
+  if (exact.success) return exact.data;
+  try {
+    // Dates become text, and members without a value are dropped.
+    const read = JsonObject.safeParse(JSON.parse(JSON.stringify(value)));
+    if (read.success) return read.data;
+  } catch {
+    // Other values are handled below.
+  }
+  return {
+    note: 'The action happened, but its receipt was not recorded, because the module of its kind returned a value that is not a JSON object.',
+  };
+}
+
+/** Stores a large receipt as an artifact, and returns its digest instead. */
+export async function offloadReceipt(
+  receipt: JsonObject,
+  { artifacts }: { readonly artifacts: ArtifactStore },
+): Promise<JsonObject> {
+  const text = JSON.stringify(receipt);
+  if (Buffer.byteLength(text) <= MAX_RECEIPT_BYTES) return receipt;
+  const file = path.join(tmpdir(), `mandate-receipt-${randomUUID()}.json`);
+  try {
+    await writeFile(file, text, { mode: 0o600 });
+    const { digest, size } = await artifacts.storeFile(file);
+    return {
+      digest,
+      size,
+      note: `The receipt of the action is too large to show here. Print it with: mandate artifact ${digest}`,
+    };
+  } catch (error) {
+    // A receipt that cannot be stored must not hide that the action happened.
+    return {
+      size: Buffer.byteLength(text),
+      note: `The action happened, but its receipt is too large for the database and could not be stored as a file: ${errorMessage(error)}`,
+    };
+  } finally {
+    await rm(file, { force: true });
+  }
+}

@@ -1,0 +1,50 @@
+import type { z } from 'zod';
+import type { ConfiguredRoutes } from '../contract/notification.ts';
+import type { Store } from '../store/open.ts';
+import type { ArtifactStore } from '../store/artifact-store.ts';
+import type { KindContext, KindDefinition } from './define-kind.ts';
+import type { GitHubSettings } from './github/settings.ts';
+import type { NpmAccess } from './publish/npm-access.ts';
+import type { SocialAccount } from './social/accounts.ts';
+
+/** Settings and credentials that only the executor has. */
+export interface ExecutorSettings {
+  /** The folder of the `directory:` registries. */
+  readonly registriesFolder: string;
+  /** The `npm:` registries that the executor may publish to. Default: none. */
+  readonly npmRegistries?: readonly NpmAccess[] | undefined;
+  /** Addresses that the executor may post to, including all paths below them. */
+  readonly webhookUrls: readonly string[];
+  /** The key that signs webhooks: `whsec_` and base64 (Standard Webhooks). */
+  readonly webhookSecret?: string | undefined;
+  readonly github?: GitHubSettings | undefined;
+  readonly socialAccounts?: readonly SocialAccount[] | undefined;
+  /** Names of the configured notification channels. Default: only the log. */
+  readonly notifyChannels?: readonly string[] | undefined;
+  /** Default channels for notifications to operators. Default: the log. */
+  readonly notifyDefaults?: readonly string[] | undefined;
+  /** Default channels for notifications to approvers. Default: none. */
+  readonly notifyApprovals?: readonly string[] | undefined;
+  /** The routes of the configuration file. */
+  readonly notifyRoutes?: ConfiguredRoutes | undefined;
+  /** The variables and the working folder of the executor, with which git finds its credentials. Default: none. */
+  readonly host?: { readonly env: NodeJS.ProcessEnv; readonly startFolder: string } | undefined;
+  /** The credentials of configured kinds, by the name of their environment variable. */
+  readonly kindCredentials?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The input of a built-in kind's functions. Credentials are in `settings`. */
+export interface EffectContext<Target, Payload> extends Omit<KindContext<Target, Payload>, 'credentials'> {
+  readonly store: Store;
+  readonly artifacts: ArtifactStore;
+  readonly settings: ExecutorSettings;
+}
+
+type Definition<Target, Payload> = KindDefinition<Target, Payload, EffectContext<Target, Payload>>;
+
+/** The definition of a built-in kind. Its functions can access the store. */
+export type BuiltInDefinition<Target, Payload> = Definition<Target, Payload> &
+  Required<Pick<Definition<Target, Payload>, 'check' | 'lookUp'>> & {
+    readonly target: z.ZodType<Target>;
+    readonly payload: z.ZodType<Payload>;
+  };

@@ -1,0 +1,72 @@
+import { parseReversibility, type Kind, type Reversibility } from '../contract/dispatch/kinds.ts';
+import { errorMessage } from '../contract/text.ts';
+import { importUserModule } from '../lib/own-package.ts';
+import type { KindContext, KindDefinition } from './define-kind.ts';
+
+type AnyDefinition = KindDefinition<unknown, unknown, KindContext<unknown, unknown>>;
+
+export interface LoadedKind {
+  readonly name: Kind;
+  readonly undo: Reversibility;
+  readonly definition: AnyDefinition;
+}
+
+/** Loads the module of a kind. Throws an Error that names the kind, the module and the problem. */
+export async function loadKind({
+  name,
+  module,
+}: {
+  readonly name: Kind;
+  readonly module: string;
+}): Promise<LoadedKind> {
+  const createLoadError = (why: string, cause?: unknown): Error =>
+    new Error(`The kind ${name} cannot be loaded from ${module} (see docs/reference/kinds.md): ${why}`, { cause });
+  let exported: unknown;
+  try {
+    exported = (await importUserModule(module))['kind'];
+  } catch (error) {
+    throw createLoadError(errorMessage(error), error);
+  }
+  const fault = validateKindExport(exported);
+  if (fault !== undefined) throw createLoadError(fault);
+  const definition = exported as AnyDefinition;
+  return { name, undo: parseReversibility(definition.undo) as Reversibility, definition };
+}
+
+const OPTIONAL = ['risk', 'confirmation', 'provider', 'nonDelegable', 'check', 'inspect', 'lookUp'];
+const KNOWN = ['target', 'payload', 'undo', 'credentials', 'summarize', 'execute', ...OPTIONAL];
+
+function validateKindExport(exported: unknown): string | undefined {
+  if (typeof exported !== 'object' || exported === null) return 'the module must export kind = defineKind({…})';
+  const given = exported as Readonly<Record<string, unknown>>;
+  const unknown = Object.keys(given).find((name) => !KNOWN.includes(name));
+  if (unknown !== undefined) return `${unknown} is unknown; known: ${KNOWN.join(', ')}`;
+  for (const part of ['target', 'payload']) {
+    if (!hasValidationMethod(given[part])) return `${part} must be a schema, such as z.strictObject({…})`;
+  }
+  if (typeof given['undo'] !== 'string' || parseReversibility(given['undo']) === undefined) {
+    return 'undo must be "yes", "partly: WHAT REMAINS" or "no"';
+  }
+  for (const part of ['summarize', 'execute', ...OPTIONAL.filter((name) => given[name] !== undefined)]) {
+    if (typeof given[part] !== 'function') return `${part} must be a function`;
+  }
+  return areCredentialNamesAllowed(given['credentials'])
+    ? undefined
+    : 'credentials must list names of environment variables';
+}
+
+function hasValidationMethod(value: unknown): boolean {
+  const schema = Object(value) as {
+    readonly safeParse?: unknown;
+    readonly '~standard'?: { readonly validate?: unknown };
+  };
+  return typeof schema.safeParse === 'function' || typeof schema['~standard']?.validate === 'function';
+}
+
+// Excludes Mandate's settings, which no kind may read.
+const CREDENTIAL = /^(?!MANDATE_|TEMPORAL_|DATABASE_URL$|PATH$|HOME$)[A-Za-z_][A-Za-z0-9_]*$/;
+
+function areCredentialNamesAllowed(value: unknown): boolean {
+  if (value === undefined) return true;
+  return Array.isArray(value) && value.every((name) => typeof name === 'string' && CREDENTIAL.test(name));
+}

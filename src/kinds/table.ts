@@ -1,0 +1,185 @@
+import type { Action } from '../contract/action.ts';
+import { findBuiltIn, listKindNames, setConfiguredKinds, type BuiltInKind } from '../contract/dispatch/kinds.ts';
+import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
+import { errorMessage } from '../contract/text.ts';
+import { listRestrictedClasses, type Restriction } from '../policy/classify/restriction.ts';
+import { redactSecrets } from '../policy/secrets.ts';
+import { offloadReceipt, normalizeResult, toRecordableReceipt } from './execution-result.ts';
+import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from './define-kind.ts';
+import { gitPush } from './git/git-push.ts';
+import { githubComment } from './github/github-comment.ts';
+import { githubPullRequest } from './github/pull-request.ts';
+import type { EffectContext } from './kind.ts';
+import { ledgerDone } from './ledger-done.ts';
+import type { LoadedKind } from './load-kind.ts';
+import { notifyRouting } from './notify-routing.ts';
+import { publishArtifact } from './publish/publish-artifact.ts';
+import { parseWithSchema } from './read-with.ts';
+import { socialPost } from './social/social-post.ts';
+import { toolCall } from './tool-call.ts';
+import { webhook } from './webhook.ts';
+
+/** An action whose target and payload were parsed by its kind. */
+export interface ReadyAction {
+  readonly ok: true;
+  readonly summary: string;
+  readonly risk: string | undefined;
+  readonly confirmation: string;
+  /** The provider that receives the action, if its kind has several. */
+  readonly provider: string | undefined;
+  readonly nonDelegable: readonly NonDelegable[];
+  /** The evidence for `nonDelegable`. */
+  readonly findings: readonly Restriction[];
+  check(context: ExecutionContext): Promise<string | undefined>;
+  /** Returns what approvers should know, but only the executor can find out. */
+  inspect(context: ExecutionContext): Promise<string | undefined>;
+  execute(context: ExecutionContext): Promise<ExecutionResult>;
+  lookUp(context: ExecutionContext): Promise<LookUpResult>;
+}
+
+export type ExecutionContext = Omit<EffectContext<never, never>, 'target' | 'payload'>;
+type ActionParser = (action: Action) => ReadyAction | { readonly ok: false; readonly reason: string };
+
+const BUILT_IN: Record<BuiltInKind, ActionParser> = {
+  deploy_publish_prevalidated_artifact: createBuiltInActionParser(publishArtifact),
+  git_push: createBuiltInActionParser(gitPush),
+  github_comment: createBuiltInActionParser(githubComment),
+  github_pull_request: createBuiltInActionParser(githubPullRequest),
+  ledger_done: createBuiltInActionParser(ledgerDone),
+  notify_routing_update: createBuiltInActionParser(notifyRouting),
+  social_post: createBuiltInActionParser(socialPost),
+  tool_call: createBuiltInActionParser(toolCall),
+  webhook: createBuiltInActionParser(webhook),
+};
+
+let configured: ReadonlyMap<string, ActionParser> = new Map();
+
+/** Replaces the configured kinds of this process. Only built-in and configured kinds can be executed. */
+export function replaceConfiguredKinds(kinds: readonly LoadedKind[]): void {
+  configured = new Map(kinds.map(({ name, definition }) => [name, createConfiguredActionParser(definition)]));
+  setConfiguredKinds(new Map(kinds.map(({ name, undo }) => [name, undo])));
+}
+
+/** Finds the kind of an action and parses its target and payload. Returns the reason if one of them is invalid. */
+export function parseActionWithItsKind(action: Action): ReturnType<ActionParser> {
+  const builtIn = findBuiltIn(action.kind);
+  const read = builtIn === undefined ? configured.get(action.kind) : BUILT_IN[builtIn];
+  if (read !== undefined) return read(action);
+  const reason = `Unknown kind "${action.kind}"; known: ${listKindNames().join(', ')}. Add its module to "kinds" in the configuration file.`;
+  return { ok: false, reason };
+}
+
+function createBuiltInActionParser<Target, Payload>(
+  definition: KindDefinition<Target, Payload, EffectContext<Target, Payload>>,
+): ActionParser {
+  return createActionParser(definition, (context, read) => ({ ...context, ...read }));
+}
+
+/**
+ * Creates the parser of a configured kind. The kind gets its credentials, but neither the store nor the settings of
+ * other kinds.
+ */
+export function createConfiguredActionParser<Target, Payload>(
+  definition: KindDefinition<Target, Payload, KindContext<Target, Payload>>,
+): ActionParser {
+  const { credentials: names = [] } = definition;
+  const createKindContext = (
+    { draft, signal, settings: { kindCredentials = {} } }: ExecutionContext,
+    read: Pick<KindContext<Target, Payload>, 'target' | 'payload'>,
+  ): KindContext<Target, Payload> => {
+    const credentials = Object.fromEntries(names.map((name) => [name, kindCredentials[name] ?? '']));
+    return { ...read, draft, signal, credentials };
+  };
+  const explainMissingCredentials = ({ settings: { kindCredentials = {} } }: ExecutionContext): string | undefined => {
+    const absent = names.filter((name) => !kindCredentials[name]);
+    return absent.length === 0
+      ? undefined
+      : `The environment of the executor lacks ${absent.join(', ')}. Set each missing variable, then restart the executor.`;
+  };
+  const read = createActionParser(definition, createKindContext);
+  return (action) => {
+    const ready = read(action);
+    if (!ready.ok) return ready;
+    return {
+      ...ready,
+      check: async (context) => explainMissingCredentials(context) ?? ready.check(context),
+      async lookUp(context) {
+        const why = explainMissingCredentials(context);
+        return why === undefined ? ready.lookUp(context) : { unknown: why };
+      },
+    };
+  };
+}
+
+function createActionParser<Target, Payload, Context>(
+  definition: KindDefinition<Target, Payload, Context>,
+  createContext: (context: ExecutionContext, read: { readonly target: Target; readonly payload: Payload }) => Context,
+): ActionParser {
+  return (action) => {
+    const target = parseWithSchema(definition.target, action.target);
+    if (!target.ok) return createPartRefusal('target', action, target.reason);
+    const payload = parseWithSchema(definition.payload, action.payload);
+    if (!payload.ok) return createPartRefusal('payload', action, payload.reason);
+    const read = { target: target.value, payload: payload.value };
+    try {
+      return {
+        ...describeAction(definition, read.target, read.payload),
+        async check(context) {
+          const why = await definition.check?.(createContext(context, read));
+          // The text may quote a provider, which may repeat a credential.
+          return why && redactSecrets(why);
+        },
+        async inspect(context) {
+          const found = await definition.inspect?.(createContext(context, read));
+          return found && redactSecrets(toSingleLine(found));
+        },
+        async execute(context) {
+          const result = normalizeResult(await definition.execute(createContext(context, read)), action.kind);
+          return 'happened' in result ? { happened: await offloadReceipt(result.happened, context) } : result;
+        },
+        async lookUp(context) {
+          if (definition.lookUp === undefined) {
+            return {
+              unknown: `Mandate cannot look up whether actions of the kind ${action.kind} happened. Check whether the target received action ${context.draft.id}.`,
+            };
+          }
+          const found = await definition.lookUp(createContext(context, read));
+          return 'happened' in found
+            ? { happened: await offloadReceipt(toRecordableReceipt(found.happened), context) }
+            : found;
+        },
+      };
+    } catch (error) {
+      return {
+        ok: false,
+        reason: `The module of the kind ${action.kind} failed to describe the action: ${errorMessage(error)}. Correct the module, or the target and payload.`,
+      };
+    }
+  };
+}
+
+function describeAction<Target, Payload, Context>(
+  definition: KindDefinition<Target, Payload, Context>,
+  target: Target,
+  payload: Payload,
+): Omit<ReadyAction, 'check' | 'inspect' | 'execute' | 'lookUp'> {
+  const findings = definition.nonDelegable?.(target, payload) ?? [];
+  const risk = definition.risk?.(target, payload);
+  return {
+    ok: true,
+    summary: toSingleLine(definition.summarize(target, payload)),
+    risk: risk && toSingleLine(risk),
+    confirmation: definition.confirmation?.(target) ?? 'approve',
+    provider: definition.provider?.(target),
+    nonDelegable: listRestrictedClasses(findings),
+    findings,
+  };
+}
+
+function toSingleLine(text: string): string {
+  return text.replace(/\s+/g, ' ').trim();
+}
+
+function createPartRefusal(part: string, action: Action, faults: string): { ok: false; reason: string } {
+  return { ok: false, reason: `${part} of ${action.kind}: ${faults}` };
+}

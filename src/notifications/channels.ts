@@ -1,0 +1,160 @@
+import {
+  LOG_CHANNEL,
+  MAIL_CHANNEL,
+  PHONE_CHANNEL,
+  SLACK_CHANNEL,
+  type ConfiguredRoutes,
+  type Priority,
+} from '../contract/notification.ts';
+import type { Channel } from './channel.ts';
+import { createMailChannel } from './mail-channel.ts';
+import type { MailCodeDeriver } from './mail-secret.ts';
+import type { MailServer } from './mailer.ts';
+import { createNtfyChannel, type NtfySetting } from './ntfy-channel.ts';
+import type { SlackSetting } from './slack/web-api.ts';
+import { createSlackChannel } from './slack/channel.ts';
+import { createWebhookChannel } from './webhook-channel.ts';
+import type { WebhookSetting } from './webhook-setting.ts';
+import { log } from '@temporalio/activity';
+
+export interface ChannelSettings {
+  readonly webhooks: readonly WebhookSetting[];
+  /** Signs deliveries: `whsec_` and a key in base64. */
+  readonly secret?: string | undefined;
+  /** The host of the mail server. Undefined without mail. */
+  readonly mail?: string | undefined;
+  /** The mail server's login, for the role `worker`. */
+  readonly mailServer?: MailServer | undefined;
+  /** The ntfy server of this deployment. Phones can be linked without one, over the public server. */
+  readonly ntfy?: NtfySetting | undefined;
+  readonly slack?: SlackSetting | undefined;
+  /** Default channels for notifications to operators. */
+  readonly defaults: readonly string[];
+  /** Routes of the configuration file, which override the defaults. */
+  readonly routes?: ConfiguredRoutes | undefined;
+  /** Channels for approvers. The list may be empty, because approvers also find requests in their inbox. */
+  readonly approvals: ApprovalChannels;
+}
+
+export interface ApprovalChannels {
+  readonly notify: readonly string[];
+  /** The number of independent channels that a request needs, by priority. */
+  readonly requireChannels: { readonly [P in Priority]?: number };
+}
+
+/** Settings for answers to messages, and for their links. */
+export interface MessageSettings {
+  readonly codes?: MailCodeDeriver | undefined;
+  /** Signs the answers of all channels except mail. */
+  readonly answerKey?: MailCodeDeriver | undefined;
+  /** The address of Mandate's page, without a trailing slash. */
+  readonly page?: string | undefined;
+}
+
+export interface Channels extends MessageSettings {
+  readonly byName: ReadonlyMap<string, Channel>;
+  readonly defaults: readonly string[];
+  readonly routes?: ConfiguredRoutes | undefined;
+  readonly approvals: ApprovalChannels;
+  /** The host of each channel by name, without the log. */
+  readonly hostsByChannel: { readonly [channel: string]: string };
+}
+
+interface ChannelType {
+  /** The hosts of its channels by name. Processes that send no messages know them too. */
+  readonly mapToHosts: (settings: ChannelSettings) => Readonly<Record<string, string | undefined>>;
+  readonly createChannels: (settings: ChannelSettings) => readonly Channel[];
+}
+
+/**
+ * To add a channel, add a file and an entry here. If two channels have the same name, the later one counts, because
+ * webhooks can have any name.
+ */
+const CHANNEL_TYPES: readonly ChannelType[] = [
+  { mapToHosts: () => ({ [LOG_CHANNEL]: undefined }), createChannels: () => [logChannel] },
+  {
+    mapToHosts: ({ ntfy }) => (ntfy === undefined ? {} : { [PHONE_CHANNEL]: new URL(ntfy.url).hostname }),
+    createChannels: ({ ntfy }) => [createNtfyChannel(ntfy)],
+  },
+  {
+    mapToHosts: ({ slack }) => (slack === undefined ? {} : { [SLACK_CHANNEL]: new URL(slack.url).hostname }),
+    createChannels: ({ slack }) => (slack === undefined ? [] : [createSlackChannel(slack)]),
+  },
+  {
+    mapToHosts: ({ webhooks }) => Object.fromEntries(webhooks.map(({ name, url }) => [name, new URL(url).hostname])),
+    createChannels: ({ webhooks, secret }) => webhooks.map((webhook) => createWebhookChannel(webhook, secret)),
+  },
+  {
+    mapToHosts: ({ mail }) => (mail === undefined ? {} : { [MAIL_CHANNEL]: mail }),
+    createChannels: ({ mailServer }) => (mailServer === undefined ? [] : [createMailChannel(mailServer)]),
+  },
+];
+
+function mapChannelsToHosts(settings: ChannelSettings): Readonly<Record<string, string | undefined>> {
+  return Object.assign({}, ...CHANNEL_TYPES.map(({ mapToHosts }) => mapToHosts(settings)));
+}
+
+/** Returns the names of the configured channels, including the log. */
+export function listChannelNames(settings: ChannelSettings): readonly string[] {
+  return Object.keys(mapChannelsToHosts(settings));
+}
+
+/** Creates the configured channels. Throws if the settings are invalid, so that a mistake is noticed at the start. */
+export function createChannels(settings: ChannelSettings, messages: MessageSettings = {}): Channels {
+  const { webhooks, secret, defaults, approvals, routes = {} } = settings;
+  const hosts = mapChannelsToHosts(settings);
+  const known = Object.keys(hosts);
+  const unknown = [...new Set([...defaults, ...approvals.notify, ...Object.values(routes).flat()])].filter(
+    (name) => !known.includes(name),
+  );
+  if (unknown.length > 0) {
+    throw new Error(
+      `The notification channel ${unknown.join(', ')} is not configured; configured: ${known.join(', ')}. ${unknown.includes(MAIL_CHANNEL) ? 'For mail, set MANDATE_SMTP_URL' : 'Add it to MANDATE_NOTIFY_WEBHOOKS'}, or use another channel.`,
+    );
+  }
+  if (defaults.length === 0)
+    throw new Error(`No channel is set in hardening.alerts. Name at least one of: ${known.join(', ')}.`);
+  if (secret === undefined && webhooks.some(({ format }) => format === undefined)) {
+    throw new Error(
+      'MANDATE_NOTIFY_WEBHOOKS needs MANDATE_NOTIFY_SECRET to sign messages; create the secret with: echo whsec_$(openssl rand -base64 32)',
+    );
+  }
+  const knownHosts = Object.fromEntries(
+    Object.entries(hosts).filter(([, host]) => host !== undefined),
+  ) as Channels['hostsByChannel'];
+  requireEnoughChannels(approvals, knownHosts);
+  const opened = CHANNEL_TYPES.flatMap((type) => type.createChannels(settings));
+  return {
+    ...messages,
+    byName: new Map(opened.map((channel) => [channel.name, channel])),
+    defaults,
+    routes,
+    approvals,
+    hostsByChannel: knownHosts,
+  };
+}
+
+export function countIndependentChannels(channels: readonly string[], hosts: Channels['hostsByChannel']): number {
+  return new Set(channels.flatMap((name) => hosts[name] ?? [])).size;
+}
+
+function requireEnoughChannels({ requireChannels }: ApprovalChannels, hosts: Channels['hostsByChannel']): void {
+  const available = countIndependentChannels(Object.keys(hosts), hosts);
+  for (const [priority, required] of Object.entries(requireChannels)) {
+    if (required <= available) continue;
+    throw new Error(
+      `approvals.requireChannels: requests with priority ${priority} need ${required} independent channels, but only ${available} ${available === 1 ? 'is' : 'are'} configured. Configure more channels, or lower the number.`,
+    );
+  }
+}
+
+/** Writes each notification as one structured line to the worker's log, on standard error. */
+export const logChannel: Channel = {
+  name: LOG_CHANNEL,
+  shared: true,
+  async send({ notification: { message, ...rest }, time }) {
+    // Nested in one field, so that a notification cannot overwrite other fields of the log.
+    log.warn(message, { notification: { ...rest, time } });
+    return undefined;
+  },
+};

@@ -1,0 +1,186 @@
+import type { InboxItem } from '../contract/approval/request.ts';
+import { mayBeIrreversible } from '../policy/approval/request-undo.ts';
+import { sha256Hex } from '../contract/canonical.ts';
+import {
+  isForApprovers,
+  isDecisionNeeded,
+  MAIL_CHANNEL,
+  type Delivery,
+  type Notification,
+} from '../contract/notification.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { hasDiff } from '../policy/approval/request-files.ts';
+import {
+  operatorAlertMail,
+  requestMailWithoutReplyCode,
+  requestEndedMail,
+  type MailText,
+} from '../policy/notification/mail-text.ts';
+import { filesText, hiddenText, type Hidden } from '../policy/notification/shown.ts';
+import { findActivePersonEmail } from '../store/approval/principals.ts';
+import type { Store } from '../store/open.ts';
+import type { ArtifactStore } from '../store/artifact-store.ts';
+import { usesLinkedAddresses, Undeliverable, type Channel, type Message } from './channel.ts';
+import type { MessageSettings } from './channels.ts';
+import { hashReplyToken } from './mail-secret.ts';
+import { readShownFiles } from './shown-files.ts';
+
+export interface ComposeDeps {
+  readonly store: Pick<Store, 'addresses' | 'mails' | 'notifications' | 'principals'>;
+  readonly channels: MessageSettings;
+  readonly artifacts: ArtifactStore;
+}
+
+/**
+ * Composes the message of a delivery, the same for each attempt. The code is stored before the message is sent, so that
+ * an early answer finds it.
+ */
+export async function prepareDeliveryMessage(
+  delivery: Delivery,
+  channel: Channel,
+  deps: ComposeDeps,
+): Promise<Message> {
+  const { notification, to: person = '', time } = delivery;
+  const { class: type, message: summary } = notification;
+  // Notifications about requests contain the whole request.
+  const request = isForApprovers(type) ? (notification.details as unknown as InboxItem) : undefined;
+  const { subject: title, text } = createMessageText(notification, request);
+  const { codes, page } = deps.channels;
+  const link = request && page && `${page}/requests/${encodeURIComponent(request.requestId)}`;
+  const previousMessageId = request && (await findRequestMessageId(delivery, deps));
+  const to = await requireAddresses(delivery, channel, deps);
+  const common = { type, title, text, summary, time, notification, to, ...omitUndefined({ request, link }) };
+  if (channel.takesAnswers !== true || codes === undefined || to.length === 0)
+    return { ...common, id: createDeliveryId(delivery), ...omitUndefined({ previousMessageId }) };
+
+  const isMail = channel.name === MAIL_CHANNEL;
+  const { requestId = '', digest = '' } = request ?? {};
+  const messageIdentity = { notificationId: notification.id, person, requestId, digest };
+  const id = isMail ? codes.createMessageId(messageIdentity) : createDeliveryId(delivery);
+  if (request === undefined) return { ...common, id };
+  const first =
+    previousMessageId ?? (isMail ? await deps.store.mails.findFirstRequestMailId(requestId, person) : undefined);
+  const message = { ...common, id, ...(first === undefined || first === id ? {} : { previousMessageId: first }) };
+  if (!isDecisionNeeded(type) || !(await canDecideInChannel(request, channel, to, deps))) return message;
+  const code = codes.createReplyToken(isMail ? messageIdentity : { ...messageIdentity, notificationId: id });
+  const answerable = await attachFiles({ ...message, code }, request, channel, deps);
+  // People in a shared place answer the same message, each once.
+  for (const each of to) {
+    await deps.store.mails.saveMail({
+      messageId: isMail ? id : `${id}/${each.person}`,
+      notificationId: notification.id,
+      requestId,
+      run: notification.run,
+      principal: each.person,
+      address: findAddressId(channel, each.address),
+      subject: title,
+      digest,
+      tokenHash: hashReplyToken(code),
+      sentAt: time,
+      ...omitUndefined({ hidden: answerable.hidden }),
+      ...(isMail ? {} : { channel: channel.name }),
+    });
+  }
+  return answerable;
+}
+
+/** Adds the files of a request to its message. If the channel cannot show everything, the message says so instead. */
+async function attachFiles(
+  message: Message,
+  { action, requestId }: InboxItem,
+  channel: Channel,
+  { artifacts }: ComposeDeps,
+): Promise<Message> {
+  const mark = (hidden: Hidden): Message => ({
+    ...message,
+    hidden,
+    text: `${hiddenText(hidden, requestId, message.link)}\n\n${message.text}`,
+  });
+  if (hasDiff(action)) return mark('diff');
+  const found = await readShownFiles(action, artifacts);
+  if (found === undefined) return mark('file');
+  const files = filesText(found);
+  const whole = files === '' ? message : { ...message, files, text: `${message.text}\n${files}\n` };
+  return channel.fits?.(whole) === false ? mark('length') : whole;
+}
+
+/** Returns the current address of an active person in a channel. */
+export async function findAddress(
+  person: string,
+  channel: Channel,
+  { addresses, principals }: Pick<Store, 'addresses' | 'principals'>,
+): Promise<string | undefined> {
+  return usesLinkedAddresses(channel)
+    ? (await addresses.getActive(channel.name, person))?.address
+    : channel.findAddress?.(person, await findActivePersonEmail(principals, person));
+}
+
+/** Returns the id of an address for answers and the ledger. Linked addresses are secrets, so their hash is used. */
+export function findAddressId(channel: Channel, address: string): string {
+  return usesLinkedAddresses(channel) ? sha256Hex(address).slice(0, 32) : address;
+}
+
+/**
+ * Returns whether the channel can take a decision on this request, with a reason and enough proof if the request needs
+ * them.
+ */
+async function canDecideInChannel(
+  item: InboxItem,
+  channel: Channel,
+  to: Message['to'],
+  { store }: ComposeDeps,
+): Promise<boolean> {
+  if (item.needs['reason'] === true && channel.takesReasons !== true) return false;
+  if (!mayBeIrreversible(item) || !usesLinkedAddresses(channel)) return true;
+  const linked = await Promise.all(to.map(({ person }) => store.addresses.getActive(channel.name, person)));
+  return linked.every((each) => each?.mayDecideIrreversible === true);
+}
+
+/** Throws if a personal channel has no address; a shared channel needs none. */
+async function requireAddresses(
+  { notification, to: person }: Delivery,
+  channel: Channel,
+  { store }: ComposeDeps,
+): Promise<Message['to']> {
+  const people = person === undefined ? (notification.to ?? []) : [person];
+  const found = await Promise.all(
+    people.map(async (each) => {
+      const address = await findAddress(each, channel, store);
+      return address === undefined ? [] : [{ person: each, address }];
+    }),
+  );
+  const to = found.flat();
+  if (channel.shared === true || to.length > 0) return to;
+  const id = person ?? 'ID';
+  const command = usesLinkedAddresses(channel)
+    ? `mandate people phone ${id}`
+    : `mandate people change ${id} --email ADDRESS`;
+  throw new Undeliverable(
+    `${person ?? 'The recipient'} has no address for ${channel.name}, or is disabled. Add an address with: ${command}`,
+  );
+}
+
+/**
+ * Returns the channel's id of its message to the same recipient about the same request. Mails continue the thread of the
+ * first one. Other channels have several only if a message was deleted, and then the last one counts.
+ */
+async function findRequestMessageId(
+  { notification, channel, to }: Delivery,
+  { store }: ComposeDeps,
+): Promise<string | undefined> {
+  const earlier = (await store.notifications.listStoredAbout(notification.subject)).flatMap(({ over }) => over);
+  const ids = earlier.flatMap((each) => (each.channel === channel && each.to === to ? (each.messageId ?? []) : []));
+  return channel === MAIL_CHANNEL ? ids[0] : ids.at(-1);
+}
+
+function createMessageText(notification: Notification, request: InboxItem | undefined): MailText {
+  if (request === undefined) return operatorAlertMail(notification);
+  return isDecisionNeeded(notification.class)
+    ? requestMailWithoutReplyCode(notification.class, request)
+    : requestEndedMail(request, notification.message);
+}
+
+/** Returns the id of a delivery. Standard Webhooks separates signed fields with full stops, so ids have none. */
+function createDeliveryId({ notification, channel, to }: Delivery): string {
+  return [notification.id, channel, ...(to === undefined ? [] : [to])].join('/').replaceAll('.', '%2E');
+}

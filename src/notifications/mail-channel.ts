@@ -1,0 +1,35 @@
+import { MAIL_CHANNEL } from '../contract/notification.ts';
+import { answerableRequestMailText } from '../policy/notification/mail-text.ts';
+import type { Channel } from './channel.ts';
+import { createMailer, type MailServer } from './mailer.ts';
+
+/** Sends mail to each person: approval requests, which can be answered, and notifications to operators. */
+export function createMailChannel(server: MailServer): Channel {
+  const mailer = createMailer(server);
+  return {
+    name: MAIL_CHANNEL,
+    host: new URL(server.smtpUrl).hostname,
+    takesAnswers: true,
+    takesReasons: true,
+    findAddress: async (_person, email) => email,
+    async send(message) {
+      const { id, type, to, title, text, request, code, previousMessageId, time } = message;
+      const body =
+        request === undefined || code === undefined
+          ? text
+          : answerableRequestMailText(type, request, { ...message, code });
+      for (const { address } of to) {
+        await mailer.send({
+          to: address,
+          subject: title,
+          text: body,
+          messageId: id,
+          date: new Date(time),
+          autoSubmitted: 'auto-generated',
+          ...(previousMessageId === undefined ? {} : { thread: [previousMessageId] }),
+        });
+      }
+      return id;
+    },
+  };
+}

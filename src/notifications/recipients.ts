@@ -1,0 +1,118 @@
+import type { InboxItem } from '../contract/approval/request.ts';
+import {
+  isForApprovers,
+  isDecisionNeeded,
+  LOG_CHANNEL,
+  type Delivery,
+  type Notification,
+} from '../contract/notification.ts';
+import type { Operators } from '../contract/run/order.ts';
+import { findActivePersonEmail } from '../store/approval/principals.ts';
+import type { Store } from '../store/open.ts';
+import { usesLinkedAddresses } from './channel.ts';
+import type { Channels } from './channels.ts';
+import { findRoute } from './route.ts';
+
+export interface RecipientDeps {
+  readonly store: Pick<Store, 'addresses' | 'notifications' | 'principals' | 'routes' | 'runs'>;
+  readonly channels: Channels;
+  /** The configured operators. Channels that write to individual people notify them. */
+  readonly operators: Operators | undefined;
+}
+
+/**
+ * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels and
+ * those of its own route. The end of a run that did not fail goes to the person who started it, and other notifications also to operators.
+ */
+export async function addRecipients(notification: Notification, deps: RecipientDeps): Promise<Notification> {
+  const { store, operators = [] } = deps;
+  if (!isForApprovers(notification.class)) {
+    const groups = operators.flatMap((each) => ('group' in each ? [each.group] : []));
+    const members = await store.principals.mapGroupsToActivePeople(groups);
+    const named = operators.flatMap((each) => ('group' in each ? (members.get(each.group) ?? []) : [each.id]));
+    const starter = (await store.runs.get(notification.run))?.request.requester;
+    const { to = [] } = notification;
+    // Operators are only notified of failed runs. Other ends matter to the person who started the run.
+    if (notification.class === 'run_ended' && starter !== undefined) return { ...notification, to: [starter] };
+    return { ...notification, to: [...new Set([...to, ...named, ...(starter === undefined ? [] : [starter])])] };
+  }
+  if (notification.class !== 'approval_ended') return notification;
+  const earlier = (await store.notifications.listAbout(notification.subject)).filter((each) =>
+    isDecisionNeeded(each.class),
+  );
+  const over = earlier.length === 0 ? [] : [...earlier, notification].flatMap(({ channels = [] }) => channels);
+  const to = [...new Set(earlier.flatMap((each) => each.to ?? []))];
+  const route = await findRoute({ class: notification.class, priority: notification.priority }, deps);
+  if (route.isDefault) return { ...notification, channels: [...new Set(over)], to };
+  const { approvers = [], barred = [] } = notification.details as Partial<InboxItem>;
+  const asked = earlier.length === 0 ? approvers.filter((id) => !barred.includes(id)) : to;
+  return { ...notification, channels: [...new Set([...over, ...route.channels])], to: asked };
+}
+
+/**
+ * Returns one delivery for each shared channel or person. Notifications to operators without recipients go to the log.
+ */
+export function createRouteDeliveries(
+  notification: Notification,
+  channelNames: readonly string[],
+  time: string,
+  { byName }: Channels,
+): Delivery[] {
+  const deliveries = channelNames.flatMap((channel): Delivery[] => {
+    if (byName.get(channel)?.shared === true) return [{ notification, channel, time }];
+    return (notification.to ?? []).map((to) => ({ notification, channel, to, time }));
+  });
+  const isOptional =
+    isForApprovers(notification.class) || (notification.class === 'run_ended' && channelNames.length === 0);
+  if (deliveries.length > 0 || isOptional) return deliveries;
+  return [{ notification, channel: LOG_CHANNEL, time }];
+}
+
+/**
+ * Returns the deliveries of a request's notifications to linked addresses, such as phones. They do not depend on the
+ * route.
+ */
+export async function approverDeliveries(
+  notification: Notification,
+  excludedChannels: readonly string[],
+  time: string,
+  channels: Channels,
+  { addresses }: Pick<Store, 'addresses'>,
+): Promise<Delivery[]> {
+  if (!isForApprovers(notification.class)) return [];
+  const linked = [...channels.byName.values()].filter(
+    (channel) => usesLinkedAddresses(channel) && !excludedChannels.includes(channel.name),
+  );
+  const found = await Promise.all(linked.map(({ name }) => addresses.listForActivePeople(name)));
+  return found
+    .flat()
+    .filter(({ person }) => notification.to?.includes(person) === true)
+    .map(({ channel, person: to }) => ({ notification, channel, to, time }));
+}
+
+/**
+ * Returns the deliveries of the end of a run to the person who started it: over linked addresses, and over the
+ * approvers' channels that write to each person.
+ */
+export async function runEndDeliveries(
+  notification: Notification,
+  excludedChannels: readonly string[],
+  time: string,
+  { byName, approvals }: Channels,
+  { addresses, principals, runs }: RecipientDeps['store'],
+): Promise<Delivery[]> {
+  if (notification.class !== 'run_ended' && notification.class !== 'run_failed') return [];
+  const to = (await runs.get(notification.run))?.request.requester;
+  if (to === undefined) return [];
+  const email = await findActivePersonEmail(principals, to);
+  const deliveries: Delivery[] = [];
+  for (const channel of byName.values()) {
+    const { name, shared } = channel;
+    if (shared === true || excludedChannels.includes(name)) continue;
+    const isReachable = usesLinkedAddresses(channel)
+      ? (await addresses.getActive(name, to)) !== undefined
+      : email !== undefined && approvals.notify.includes(name);
+    if (isReachable) deliveries.push({ notification, channel: name, to, time });
+  }
+  return deliveries;
+}

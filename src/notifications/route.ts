@@ -1,0 +1,73 @@
+import {
+  isForApprovers,
+  LOG_CHANNEL,
+  type ConfiguredRoutes,
+  type NewNotification,
+  type NotificationClass,
+  type RouteName,
+} from '../contract/notification.ts';
+import type { Store } from '../store/open.ts';
+import type { Route } from '../store/notification/routes.ts';
+import type { Channels } from './channels.ts';
+
+interface RouteDeps {
+  readonly store: Pick<Store, 'routes'>;
+  readonly channels: Channels;
+}
+
+interface NoticeRoute {
+  /** The version of the route: 0 for unchanged routes and for notifications with fixed channels. */
+  readonly version: number;
+  readonly channels: readonly string[];
+  /** Channels of the route that are no longer configured. The log replaces them. */
+  readonly missing: readonly string[];
+  /** Whether the default channels are used, because no route was set. */
+  readonly isDefault: boolean;
+  /** The number of independent channels that must deliver the notification. Operators are notified if fewer do. */
+  readonly required: number;
+}
+
+/**
+ * Returns the channels of a notification: those that it names, or else those of the route for its class and priority,
+ * its class, or the configuration. Missing channels are replaced by the log.
+ */
+export async function findRoute(
+  notice: Pick<NewNotification, 'class' | 'priority' | 'channels'>,
+  { store, channels }: RouteDeps,
+): Promise<NoticeRoute> {
+  const { class: its, priority } = notice;
+  const changed = notice.channels === undefined ? await currentRoute(notice, store, channels.routes) : undefined;
+  const routed = notice.channels ?? changed?.channels ?? getDefaultChannels(its, channels);
+  const missing = routed.filter((name) => !channels.byName.has(name));
+  const available = routed.filter((name) => channels.byName.has(name));
+  const reached = [...new Set(missing.length > 0 ? [...available, LOG_CHANNEL] : available)];
+  const required =
+    its === 'approval_required' && priority !== undefined ? channels.approvals.requireChannels[priority] : 0;
+  const isDefault = notice.channels === undefined && changed === undefined;
+  return { version: changed?.version ?? 0, channels: reached, missing, isDefault, required: required ?? 0 };
+}
+
+function getDefaultChannels(
+  notificationClass: NotificationClass,
+  { approvals, defaults }: Channels,
+): readonly string[] {
+  // Only the person who started a run is notified of its end.
+  if (notificationClass === 'run_ended') return [];
+  return isForApprovers(notificationClass) ? approvals.notify : defaults;
+}
+
+/** Returns the route of the class and priority, or of the class. Changed routes override the configuration file. */
+async function currentRoute(
+  { class: its, priority }: Pick<NewNotification, 'class' | 'priority'>,
+  { routes }: RouteDeps['store'],
+  configured: ConfiguredRoutes = {},
+): Promise<Pick<Route, 'version' | 'channels'> | undefined> {
+  const names = [...(priority === undefined ? [] : [`${its}/${priority}` as RouteName]), its];
+  for (const name of names) {
+    const changed = await routes.findChangedRoute(name);
+    if (changed !== undefined) return changed;
+    const channels = configured[name];
+    if (channels !== undefined) return { version: 0, channels };
+  }
+  return undefined;
+}
