@@ -3,7 +3,7 @@
 import pLimit from 'p-limit';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
-import { HOOKED_AGENTS, installCodingAgent } from './agents/support/coding-agents.ts';
+import { CODING_AGENTS, installCodingAgent } from './agents/support/coding-agents.ts';
 import { installFrameworks } from './agents/support/frameworks.ts';
 import { installCompose } from './docker/install-compose.ts';
 import {
@@ -28,7 +28,7 @@ const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
   () => installPythonPackages(PYTHON_INTEGRATIONS),
   () => installNpmPackages(INTEGRATIONS),
   installVerdaccio,
-  ...Object.values(HOOKED_AGENTS).map((agent) => () => installCodingAgent(agent)),
+  () => installCodingAgent(CODING_AGENTS.claude),
   installRealServers,
   installPlaywrightServer,
   installConformanceSuite,

@@ -2,6 +2,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CODING_AGENTS, HOOKED_AGENTS, installCodingAgent, type CodingAgent } from './support/coding-agents.ts';
+import { isSelected } from './support/selected.ts';
 import { END_OF_TURN, openWorkplace, type Workplace } from './support/workplace.ts';
 
 const RULES = 'deny:\n  - skip-checks\nask:\n  - ./release.sh\n';
@@ -9,7 +10,9 @@ const DENIED = 'echo denied >> done.txt; git commit --no-verify --allow-empty -m
 
 const agents: readonly (readonly [CodingAgent, string])[] = (
   await Promise.all(
-    Object.values(HOOKED_AGENTS).map(async (agent) => [agent, (await installCodingAgent(agent)) ?? ''] as const),
+    Object.values(HOOKED_AGENTS)
+      .filter(({ program }) => isSelected(program))
+      .map(async (agent) => [agent, (await installCodingAgent(agent)) ?? ''] as const),
   )
 ).filter(([, program]) => program !== '');
 

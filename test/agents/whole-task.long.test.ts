@@ -4,6 +4,7 @@ import { CodingAdapter } from '../../src/contract/run/pipeline.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { TOKENS_PER_REPLY } from './support/protocols.ts';
+import { isSelected } from './support/selected.ts';
 import { ANA, createTask, FIX, TEST } from './support/task.ts';
 
 let mandate: Mandate;
@@ -14,7 +15,7 @@ afterAll(async () => mandate.stop());
 
 const sandboxFault = await findSandboxFault(process.env);
 
-it.for(CodingAdapter.options)(
+it.for(CodingAdapter.options.filter(isSelected))(
   '%s takes a task from a corrected plan to the approved commit, in one session',
   async (adapter, { skip }) => {
     const program = (await installCodingAgent(CODING_AGENTS[adapter])) ?? skip();

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Sqlite from 'libsql';
-import { afterAll, afterEach, describe, inject } from 'vitest';
+import { afterAll, afterEach, describe, expect, inject } from 'vitest';
 import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
 import { openMigratedStore, writeMigratedSqlite } from './migrated-sqlite.ts';
 import {
@@ -14,6 +14,7 @@ import {
   onPostgresql,
   TEST_DATABASE_URL,
 } from './reused-databases.ts';
+import { isCoreFile } from './tiers.ts';
 
 export { TEST_DATABASE_URL };
 
@@ -31,13 +32,6 @@ interface FreshDatabase {
 
 /** `isEmpty` requests a database without the schema. */
 export type Fresh = (options?: { readonly isEmpty: boolean }) => Promise<FreshDatabase>;
-
-declare module 'vitest' {
-  interface ProvidedContext {
-    /** Set by `npm test`, which leaves PostgreSQL to `npm run test:all`. */
-    isSqliteOnly?: boolean;
-  }
-}
 
 const DATABASES = [
   { name: 'SQLite', make: freshFile },
@@ -69,7 +63,7 @@ function describeOn(databases: typeof DATABASES, title: string, define: (fresh: 
 
 function describeDatabase(name: string, title: string, define: () => void): void {
   const isPostgresql = name === 'PostgreSQL';
-  if (isPostgresql && inject('isSqliteOnly') === true) return;
+  if (name === inject('omittedDatabase') && isCoreFile(expect.getState().testPath ?? '')) return;
   // postgres-notice.ts reports a missing server.
   const isMissing = isPostgresql && (inject('postgresqlTemplate') as string | undefined) === undefined;
   describe.skipIf(isMissing)(`${title} (${name})`, () => {

@@ -7,6 +7,7 @@ import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { installRealServers } from '../../mcp/support/real-servers.ts';
 import { until } from '../../support/until.ts';
 import { CODING_AGENTS, installCodingAgent, type CodingAgent } from './coding-agents.ts';
+import { isSelected } from './selected.ts';
 import { openWorkplace, type Step, type Workplace } from './workplace.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -64,11 +65,13 @@ export interface McpWorkplace {
 }
 
 export async function listMcpClients(): Promise<McpClient[]> {
-  const clients = Object.entries(CODING_AGENTS).map(async ([id, agent]) => ({
-    id: id as McpClient['id'],
-    agent,
-    program: (await installCodingAgent(agent)) ?? '',
-  }));
+  const clients = Object.entries(CODING_AGENTS)
+    .filter(([id]) => isSelected(id))
+    .map(async ([id, agent]) => ({
+      id: id as McpClient['id'],
+      agent,
+      program: (await installCodingAgent(agent)) ?? '',
+    }));
   return (await Promise.all(clients)).filter(({ program }) => program !== '');
 }
 

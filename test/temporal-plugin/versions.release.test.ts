@@ -4,13 +4,15 @@ import { createNodeApplication } from './application.ts';
 import { checkActivities, checkGovern, checkInterruptions, checkStandaloneActivities } from './checks.ts';
 import { Shop } from './shop.ts';
 
-const [OLDEST, NEWEST] = ['1.14.1', '1.28.0'];
+// plugin.all.test.ts has the version of the lock file.
+const OLDEST_OF_PLUGIN = '1.14.1';
+const OLDEST_OF_MANDATE = '1.24.0';
 
-describe.each([OLDEST, NEWEST])("with Temporal's SDK %s", (version) => {
+describe.each([OLDEST_OF_PLUGIN, OLDEST_OF_MANDATE])("with Temporal's SDK %s", (version) => {
   const shop = new Shop(async () => createNodeApplication(await installNpmPackages({ '@temporalio/worker': version })));
 
   checkActivities(shop);
-  if (version === NEWEST) checkStandaloneActivities(shop);
+  if (version === OLDEST_OF_MANDATE) checkStandaloneActivities(shop);
   checkGovern(shop, ['governed']);
   checkInterruptions(shop);
 });

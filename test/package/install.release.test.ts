@@ -1,0 +1,3 @@
+import { checkInstallation, gitUrl } from './check-installation.ts';
+
+checkInstallation(gitUrl);

@@ -1,0 +1,3 @@
+import { checkSoak } from './check-soak.ts';
+
+checkSoak('sqlite');
