@@ -8,8 +8,9 @@ import { ONLINE } from './registries.ts';
 
 /** Returns a folder `node_modules` with these versions, which npm installs once per machine. */
 export async function installNpmPackages(dependencies: Readonly<Record<string, string>>): Promise<string> {
-  const cache = join(getCacheFolder(process.env), 'frameworks', 'npm');
-  const folder = join(cache, digestOf(dependencies).slice(-12));
+  // `createFileOnce` locks the parent folder, so each installation has its own.
+  const cache = join(getCacheFolder(process.env), 'npm', digestOf(dependencies).slice(-12));
+  const folder = join(cache, 'project');
   mkdirSync(cache, { recursive: true });
   await createFileOnce(folder, report, async (target) => {
     report(`Installing ${Object.keys(dependencies).join(' ')}, once`);
