@@ -10,6 +10,7 @@ import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import pc from 'picocolors';
 import { describeLedger } from './describe-ledger.mjs';
+import { pipeAnswers } from './pipe-answers.mjs';
 
 const here = (file) => fileURLToPath(new URL(file, import.meta.url));
 const MANDATE = here('../../bin/mandate.js');
@@ -26,9 +27,6 @@ The agent is a script, so you need no model and no account. All else is real,
 and happens in a temporary folder. Starting Mandate ...`;
 const NEXT_STEPS = `  npm install --global "./$(npm pack --silent)"
   mandate judge --past 30d   # what it would have stopped in your past sessions`;
-const NO_ANSWER = 'reject because there is no terminal, and no answer was piped in';
-const WRONG_ANSWER = 'reject because the piped text is not an answer such as "approve"';
-const PIPE_WAIT_MS = 10_000;
 // The demo must not reach the user's own servers, channels or repositories.
 const USER_SETTING = /^(?:MANDATE_(?!CACHE$)|TEMPORAL_(?!CLI_PATH$)|DATABASE_URL|GIT_)/;
 
@@ -119,20 +117,8 @@ async function runTask(args) {
   if (process.stdin.isTTY) return (await once(startMandate(args, 'inherit'), 'exit'))[0];
   const task = startMandate(args, 'pipe');
   const result = text(task.stdout);
-  let rejection = NO_ANSWER;
-  const giveUp = () => task.stdin.writable && task.stdin.end(`\n${rejection}\n`);
-  task.stdin.on('error', () => undefined);
-  process.stdin.once('end', giveUp).pipe(task.stdin, { end: false });
-  // If the piped answers do not suffice, the timer ends the wait.
-  process.stdin.once('data', () => process.stdin.off('end', giveUp));
-  let timer;
-  createInterface({ input: task.stderr }).on('line', (line) => {
-    printWrapped(line, 2, console.error);
-    if (line.startsWith('Not a decision:')) rejection = WRONG_ANSWER;
-    if (!/\bapprove\b/.test(line)) return;
-    clearTimeout(timer);
-    timer = setTimeout(giveUp, PIPE_WAIT_MS).unref();
-  });
+  const lines = createInterface({ input: task.stderr }).on('line', (line) => printWrapped(line, 2, console.error));
+  pipeAnswers(process.stdin, task.stdin, lines);
   const [code] = await once(task, 'close');
   process.stdin.destroy();
   for (const line of (await result).split('\n').filter(Boolean)) printWrapped(line);

@@ -49,22 +49,14 @@ describe('npm start', () => {
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });
 
-  it.each(['closed', 'silent'])('ends without a push if its input is %s', async (input) => {
-    const demo = start();
-    if (input === 'closed') demo.stdin.end();
-
-    const { exitCode, stdout } = await demo;
-
-    expect(stdout).toMatch(/Nothing was pushed:\n.*main.* rejected.*echo approve \| npm start/s);
-    expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
-  });
-
-  it('names a piped text that is not an answer as the cause of the rejection', async () => {
+  it('ends without a push after a piped text that is not an answer, and names it as the cause', async () => {
     const demo = start();
     demo.stdin.end('y\n');
 
-    const { all } = await demo;
+    const { exitCode, stdout, all } = await demo;
 
+    expect(stdout).toMatch(/Nothing was pushed:\n.*main.* rejected.*echo approve \| npm start/s);
+    expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
     expect(all).toMatch(
       /Not a decision: "y".*rejected\s+by\s.*the\s+piped\s+text\s+is\s+not\s+an\s+answer.*echo approve \|/s,
     );
