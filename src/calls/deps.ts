@@ -20,6 +20,8 @@ export interface CallDeps extends OutcomeDeps, DefaultApprovers, Omit<ApprovalRu
   readonly loadRules?: ((agent: string) => Promise<LoadedRules>) | undefined;
   /** Returns the rules that an operator has applied for an agent. Over `/mcp/NAME`, they add to those of the project. */
   readonly loadAppliedRules?: ((agent: string) => Promise<LoadedRules | undefined>) | undefined;
+  /** How long a call waits for a worker to open its request. Default: 15 seconds. */
+  readonly openWithinMs?: number;
   /** Compares the database with Temporal before the first call. Workers do this when they start. */
   readonly checkRestore?: () => Promise<void>;
 }

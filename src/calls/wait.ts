@@ -48,7 +48,8 @@ export class Wait {
       this.startedId = requestId;
     }
     if (isPending && question !== undefined && this.askedId !== requestId) await this.announce(state);
-    const limitMs = isPending && question === undefined ? Math.max(waitMs, OPEN_WITHIN_MS) : waitMs;
+    const { openWithinMs = OPEN_WITHIN_MS } = deps;
+    const limitMs = isPending && question === undefined ? Math.max(waitMs, openWithinMs) : waitMs;
     const leftMs = this.startMs + limitMs - performance.now();
     if (leftMs <= 0) return answer;
     const dueMs = draft.status === 'executing' ? getDueMs(draft) : (draft.deferred?.untilMs ?? Infinity);

@@ -3,14 +3,15 @@ import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { getCopyId } from '../../../src/calls/copy.ts';
-import type { Calls } from '../../../src/calls/gate.ts';
+import { createCalls, type Calls } from '../../../src/calls/gate.ts';
 import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { backUp, copyPostgresql } from '../../support/backup.ts';
-import { CallWorld, createCallsOn } from '../../support/call-world.ts';
+import { createCallDeps } from '../../support/call-deps.ts';
+import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
@@ -51,10 +52,9 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
   async function restart(client = world.mandate.client): Promise<{ store: Store; calls: Calls }> {
     const store = await openStore(locate());
     stores.push(store);
-    return {
-      store,
-      calls: createCallsOn({ ...world.mandate, client, store }, join(world.mandate.folder, 'mandate.rules.yaml')),
-    };
+    const deps = createCallDeps({ ...world.mandate, client, store }, join(world.mandate.folder, 'mandate.rules.yaml'));
+    // No worker runs that would open a request.
+    return { store, calls: createCalls({ ...deps, openWithinMs: 0 }) };
   }
 
   async function execute(call: ToolCallInput): Promise<string> {
