@@ -29,7 +29,7 @@ export interface PageInBrowser {
 
 export async function startPageInBrowser(
   people: readonly string[],
-  options: MandateOptions = {},
+  { executablePath = inject('headlessShell'), ...options }: MandateOptions & { readonly executablePath?: string } = {},
 ): Promise<PageInBrowser> {
   const mandate = await startMandate(options);
   const { store, client } = mandate;
@@ -40,13 +40,20 @@ export async function startPageInBrowser(
   const start = (port: number, more: Partial<ServerOptions> = {}) => {
     const cancelStandingApproval = (id: string) => cancelStandingRequest(client, id);
     return startPageServer(
-      { store, mandate: createMandate(client), cancelStandingApproval, operators: undefined, ...more },
+      {
+        store,
+        mandate: createMandate(client),
+        cancelStandingApproval,
+        operators: undefined,
+        log: () => undefined,
+        ...more,
+      },
       '127.0.0.1',
       port,
     );
   };
   let server = await start(0);
-  const browser = await chromium.launch({ executablePath: inject('chromium'), args: ['--no-sandbox'] });
+  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
 
   const open = async (how: BrowserContextOptions = DESK): Promise<Page> => {
     const context = await browser.newContext(how);

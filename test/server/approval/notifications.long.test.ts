@@ -20,7 +20,8 @@ const NOTE_SHOWN = `{
 describe.skipIf(inject('chromium') === '')('notifications of the browser', () => {
   let world: PageInBrowser;
   beforeAll(async () => {
-    world = await startPageInBrowser(['ana', 'ben'], { roles: ['worker'] });
+    // The headless shell shows no notifications.
+    world = await startPageInBrowser(['ana', 'ben'], { roles: ['worker'], executablePath: inject('chromium') });
   });
   afterAll(() => world?.stop());
 

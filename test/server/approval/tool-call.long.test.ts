@@ -35,7 +35,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     world = await CallWorld.start({ rules: RULES });
     const ana = { id: 'ana', kind: 'person' as const, groups: [], email: null };
     await world.mandate.store.principals.add(ana, { by: 'root', time: new Date().toISOString() });
-    browser = await chromium.launch({ executablePath: inject('chromium'), args: ['--no-sandbox'] });
+    browser = await chromium.launch({ executablePath: inject('headlessShell'), args: ['--no-sandbox'] });
   });
   afterAll(async () => {
     await browser.close();
