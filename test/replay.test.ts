@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { readdirSync, readFileSync } from 'node:fs';
 import { Worker } from '@temporalio/worker';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { bundleWorkflows, type WorkflowBundle } from '../src/worker/workflow-bundle.ts';
 import { quietRuntime } from './support/open-mandate.ts';
 import { PATHS } from './support/recorded/index.ts';
@@ -44,7 +44,7 @@ describe('every path through the workflows', () => {
   let bundle: WorkflowBundle;
   let results: Map<string, Error | undefined>;
   beforeAll(async () => {
-    bundle = await bundleWorkflows();
+    bundle = { codePath: inject('workflowBundle') };
     results = await replay(bundle, new Map(files.map((file) => [file, read(file)])));
   });
 

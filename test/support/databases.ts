@@ -74,7 +74,6 @@ function describeDatabase(name: string, title: string, define: () => void): void
 /** Opens a store with its schema in a new database. */
 export async function openFresh(fresh: Fresh): Promise<Store> {
   const database = await fresh();
-  if ('file' in database.location) await writeMigratedSqlite(database.location.file);
   const store = await database.open();
   await store.migrate();
   return store;
@@ -114,10 +113,11 @@ function dropped(make: (cleanup: Cleanup, isEmpty: boolean) => Promise<FreshData
   return ({ isEmpty } = { isEmpty: false }) => make((work) => cleanups.push(work), isEmpty);
 }
 
-async function freshFile(cleanup: Cleanup): Promise<FreshDatabase> {
+async function freshFile(cleanup: Cleanup, isEmpty: boolean): Promise<FreshDatabase> {
   const folder = await mkdtemp(join(tmpdir(), 'mandate-store-'));
   cleanup(() => rm(folder, { recursive: true }));
   const file = join(folder, 'store.db');
+  if (!isEmpty) await writeMigratedSqlite(file);
   return {
     kind: 'sqlite',
     location: { file },

@@ -6,6 +6,7 @@ import { onTestFinished } from 'vitest';
 import { findBase } from '../../src/git/base.ts';
 import { createClone } from '../../src/git/clone.ts';
 import { commitTree } from '../../src/git/commit.ts';
+import { createOnce } from './folder-template.ts';
 
 export type Files = Readonly<Record<string, string | Uint8Array>>;
 
@@ -67,11 +68,15 @@ export function createGitWorld(
     return git(where, 'rev-parse', 'HEAD');
   };
   writeFiles(home, { '.gitconfig': '[user]\nname = Test User\nemail = user@example.com\n' });
-  git(root, 'init', '--bare', '--initial-branch=main', ...init, remote);
-  git(root, 'init', '--initial-branch=main', ...init, folder);
-  git(folder, 'remote', 'add', 'origin', '../shop.git');
-  commit(files);
-  git(folder, 'push', '--set-upstream', 'origin', 'main');
+  createOnce(JSON.stringify([files, init]), root, () => {
+    git(root, 'init', '--bare', '--initial-branch=main', ...init, remote);
+    git(root, 'init', '--initial-branch=main', ...init, folder);
+    git(folder, 'remote', 'add', 'origin', '../shop.git');
+    commit(files);
+    git(folder, 'push', '--set-upstream', 'origin', 'main');
+  });
+  // The index knows files by their inodes, which a copy changes.
+  git(folder, 'update-index', '-q', '--refresh');
 
   const options = { env };
   const places = { folder, tree: path.join(root, 'work', 'tree'), gitFolder: path.join(root, 'work', 'git') };

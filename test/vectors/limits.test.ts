@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type AttemptOutcome, Limits } from '../../src/contract/dispatch/limits.ts';
 import { toPauseTarget } from '../../src/policy/pause.ts';
-import { migrate } from '../../src/store/database/migrate.ts';
 import { isoOf, openLimiters, type TestLimiters } from '../support/limiters.ts';
+import { writeMigratedSqlite } from '../support/migrated-sqlite.ts';
 import { casesOf } from './cases.ts';
 
 interface LimitsCase {
@@ -37,9 +37,10 @@ afterAll(() => rm(folder, { recursive: true }));
 test.each(casesOf('limits').map(([name, each], index) => [name, each as LimitsCase, index] as const))(
   '%s',
   async (_name, { config, steps, expect: expected }, index) => {
-    const limiters = await openLimiters({ file: join(folder, `${index}.db`) }, { limits: limitsOf(config) });
+    const file = join(folder, `${index}.db`);
+    await writeMigratedSqlite(file);
+    const limiters = await openLimiters({ file }, { limits: limitsOf(config) });
     try {
-      await migrate(limiters.database);
       const answers: unknown[] = [];
       for (const step of steps) answers.push(await take(limiters, step));
 
