@@ -1,0 +1,66 @@
+// Runs the tests that CI adds to `npm test`. Stops at the first real failure, and names the flaky and costly files.
+import { readFileSync } from 'node:fs';
+import { execa } from 'execa';
+import pLimit from 'p-limit';
+import { createVitest, type TestModule } from 'vitest/node';
+import { mayRepeat } from './may-repeat.ts';
+
+const MODE = 'ci';
+const SHOWN_FILES = 20;
+
+// Vitest and its set-ups change the variables of this process.
+const env = { ...process.env };
+const oneAtATime = pLimit(1);
+const repetitions: Promise<void>[] = [];
+const flaky = new Set<TestModule>();
+let failure: TestModule | undefined;
+
+const vitest = await createVitest('test', { mode: MODE, watch: false, reporters: ['default', { onTestModuleEnd }] });
+try {
+  const { testModules, unhandledErrors } = await vitest.start(process.argv.slice(2));
+  await Promise.all(repetitions);
+  printSummary(testModules);
+  const hasPassed = testModules.every((file) => flaky.has(file) || ['passed', 'skipped'].includes(file.state()));
+  process.exitCode = hasPassed && testModules.length > 0 && unhandledErrors.length === 0 ? 0 : 1;
+} finally {
+  await vitest.exit();
+}
+
+function onTestModuleEnd(file: TestModule): void {
+  if (file.state() === 'failed') repetitions.push(oneAtATime(() => handleFailure(file)));
+}
+
+async function handleFailure(file: TestModule): Promise<void> {
+  if (failure !== undefined) return;
+  const name = file.relativeModuleId;
+  const source = readFileSync(file.moduleId, 'utf8');
+  const failedTitles = [...file.children.allTests('failed')].map(({ fullName }) => fullName);
+  if (mayRepeat({ name, source, failedTitles }) && (await passesAgain(file))) {
+    flaky.add(file);
+    return;
+  }
+  failure = file;
+  await vitest.cancelCurrentRun('test-failure');
+}
+
+/** Repeats a file with new processes and servers, because the failure may have left something behind. */
+async function passesAgain({ moduleId, relativeModuleId }: TestModule): Promise<boolean> {
+  console.log(`Repeating ${relativeModuleId}, once`);
+  const options = { env, extendEnv: false, preferLocal: true, reject: false, all: true } as const;
+  const { failed, all } = await execa('vitest', ['run', '--mode', MODE, moduleId], options);
+  if (failed) console.log(all);
+  return !failed;
+}
+
+function printSummary(files: readonly TestModule[]): void {
+  console.log('The costliest files:');
+  for (const file of files.toSorted((a, b) => getSeconds(b) - getSeconds(a)).slice(0, SHOWN_FILES))
+    console.log(`${getSeconds(file).toFixed(0).padStart(5)} s  ${file.relativeModuleId}`);
+  for (const file of flaky) console.log(`FLAKY: ${file.relativeModuleId} failed, and passed when it was repeated.`);
+  if (failure !== undefined) console.log(`FAILED: ${failure.relativeModuleId}. The remaining tests were cancelled.`);
+}
+
+function getSeconds(file: TestModule): number {
+  const { collectDuration, duration } = file.diagnostic();
+  return (collectDuration + duration) / 1_000;
+}
