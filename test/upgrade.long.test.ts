@@ -16,14 +16,17 @@ beforeAll(async () => {
   receiver = await startReceiver();
   mandate = await startMandate({ env: receiver.env, roles: [] });
   lastRelease = path.join(mandate.folder, 'last-release.js');
-  await writeFile(lastRelease, gunzipSync(await readFile(new URL('releases/last.js.gz', import.meta.url))));
+  const code = gunzipSync(await readFile(new URL('releases/last.js.gz', import.meta.url))).toString();
+  // A worker refuses a bundle unless its first line names the worker's SDK. The old bundle keeps its own SDK's code.
+  const [version] = (await readFile(inject('workflowBundle'), 'utf8')).split('\n', 1);
+  await writeFile(lastRelease, `${version}\n${code}`);
 });
 afterAll(async () => {
   await mandate.stop();
   await receiver.close();
 });
 
-// If this fails, open runs would stop after an upgrade: see "Releases" in CONTRIBUTING.md.
+// If this fails, open runs would stop after an upgrade: see "Compatibility" in CONTRIBUTING.md.
 it('runs that wait for people under the last release complete under the current workflows', async () => {
   await mandate.work(undefined, lastRelease);
   const runs: TemplateRun[] = [];
