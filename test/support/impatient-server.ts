@@ -14,13 +14,14 @@ export function startImpatientServer(binary: string, events: number): Promise<Ow
   return startServerWith(binary, `limit.historyCount.suggestContinueAsNew=${events}`);
 }
 
-/** Starts a separate development server with a dynamic configuration setting. */
-export async function startServerWith(binary: string, setting: string): Promise<OwnServer> {
+/** Starts a separate development server with settings of its dynamic configuration. */
+export async function startServerWith(binary: string, ...settings: string[]): Promise<OwnServer> {
   const [port = 0] = await findFreePorts(1);
   const address = `127.0.0.1:${port}`;
   const args = ['server', 'start-dev', '--headless', '--ip', '127.0.0.1', '--port', String(port)];
-  const server = await spawnProcessEndingWithParent(binary, [...args, '--dynamic-config-value', setting]);
-  const connection = await connectToServer(server, address, `The server with ${setting}`);
+  for (const setting of settings) args.push('--dynamic-config-value', setting);
+  const server = await spawnProcessEndingWithParent(binary, args);
+  const connection = await connectToServer(server, address, `The server with ${settings.join(', ')}`);
   await registerSearchAttributes(connection, 'default', SEARCH_ATTRIBUTES);
   await connection.close();
   return { address, stop: () => server.stop() };
