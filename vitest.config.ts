@@ -1,13 +1,20 @@
 import { realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { SlowFirst } from './test/support/slow-first.ts';
+import { ONLINE } from './test/support/registries.ts';
+import { FileOrder } from './test/support/file-order.ts';
 import { selectTier } from './test/support/tiers.ts';
 
-// Reading extra certificates delays the start of each Node process. test/support/registries.ts gives them to installers.
-const OFFLINE = {
+const ENV = {
+  // Reading extra certificates delays the start of each Node process. test/support/registries.ts gives them to installers.
   NODE_EXTRA_CA_CERTS: '',
-  TEST_EXTRA_CA_CERTS: process.env['TEST_EXTRA_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] ?? '',
+  TEST_EXTRA_CA_CERTS: ONLINE.NODE_EXTRA_CA_CERTS,
+  // Many images set this, and Python would then compile a whole framework at each start.
+  PYTHONDONTWRITEBYTECODE: '',
+  // To start a program, Linux copies the page tables of the process, and huge pages keep them small.
+  GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
+  // On macOS, the temporary folder is behind a link, and programs report the real paths.
+  TMPDIR: realpathSync(tmpdir()),
 };
 
 export default defineConfig(({ mode }) => ({
@@ -17,12 +24,11 @@ export default defineConfig(({ mode }) => ({
     maxWorkers: 4,
     // All cores are busy, so fewer garbage collections in one thread are cheaper.
     execArgv: ['--max-semi-space-size=64', '--single-threaded-gc'],
-    sequence: { sequencer: SlowFirst },
+    sequence: { sequencer: FileOrder },
     // To load Temporal and the schemas takes seconds, more than most files need for their tests: a process does it once
     // for all its files. A file leaves behind no workers, no fake clock and no settings.
     isolate: false,
-    // On macOS, the temporary folder is behind a link, and programs report the real paths.
-    env: { ...OFFLINE, TMPDIR: realpathSync(tmpdir()) },
+    env: ENV,
     setupFiles: ['test/support/seed-setup.ts'],
     // For a machine that is busy with other work; what hangs is found out all the same.
     testTimeout: 300_000,

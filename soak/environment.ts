@@ -9,6 +9,7 @@ import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { openStore, type Store } from '../src/store/open.ts';
 import { built } from '../test/cli/support/built.ts';
+import { SHORT_LIVED } from '../test/support/node-options.ts';
 import { createCalls, type Calls } from './calls.ts';
 import { createSoakData } from './database.ts';
 import { CALL_RULES } from './jobs.ts';
@@ -138,7 +139,9 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
       limited: false,
       async run(...args) {
         const options = { cwd: folder, env: env(), extendEnv: false };
-        return JSON.parse((await execa(process.execPath, [program, ...args, '--json'], options)).stdout) as unknown;
+        return JSON.parse(
+          (await execa(process.execPath, [...SHORT_LIVED, program, ...args, '--json'], options)).stdout,
+        ) as unknown;
       },
       async restore(backup) {
         await store.close();

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SHORT_LIVED } from '../test/support/node-options.ts';
 
 export interface PoolOptions {
   /** The built `mandate` command. */
@@ -73,7 +74,7 @@ function createPlace(command: readonly string[], { program, ready, env, logFile 
     while (state.isWanted) {
       pauseMs = undefined;
       // With `npm_command`, the command ends when its parent does.
-      child = spawn(process.execPath, [program, ...command], {
+      child = spawn(process.execPath, [...SHORT_LIVED, program, ...command], {
         stdio: ['ignore', 'pipe', 'pipe'],
         env: { ...env(), npm_command: 'soak' },
       });

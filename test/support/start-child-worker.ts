@@ -3,6 +3,7 @@ import { inject } from 'vitest';
 import type { WorkerRole } from '../../src/worker/required-settings.ts';
 import { bundleProgram } from './bundle-program.ts';
 import type { Mandate } from './mandate.ts';
+import { SHORT_LIVED } from './node-options.ts';
 import { until } from './until.ts';
 
 const PROGRAM = new URL('../workflows/children/worker.ts', import.meta.url);
@@ -42,7 +43,7 @@ export async function startChildWorker(
 
     holdAt,
   };
-  const child = execa(process.execPath, [await bundleProgram(PROGRAM), JSON.stringify(options)], {
+  const child = execa(process.execPath, [...SHORT_LIVED, await bundleProgram(PROGRAM), JSON.stringify(options)], {
     reject: false,
     extendEnv: false,
     env: {

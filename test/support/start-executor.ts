@@ -3,6 +3,7 @@ import path from 'node:path';
 import { execa } from 'execa';
 import { built } from '../cli/support/built.ts';
 import type { Mandate } from './mandate.ts';
+import { SHORT_LIVED } from './node-options.ts';
 import { LAX_RULES } from './open-mandate.ts';
 import { until } from './until.ts';
 
@@ -22,7 +23,7 @@ export async function startExecutor(mandate: Mandate, env: Record<string, string
   // It applies the same approval rules as the process that made the requests.
   const rules = path.join(mandate.folder, 'rules.yaml');
   await writeFile(rules, JSON.stringify({ approvals: { rules: LAX_RULES } }));
-  const child = execa(process.execPath, [await built(), 'worker', '--roles', 'executor'], {
+  const child = execa(process.execPath, [...SHORT_LIVED, await built(), 'worker', '--roles', 'executor'], {
     reject: false,
     // Effects that have started may take longer to settle.
     forceKillAfterDelay: false,

@@ -13,7 +13,9 @@ const LOADER = '/usr/bin/ld.so';
  */
 export async function writeLauncher(program: string, script: string): Promise<string> {
   if ((await execa(LOADER, [program, '--version'], { reject: false })).failed) return program;
-  // Fewer garbage collections, for more memory.
-  await writeFile(script, `#!/bin/sh\nGOGC=800 exec ${LOADER} ${quoteForShell(program)} "$@"\n`, { mode: 0o755 });
+  // Fewer garbage collections, for more memory, and no threads that spin while they look for work.
+  await writeFile(script, `#!/bin/sh\nGOGC=800 GOMAXPROCS=1 exec ${LOADER} ${quoteForShell(program)} "$@"\n`, {
+    mode: 0o755,
+  });
   return script;
 }

@@ -47,6 +47,7 @@ export function selectTier(mode: string): TestUserConfig {
       return {
         include: [ALL, LONG, ...listCoreFilesOnPostgresql()],
         globalSetup: LONG_SETUP,
+        maxWorkers: 5,
         provide: { omittedDatabase: 'SQLite', hasOneCodingAgent: true },
       };
     case 'release':

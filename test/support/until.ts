@@ -4,7 +4,9 @@ import { getGrpcCode } from '../../src/temporal/status-codes.ts';
 
 const DEADLINE_EXCEEDED = 4;
 // Shorter than the test timeout, so that the error names what was missing.
-const PATIENCE_SECONDS = 240;
+const PATIENCE_SECONDS = 150;
+// Such as a read through Temporal and a worker.
+const COSTLY_MS = 30;
 
 /** Waits until `look` returns something, and returns it. Fails after `seconds` and names what was missing. */
 export async function until<T>(
@@ -20,8 +22,10 @@ export async function until<T>(
     if (found !== undefined && found !== false) return found;
     if (Date.now() > giveUpAt) throw new Error(`Waited ${seconds} s for ${what}.`);
     // Costly looks become rarer, so that they leave the processor to the work that they wait for.
-    costMs += performance.now() - lookedAt;
-    await sleep(Math.min(Math.max(2 * costMs, 25), 300));
+    const lookMs = performance.now() - lookedAt;
+    costMs += lookMs;
+    const longestMs = lookMs > COSTLY_MS ? 1_000 : 300;
+    await sleep(Math.min(Math.max(2 * costMs, 25), longestMs));
   }
 }
 

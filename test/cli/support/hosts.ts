@@ -2,6 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
+import { SHORT_LIVED } from '../../support/node-options.ts';
 import { built } from './built.ts';
 import { startProcess, waitForText, type Ended, type Environment, type Running } from './running.ts';
 
@@ -85,7 +86,7 @@ function collectOutput(
 }
 
 function startHost(): ChildProcess {
-  const host = fork(HOST, { execArgv: [], stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
+  const host = fork(HOST, { execArgv: SHORT_LIVED, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
   host.unref();
   host.channel?.unref();
   for (const name of STREAMS) (host[name] as Socket).setEncoding('utf8').unref();

@@ -1,4 +1,5 @@
 import { execa } from 'execa';
+import { SHORT_LIVED } from '../../support/node-options.ts';
 import { until } from '../../support/until.ts';
 
 export interface Ended {
@@ -23,7 +24,12 @@ export interface Running {
 
 /** Starts a command line in a new process. */
 export function startProcess(program: string, args: readonly string[], env: Environment, cwd = process.cwd()): Running {
-  const child = execa(process.execPath, [program, ...args], { reject: false, extendEnv: false, env, cwd });
+  const child = execa(process.execPath, [...SHORT_LIVED, program, ...args], {
+    reject: false,
+    extendEnv: false,
+    env,
+    cwd,
+  });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const)
     child[name].on('data', (part: Buffer) => (output[name] += part.toString()));

@@ -1,6 +1,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { bundleProgram } from '../../support/bundle-program.ts';
+import { SHORT_LIVED } from '../../support/node-options.ts';
 
 export interface Child {
   /** Sends the start signal and returns the answer. */
@@ -37,7 +38,7 @@ async function startChild(order: Order): Promise<Child> {
 }
 
 async function newProcess(): Promise<ChildProcess> {
-  const child = fork(await bundleProgram(new URL('child.ts', import.meta.url)), { execArgv: [] });
+  const child = fork(await bundleProgram(new URL('child.ts', import.meta.url)), { execArgv: SHORT_LIVED });
   // Waiting callers get this as an error.
   child.once('exit', (code) => child.emit('error', new Error(`A process of the test ended with ${code}.`)));
   child.unref();
