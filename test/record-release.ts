@@ -1,6 +1,6 @@
 // Saves the current workflows as those of the last release: run `npm run record-release` after each release.
 // test/upgrade.long.test.ts then starts runs under them. Also adds today's exports, commands, routes and settings to
-// those that test/surface.test.ts requires.
+// those that test/surface.all.test.ts requires.
 import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { transform } from 'esbuild';

@@ -16,7 +16,7 @@ const ID = 'agent/run-1/work';
 
 function end(store: Store, why: AgentEndReason): Promise<AgentOutcome> {
   const call = new MockActivityEnvironment({ workflowExecution: { workflowId: ID, runId: 'first' } });
-  return call.run(() => createEndAgentActivities({ store }).endAgent(why)) as Promise<AgentOutcome>;
+  return call.run(() => createEndAgentActivities({ store }).endAgent(why));
 }
 
 describeOnSqlite('an agent that is cancelled', (fresh) => {

@@ -65,9 +65,7 @@ describeOnSqlite('delivering notifications', (fresh) => {
   }
 
   const tell = (notice: string): Promise<void> =>
-    new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') }).run(() =>
-      activities.tell({ notice }),
-    ) as Promise<void>;
+    new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') }).run(() => activities.tell({ notice }));
   const recorded = async ({ run }: NewNotification): Promise<object[]> =>
     (await store.ledger.listEntries({ run })).map(({ type, body }) => ({ type, ...body }));
   const route = (...channels: string[]): Promise<unknown> =>

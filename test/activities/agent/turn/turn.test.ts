@@ -53,7 +53,7 @@ describeOnSqlite('a turn of an agent', (fresh) => {
     const work = { signal: new AbortController().signal, hasWaited: false, setWaiting: () => undefined };
 
     const agentAfter = await new MockActivityEnvironment().run(() => takeTurn(ID, { phase: 'EXECUTE' }, deps, work));
-    const next = await getNextAgentStep(ID, agentAfter as AgentRecord, store);
+    const next = await getNextAgentStep(ID, agentAfter, store);
     await rm(folder, { recursive: true });
 
     expect(next).toEqual({ do: 'finish' });
