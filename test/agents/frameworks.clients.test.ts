@@ -15,7 +15,7 @@ import {
 import { FRAMEWORKS } from './support/frameworks.ts';
 
 describeOnSharedDatabases('frameworks', (useDatabase) => {
-  const frameworks = useFrameworks(useDatabase);
+  const frameworks = useFrameworks(useDatabase, { hasOlderLangGraph: true });
 
   describe.each(FRAMEWORKS)('%s', (framework) => {
     it.concurrent.for([...CHECKS].map(([check, title]) => [title, check] as const))(

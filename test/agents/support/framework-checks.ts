@@ -24,10 +24,13 @@ interface Frameworks {
 }
 
 /** Installs the frameworks and starts Mandate for the tests of a file. */
-export function useFrameworks(useDatabase?: () => Promise<Record<string, string>>): Frameworks {
+export function useFrameworks(
+  useDatabase?: () => Promise<Record<string, string>>,
+  options?: Parameters<typeof createFrameworkProject>[0],
+): Frameworks {
   let [project, world] = [] as unknown as [FrameworkProject, CallWorld];
   beforeAll(async () => {
-    project = await createFrameworkProject();
+    project = await createFrameworkProject(options);
     world = await CallWorld.start({ rules: RULES, env: (await useDatabase?.()) ?? {} });
   });
   afterAll(async () => {

@@ -10,6 +10,7 @@ import { withFileLock } from '../../../src/dev/lock.ts';
 import { installFromConda } from '../../support/conda.ts';
 import { reportNotRun } from '../../support/not-run.ts';
 import { installNpmPackages } from '../../support/npm-packages.ts';
+import { installPythonPackages, PYTHON_FRAMEWORKS } from '../../support/python.ts';
 import { nodePackage } from '../../support/verdaccio.ts';
 
 /** The versions that were tried last. */
@@ -30,7 +31,7 @@ const PACKAGES = {
   '@types/node': '20.19.43',
   [nodePackage()]: '24.21.0',
 };
-const PYTHON_PACKAGES = 'python=3.12 langgraph=1.1.3 langchain-openai=1.1.11';
+const OLDER_LANGGRAPH = 'python=3.12 langgraph=1.1.3 langchain-openai=1.1.11';
 
 export const FRAMEWORKS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude', 'python'] as const;
 export type Framework = (typeof FRAMEWORKS)[number];
@@ -49,14 +50,17 @@ export interface FrameworkProject {
   command(framework: Framework): readonly [string, string] | undefined;
 }
 
-/** Installs the frameworks once per machine. Returns their `node_modules`, and the Python that has LangGraph. */
-export function installFrameworks(): Promise<[string, string | undefined]> {
-  return Promise.all([installNpmPackages(PACKAGES), installPython()]);
+/** Installs the frameworks for Node once per machine, and returns their `node_modules`. */
+export function installFrameworks(): Promise<string> {
+  return installNpmPackages(PACKAGES);
 }
 
 /** The caller removes the folder. */
-export async function createFrameworkProject(): Promise<FrameworkProject> {
-  const [modules, python] = await installFrameworks();
+export async function createFrameworkProject({ hasOlderLangGraph = false } = {}): Promise<FrameworkProject> {
+  const [modules, python] = await Promise.all([
+    installFrameworks(),
+    hasOlderLangGraph ? installOlderLangGraph() : installPythonPackages(PYTHON_FRAMEWORKS),
+  ]);
   const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
   symlinkSync(modules, join(folder, 'node_modules'), 'junction');
   cpSync(AGENTS, folder, { recursive: true });
@@ -95,14 +99,14 @@ export async function compileAgents({ folder }: FrameworkProject): Promise<strin
   return exitCode === 0 ? '' : `tsc ended with ${exitCode}: ${all}`;
 }
 
-async function installPython(): Promise<string | undefined> {
-  const folder = join(CACHE, 'python', shortDigest(PYTHON_PACKAGES));
+async function installOlderLangGraph(): Promise<string | undefined> {
+  const folder = join(CACHE, 'python', shortDigest(OLDER_LANGGRAPH));
   const python = join(folder, 'bin', 'python');
   const canImport = async (): Promise<boolean> =>
     existsSync(python) && !(await execa(python, ['-c', 'import langgraph'], { reject: false })).failed;
   // An environment of conda cannot be moved, so it is made in its place.
   await withFileLock(join(CACHE, 'python', 'lock'), {}, async () => {
-    if (!(await canImport())) await installFromConda(PYTHON_PACKAGES, folder);
+    if (!(await canImport())) await installFromConda(OLDER_LANGGRAPH, folder);
   });
   if (await canImport()) return python;
   reportNotRun("the tests with Python's LangGraph, which micromamba installs from conda-forge.");
