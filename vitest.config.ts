@@ -11,8 +11,8 @@ const ENV = {
   TEST_EXTRA_CA_CERTS: ONLINE.NODE_EXTRA_CA_CERTS,
   // Many images set this, and Python would then compile a whole framework at each start.
   PYTHONDONTWRITEBYTECODE: '',
-  // To start a program, Linux copies the page tables of the process, and huge pages keep them small.
-  GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1',
+  // To start a program, Linux copies the page tables of the process, and one heap of huge pages keeps them small.
+  GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1',
   // On macOS, the temporary folder is behind a link, and programs report the real paths.
   TMPDIR: realpathSync(tmpdir()),
 };
@@ -28,7 +28,8 @@ export default defineConfig(({ mode }) => ({
     // To load Temporal and the schemas takes seconds, more than most files need for their tests: a process does it once
     // for all its files. A file leaves behind no workers, no fake clock and no settings.
     isolate: false,
-    env: ENV,
+    // The tests of package managers reach the registries with the variables that they inherit.
+    env: { ...ENV, ...(['clients', 'test'].includes(mode) && ONLINE) },
     setupFiles: ['test/support/seed-setup.ts'],
     // For a machine that is busy with other work; what hangs is found out all the same.
     testTimeout: 300_000,

@@ -5,8 +5,8 @@ const GROUPS = [
   // The soak polls and retries for as long as it runs, so it costs least beside files that start few processes.
   /\/soak\.long\./,
   /\/test\/(?:git|server|workflows)\/.*\.all\./,
-  // These are small files, but take minutes.
-  /\/(?:install|tutorial|python|frameworks)\.long\./,
+  // These take minutes, and some only wait, which is free while others need the processor.
+  /\/(?:install|tutorial|python|frameworks|timers|sleep)\.long\./,
   /\.long\./,
   /\/test\/(?:agent-runtime|calls|cli|examples|mcp|operations|temporal-plugin)\/.*\.all\./,
 ];

@@ -1,5 +1,5 @@
 const NOTICE = `
-\`npm test\` has the rules, and each guarantee and guard once, on Temporal and SQLite.
+\`npm test\` has the rules, and each guarantee once, on Temporal and SQLite.
 \`npm run test:all\` adds the files *.all.test.ts: commands, pages, the API, providers, notifications
 and further cases of the workflows. It also repeats the tests of the database on PostgreSQL.
 `;
