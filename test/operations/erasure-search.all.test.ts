@@ -97,19 +97,25 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     async 'an approval with an edit'(marker) {
       const [call, edits] = [{ ...aCall('refund', `${marker} 1`), context: { marker } }, { to: marker }];
       const id = await ask(call);
-      await castVote(world.client, id, { ...ANA, verdict: 'approve', reason: marker, edits: { to: `${marker}!` } });
-      await castVote(world.client, id, { by: 'eve', verdict: 'approve', reason: marker, edits });
-      await accept(world.client.decide(id, { ...ANA, verdict: 'approve', reason: marker, edits }));
+      const denied = await world.client.decide(id, {
+        ...ANA,
+        verdict: 'approve',
+        reason: marker,
+        edits: { to: `${marker}!` },
+      });
+      const foreign = await world.client.decide(id, { by: 'eve', verdict: 'approve', reason: marker, edits });
+      expect([denied.outcome, foreign.outcome]).toEqual(['Invalid', 'NotAnApprover']);
+      await castVote(world.client, id, { ...ANA, verdict: 'approve', reason: marker, edits });
       await execute({ ...call, edits });
     },
     async 'a rejection that was lifted'(marker) {
       const requestId = await ask(aCall('refund', marker));
-      await accept(world.client.decide(requestId, { ...ANA, verdict: 'reject', reason: marker }));
+      await castVote(world.client, requestId, { ...ANA, verdict: 'reject', reason: marker });
       await accept(world.client.askAgain({ ...ANA, requestId, reason: marker }));
     },
     async 'an approval that was taken back'(marker) {
       const requestId = await ask(aCall('refund', marker));
-      await accept(world.client.decide(requestId, { ...ANA, verdict: 'approve' }));
+      await castVote(world.client, requestId, { ...ANA, verdict: 'approve' });
       await accept(world.client.takeBack({ ...ANA, requestId, reason: marker }));
     },
     async 'a withdrawn request'(marker) {
@@ -119,7 +125,7 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     async 'the calls of hooks'(marker) {
       await sendHook(`make denied ${marker}`);
       const asked = sendHook(`make asked ${marker}`);
-      await accept(world.client.decide(await findRequest(), { ...ANA, verdict: 'approve', reason: marker }));
+      await castVote(world.client, await findRequest(), { ...ANA, verdict: 'approve', reason: marker });
       await asked;
     },
     async 'the calls of MCP clients'(marker) {

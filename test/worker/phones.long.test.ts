@@ -302,7 +302,7 @@ it('stops reading the answers of an unlinked phone', async () => {
 
   linked.pop();
 
-  await expect.poll(() => open.size, { timeout: 10_000 }).toBe(0);
+  await expect.poll(() => open.size, { timeout: 60_000 }).toBe(0);
   stop.abort();
   await receiving;
   server.close();

@@ -7,6 +7,7 @@ import {
   type StartedGrant,
 } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aMandate } from '../support/mandates.ts';
@@ -34,7 +35,7 @@ function ask(overrides: Partial<GrantRequest> = {}): Promise<StartedGrant> {
 }
 
 const decide = (id: string, verdict: 'approve' | 'reject'): Promise<unknown> =>
-  client.decide(id, { by: 'ana', verdict, reason: 'so be it' });
+  castVote(client, id, { by: 'ana', verdict, reason: 'so be it' });
 
 it('a standing approval is requested under its own id, reports its status, and covers matching actions', async () => {
   const started = await ask();

@@ -6,6 +6,7 @@ import { createMandate, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { CodingAdapter } from '../../../src/contract/run/pipeline.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { createGitWorld, writeFiles } from '../../support/git-world.ts';
 import type { Mandate } from '../../support/mandate.ts';
 import { listProcessesIn } from '../../support/processes.ts';
@@ -154,8 +155,9 @@ export async function createTask(
       return {
         requestId,
         action,
-        approve: (edits?: JsonObject) => client.decide(requestId, { by, verdict: 'approve', ...(edits && { edits }) }),
-        reject: (reason: string) => client.decide(requestId, { by, verdict: 'reject', reason }),
+        approve: (edits?: JsonObject) =>
+          castVote(client, requestId, { by, verdict: 'approve', ...(edits && { edits }) }),
+        reject: (reason: string) => castVote(client, requestId, { by, verdict: 'reject', reason }),
       };
     },
     result: () => client.result(runId),

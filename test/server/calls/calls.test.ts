@@ -33,8 +33,8 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
 
   const aCall = (tool: string, input: JsonObject = {}): ToolCallInput => ({ session: randomUUID(), tool, input });
   const idOf = ({ id = '' }: CallAnswer): string => id;
-  const approve = (id: string, more: object = {}): ReturnType<CallWorld['client']['decide']> =>
-    world.client.decide(id, { by: 'ana', verdict: 'approve', ...more });
+  const approve = (id: string, more: object = {}): Promise<void> =>
+    castVote(world.client, id, { by: 'ana', verdict: 'approve', ...more });
   const settle = (id: string, outcome: 'happened' | 'did_not_happen'): Promise<unknown> =>
     until(
       'the settlement',
@@ -136,7 +136,9 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     const id = idOf(await execute(call));
 
     for (const amount of [2000, 9000])
-      expect(await approve(id, { edits: { amount } })).toMatchObject({ outcome: 'Invalid' });
+      expect(await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount } })).toMatchObject({
+        outcome: 'Invalid',
+      });
     expect(await execute(call)).toMatchObject({ status: 'waiting', id });
     await approve(id, { edits: { amount: 150 } });
     expect(await world.call({ ...call, attempt: undefined })).toEqual({ status: 'ready', id, edits: { amount: 150 } });

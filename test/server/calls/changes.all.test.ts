@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 
 const BY_ANA = 'ask: [{ tool: refund, approvers: [ana] }]';
@@ -15,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => world.stop());
 
 const aCall = (tool = 'refund'): ToolCallInput => ({ session: randomUUID(), tool, input: {} });
-const approve = (id: string, by: string): Promise<unknown> => world.client.decide(id, { by, verdict: 'approve' });
+const approve = (id: string, by: string): Promise<unknown> => castVote(world.client, id, { by, verdict: 'approve' });
 const revoke = (key: string): Promise<unknown> =>
   world.mandate.store.tokens.revokeWithSessions(key.split('_')[1] ?? '', { by: 'ana', time: new Date().toISOString() });
 
@@ -47,8 +48,11 @@ it('gives a waiting call to the approvers that the rules name now', async () => 
   world.writeRules(BY_FINANCE);
   const id = await findRequest(call, former);
 
-  expect(await approve(former, 'ana')).toMatchObject({ outcome: 'AlreadyDecided', status: 'cancelled' });
-  expect(await approve(id, 'ana')).toMatchObject({ outcome: 'NotAnApprover' });
+  expect(await world.client.decide(former, { by: 'ana', verdict: 'approve' })).toMatchObject({
+    outcome: 'AlreadyDecided',
+    status: 'cancelled',
+  });
+  expect(await world.client.decide(id, { by: 'ana', verdict: 'approve' })).toMatchObject({ outcome: 'NotAnApprover' });
   for (const by of ['ben', 'cy']) await approve(id, by);
   expect(await waiting).toMatchObject({ status: 'run', id });
 });
@@ -91,7 +95,9 @@ it('withdraws an open and an approved request that a new line denies', async () 
       status: 'cancelled',
       error: expect.stringContaining('refunds are closed'),
     });
-  expect(await approve(ids[0], 'ana')).toMatchObject({ outcome: 'AlreadyDecided' });
+  expect(await world.client.decide(ids[0], { by: 'ana', verdict: 'approve' })).toMatchObject({
+    outcome: 'AlreadyDecided',
+  });
   expect(await ask(BY_ANA, approved)).not.toBe(ids[1]);
 });
 

@@ -16,6 +16,7 @@ import type { CallsTarget } from '../../../src/policy/pause.ts';
 import { createMcpEntrance } from '../../../src/server/mcp/entrance.ts';
 import { startPageServer } from '../../../src/server/server.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { until } from '../../support/until.ts';
 
@@ -96,7 +97,7 @@ const byAna = (): { by: string; reason: string; time: string } => ({
 const createKey = (): Promise<string> => issueAgentKey(world.mandate.store, 'laptop');
 const revoke = (key: string): Promise<unknown> =>
   world.mandate.store.tokens.revokeWithSessions(key.split('_')[1] ?? '', byAna());
-const approve = (id: string, by: string): Promise<unknown> => world.client.decide(id, { by, verdict: 'approve' });
+const approve = (id: string, by: string): Promise<unknown> => castVote(world.client, id, { by, verdict: 'approve' });
 const findRequest = (text: string, except = ''): Promise<string> =>
   until(
     `a request about ${text}`,

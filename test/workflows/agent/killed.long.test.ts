@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client, type RunReport } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { startChildWorker, type ChildOptions } from '../../support/start-child-worker.ts';
@@ -34,7 +35,7 @@ async function requestOf(run: string): Promise<string> {
 
 async function decide(runId: string, verdict: 'approve' | 'reject'): Promise<unknown> {
   const requestId = await requestOf(runId);
-  return client.decide(requestId, { by: 'ana', verdict, reason: 'so it is' });
+  return castVote(client, requestId, { by: 'ana', verdict, reason: 'so it is' });
 }
 
 /** Kills the agents' worker with SIGKILL once `isReady`, and starts another one after `meanwhile`. */
@@ -99,7 +100,7 @@ describe("the agents' machine is killed while programs that may not run twice", 
       await until('the turn to be given up', async () => (await recordOf(runId))?.abandoned);
     }
     const requestId = await requestOf(late);
-    expect(await decide(late, 'approve')).toMatchObject({ outcome: 'accepted' });
+    await decide(late, 'approve');
     expect(await client.decide(requestId, { by: 'ana', verdict: 'reject', reason: 'too late' })).toMatchObject({
       outcome: 'AlreadyDecided',
     });

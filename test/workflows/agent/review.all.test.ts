@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => mandate.stop());
 
-const approve = ({ requestId }: InboxItem) => client.decide(requestId, { by: 'ana', verdict: 'approve' });
+const approve = ({ requestId }: InboxItem) => castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 const promptOf = async (item: InboxItem): Promise<string> =>
   promptText(await viewRequest(item, mandate.config), { isBrief: true, link: undefined, place: {} });
 

@@ -6,7 +6,6 @@ import { expect, it } from 'vitest';
 import { createArtifactStore } from '../../../../src/store/artifact-store.ts';
 import { getNextAgentStep } from '../../../../src/agent-runtime/agent-record.ts';
 import { takeTurn } from '../../../../src/activities/agent/turn/turn.ts';
-import type { AgentRecord } from '../../../../src/policy/agent/record.ts';
 import { TierRules } from '../../../../src/policy/agent/tier.ts';
 import { StoreUnavailable } from '../../../../src/store/database/unavailable.ts';
 import type { Store } from '../../../../src/store/open.ts';
