@@ -45,3 +45,15 @@ it('takes no path of Windows for a part of the project in which the hook runs', 
   const commands = ['rm -rf /mnt/c/Users/dev/Documents', 'Remove-Item -Recurse C:/Users/dev/Documents'];
   expect(listMisjudged(project, 'deny', commands)).toEqual([]);
 });
+
+it.each(['/c', '/cygdrive/c'])(
+  'finds the project below %s from the temporary folder of a shell on Windows',
+  (drive) => {
+    const context = { project: 'c:/work/shop', home: 'c:/Users/dev', branch: 'cart', isDirty: true };
+    const judgeOnWindows = (command: string) => judgeCall({ tool: 'Bash', input: { command } }, context).rule;
+
+    expect(judgeOnWindows(`cd /tmp && git -C ${drive}/work/shop reset --hard`)).toBe(
+      judgeOnWindows('git reset --hard'),
+    );
+  },
+);

@@ -57,7 +57,7 @@ export function findGitFolder({ settings }: GitCommand, scope: Scope): string {
   const tree = getOptionValue(settings, '--work-tree') ?? scope.variables.get('GIT_WORK_TREE');
   const history = getOptionValue(settings, '--git-dir') ?? scope.variables.get('GIT_DIR');
   const steps = [...listOptionValues(settings, '-C'), tree ?? history?.replace(/\.git\/?$/, '') ?? ''];
-  return steps.reduce((folder, step) => resolvePath(folder, step), scope.folder);
+  return steps.reduce((folder, step) => scope.resolvePath(step, folder), scope.folder);
 }
 
 export function findCheckout(folder: string, scope: Scope, context: Context): Checkout {

@@ -111,10 +111,10 @@ export class Scope {
   }
 
   /** Returns the absolute path without `.` and `..`. */
-  resolvePath(path: string): string {
+  resolvePath(path: string, folder = this.folder): string {
     const drive = /^[a-z]:/.exec(this.variables.get('USERPROFILE') ?? '')?.[0];
     // Git Bash keeps its names for drives in its own folders, such as /tmp.
-    return resolvePath(drive !== undefined && path.startsWith('/') ? `${drive}/` : this.folder, path);
+    return resolvePath(drive !== undefined && path.startsWith('/') ? `${drive}/` : folder, path);
   }
 }
 
