@@ -175,8 +175,11 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     const markers = new Map([...Object.keys(ERASED), ...Object.keys(KEPT)].map((sort) => [sort, randomUUID()]));
     const search = async (): Promise<Record<string, string[]>> => {
       const found: Record<string, string[]> = {};
-      for (const [sort, marker] of markers)
-        found[sort] = [...(await findColumns(mandate, marker)), ...findFiles(mandate.folder, marker)];
+      for (const [sort, marker] of markers) {
+        // A worker may write a kept row again at any time, which puts it into SQLite's log.
+        const files = new Set(findFiles(mandate.folder, marker).map((name) => name.replace(/-wal$/, '')));
+        found[sort] = [...(await findColumns(mandate, marker)), ...files];
+      }
       return found;
     };
     for (const [sort, store] of Object.entries(ERASED)) await store(markers.get(sort) ?? '');
