@@ -1,6 +1,6 @@
 const PROPERTY = /from 'fast-check'/;
 const SOAK = /\bsoak\b/;
-const RACE = /\b(?:races?|concurrent(?:ly)?|at the same (?:time|moment)|at once)\b/;
+const RACE = /\b(?:races?|concurrent(?:ly)?|at the same (?:time|moment)|at once|parallel|together|two processes)\b/;
 
 export interface FailedFile {
   readonly name: string;

@@ -45,7 +45,8 @@ export function selectTier(mode: string): TestUserConfig {
     // What CI runs after `npm test`. In one run, other files use the processor while a long test waits for a timer.
     case 'ci':
       return {
-        include: [ALL, LONG, ...listCoreFilesOnPostgresql()],
+        // Some systems refuse the sandbox to an ordinary user, whose `npm test` then skips it.
+        include: [ALL, LONG, 'test/agent-runtime/sandbox*.test.ts', ...listCoreFilesOnPostgresql()],
         globalSetup: LONG_SETUP,
         maxWorkers: 5,
         provide: { omittedDatabase: 'SQLite', hasOneCodingAgent: true },
