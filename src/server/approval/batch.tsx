@@ -131,7 +131,7 @@ function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
       {needsReason && (
         <label class="field">
           Your reason
-          <textarea name="reason" rows={2} required autofocus maxlength={10_000}></textarea>
+          <textarea name="reason" rows={2} required maxlength={10_000}></textarea>
         </label>
       )}
       <p class="buttons">
@@ -159,7 +159,7 @@ function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
           <h2>Reject, because …</h2>
           <RejectWithReasonButtons />
           <label class="field">
-            Or in your own words <textarea name="rejection" rows={2} required maxlength={10_000}></textarea>
+            Or in your own words <textarea name="rejection" rows={2} required autofocus maxlength={10_000}></textarea>
           </label>
           <p class="buttons">
             <button class="button" type="button" popovertarget={sheet}>

@@ -1,7 +1,7 @@
 import type { Html } from './icon.tsx';
 
 /**
- * Keeps Enter in a field from choosing among the buttons of its form. Browsers press the first button, unless it is
+ * Keeps Enter in a text field from choosing among the buttons of its form. Browsers press the first button, unless it is
  * disabled.
  */
 export function NoDefaultButton(): Html {

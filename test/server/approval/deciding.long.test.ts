@@ -96,6 +96,48 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     expect(await page.evaluate('sent')).toBe(2);
   });
 
+  it('does not take the word "ja" for an approval of the next request', async () => {
+    const ana = await newPerson();
+    const first = await ask(ana, { title: 'First' });
+    await ask(ana, { title: 'Second' });
+    const page = await show(first, ana, DESK);
+    const now = Date.now();
+    await page.clock.setFixedTime(now);
+
+    // The first request has none before it.
+    await page.keyboard.type('kj');
+    await page.getByRole('heading', { name: 'Second' }).waitFor();
+    await page.waitForLoadState();
+    await page.keyboard.press('a');
+    expect(await page.locator('button:focus').count()).toBe(0);
+
+    await page.clock.setFixedTime(now + 5_000);
+    for (const key of ['Escape', 'a']) await page.keyboard.press(key);
+    expect(await page.locator('button:focus').count()).toBe(1);
+    await page.keyboard.press('Backspace');
+    expect(await page.locator('button:focus').count()).toBe(0);
+  });
+
+  it('rejects a batch with the typed reason, also after Enter on one of its boxes', async () => {
+    const ana = await newPerson();
+    const ids: string[] = [];
+    for (const text of ['One', 'Two', 'Three'])
+      ids.push(await ask(ana, { action: { kind: 'note', target: { to: 'everybody' }, payload: { text } } }));
+    const page = await world.signIn(ana);
+    await page.locator('.batch > summary').click();
+
+    await page.getByRole('checkbox').first().press('Enter');
+    await page.getByRole('button', { name: /^Reject/ }).click();
+    await page.keyboard.type('Get a second quote');
+    await page
+      .locator(':popover-open')
+      .getByRole('button', { name: /^Reject/ })
+      .click();
+    await page.waitForURL('**/inbox?**');
+
+    for (const id of ids) expect((await requestOf(id)).votes).toMatchObject([{ reason: 'Get a second quote' }]);
+  });
+
   describe.each(LOOKS)('at %s', (_, look) => {
     it('does not approve the next request with a second tap, or tick its options', async () => {
       const ana = await newPerson();
