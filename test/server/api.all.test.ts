@@ -12,6 +12,7 @@ import { OPERATIONS } from '../../src/contract/api.ts';
 import { standingApprovalAction } from '../../src/contract/standing-approval.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { aRequest } from '../support/ask.ts';
+import { castVote } from '../support/cast-vote.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aMandate } from '../support/mandates.ts';
@@ -87,7 +88,7 @@ describe('the API for the owner of a token', () => {
       events.push(event.type);
       if (event.type !== 'approval.requested') continue;
       const { requestId, digest } = await createRemoteMandate(ana).request(event.body.requestId);
-      await createRemoteMandate(ana).decide(requestId, { verdict: 'approve', digest, reason: 'read it' });
+      await castVote(createRemoteMandate(ana), requestId, { verdict: 'approve', digest, reason: 'read it' });
     }
     const report = await remote.result(runId);
 
@@ -161,7 +162,7 @@ describe('the API for the owner of a token', () => {
     const wanted = aMandate();
     expect(await call('grant', {}, { mandate: wanted, approval: people })).toMatchObject({ status: 'pending' });
     const asking = await call('request', { requestId: wanted.id });
-    await createRemoteMandate(ana).decide(wanted.id, { verdict: 'approve', digest: asking.digest });
+    await castVote(createRemoteMandate(ana), wanted.id, { verdict: 'approve', digest: asking.digest });
     const [granted] = await until('the mandate', async () => {
       const mandates = await call('mandates', {}, {});
       return mandates.length > 0 && mandates;
@@ -366,8 +367,8 @@ it('waits for a standing approval beyond one request, and allows its approver to
     await remote.grant({ mandate: short, requester: 'gus', approval }),
     await remote.grant({ mandate: wanted, requester: 'gus', approval }),
   ];
-  const decide = async (id: string, verdict: 'approve' | 'reject'): Promise<unknown> =>
-    createRemoteMandate(ana).decide(id, { verdict, digest: (await remote.request(id)).digest, reason: 'so' });
+  const decide = async (id: string, verdict: 'approve' | 'reject'): Promise<void> =>
+    castVote(createRemoteMandate(ana), id, { verdict, digest: (await remote.request(id)).digest, reason: 'so' });
 
   await decide(wanted.id, 'approve');
   expect(await inTime.result()).toMatchObject({ status: 'granted', grantedBy: ['ana'] });
@@ -396,7 +397,7 @@ it('waits for decisions, also while the server is unreachable', async () => {
   // At least one attempt fails.
   await Promise.race([ended, sleep(500)]);
   const after = await start(before.port);
-  await createRemoteMandate(ana).decide(requestId, {
+  await castVote(createRemoteMandate(ana), requestId, {
     verdict: 'approve',
     digest: (await remote.request(requestId)).digest,
   });
@@ -412,7 +413,7 @@ it('throws if the id of a request or draft is already used for another action', 
   const other = { ...draft.action, payload: { body: 'another' } };
   const [asked, dispatched] = [await remote.ask(aRequest(), { requestId }), await remote.dispatch(draft)];
   for (const id of [requestId, draft.draftId]) {
-    await createRemoteMandate(ana).decide(id, { verdict: 'reject', reason: 'no' });
+    await castVote(createRemoteMandate(ana), id, { verdict: 'reject', reason: 'no' });
   }
 
   const again = [

@@ -16,8 +16,10 @@ export async function castVote(
     throw new Error(`The decision about ${requestId} was refused with ${answer.outcome}: ${answer.message}`);
 
   // On a busy machine, the worker judges the decision after the client has stopped waiting.
-  await until(`the vote of ${decision.by} on ${requestId}`, async () => {
+  await until(`the vote on ${requestId}`, async () => {
     const { votes } = await client.request(requestId);
-    return votes.some(({ by, verdict }) => by === decision.by && verdict === decision.verdict);
+    // A decision with a token need not name its person.
+    const own = votes.filter(({ by }) => decision.by === undefined || by === decision.by);
+    return own.some(({ verdict }) => verdict === decision.verdict);
   });
 }

@@ -5,6 +5,7 @@ import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 import { HookHome } from './hook-home.ts';
 
@@ -33,9 +34,9 @@ function findRequests(command: string, count = 1): Promise<InboxRow[]> {
   });
 }
 
-async function decide(command: string, by: string, verdict: 'approve' | 'reject' = 'approve'): Promise<string> {
+async function decide(command: string, by: string, verdict: 'approve' | 'reject' = 'approve'): Promise<void> {
   const [request] = await findRequests(command);
-  return (await team.client.decide(request?.requestId ?? '', { by, verdict, reason: 'as agreed' })).outcome;
+  await castVote(team.client, request?.requestId ?? '', { by, verdict, reason: 'as agreed' });
 }
 
 it("asks the team's approvers, and records calls in the team's ledger", async () => {
@@ -52,14 +53,14 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
   // The hook asks again after less than a minute, and waits for five.
   const waitsUntil = await until('the wait', async () => (await findRequests('npm publish'))[0]?.waitsUntil);
   expect(Date.parse(waitsUntil)).toBeGreaterThanOrEqual(startMs + 299_000);
-  expect(await decide('npm publish', 'me')).toBe('NotAnApprover');
+  await expect(decide('npm publish', 'me')).rejects.toThrow('NotAnApprover');
   await team.stopServer();
   await team.startServer();
   await decide('npm publish', 'ana');
   expect(await approved).toBe('');
 
   const rejected = laptop.call('cargo publish');
-  expect(await decide('cargo publish', 'ana')).toBe('NotAnApprover');
+  await expect(decide('cargo publish', 'ana')).rejects.toThrow('NotAnApprover');
   await decide('cargo publish', 'bo', 'reject');
   expect(await rejected).toContain('as agreed');
 

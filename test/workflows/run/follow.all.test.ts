@@ -31,7 +31,7 @@ it('a run is followed to its end, and a lost connection leaves no gap and repeat
     events.push(event);
     if (event.type !== 'approval.requested') continue;
     proxy.cut();
-    await direct.decide(event.body.requestId, { by: 'ana', verdict: 'approve' });
+    await castVote(direct, event.body.requestId, { by: 'ana', verdict: 'approve' });
   }
 
   const recorded = await there.store.ledger.listEntries({ run: runId });
