@@ -1,9 +1,9 @@
 import { ServiceError } from '@temporalio/client';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger, type LogEntry } from '@temporalio/worker';
 import { expect, it } from 'vitest';
 import { retryWhileUnavailable } from '../../src/activities/retry-while-unavailable.ts';
 import { StoreUnavailable } from '../../src/store/database/unavailable.ts';
+import { createActivityEnvironment } from '../support/activity-environment.ts';
 
 const grpcError = (code: number): Error => Object.assign(new Error('from gRPC'), { code, details: '', metadata: {} });
 
@@ -38,7 +38,7 @@ it('logs once why work waits', async () => {
   const work = (): Promise<number> =>
     (tries += 1) < 4 ? Promise.reject(new StoreUnavailable('It is locked.')) : Promise.resolve(tries);
 
-  await new MockActivityEnvironment({}, { logger }).run(() => retryWhileUnavailable(() => true, work));
+  await createActivityEnvironment({}, { logger }).run(() => retryWhileUnavailable(() => true, work));
 
   expect(lines).toMatchObject([{ level: 'WARN', meta: { error: 'StoreUnavailable: It is locked.' } }]);
 });

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import type { WorkflowHandle } from '@temporalio/client';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { onTestFinished, vi } from 'vitest';
 import { deliver } from '../../src/agent-runtime/coding/deliver.ts';
 import { deriveDraftId, submitProposal, waitForDraftOutcome } from '../../src/activities/agent/turn/proposals.ts';
@@ -13,6 +12,7 @@ import type { DecisionLine, ProposalEvent } from '../../src/contract/agent/proto
 import { actionWorkflowId, agentWorkflowId } from '../../src/contract/ids.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import type { ApprovalQuestion, RequestState } from '../../src/policy/approval/request-state.ts';
+import { createActivityEnvironment } from './activity-environment.ts';
 import { openedAgent } from './agent-record.ts';
 import { startFakePulls, type FakePulls } from './fake-pulls.ts';
 import { createGitWorld, type Files, type GitWorld } from './git-world.ts';
@@ -117,7 +117,7 @@ export async function startDeliveryWorld({
       startFolder: process.cwd(),
       hostEnv: {},
     };
-    return new MockActivityEnvironment({}, { client }).run(async () => {
+    return createActivityEnvironment({}, { client }).run(async () => {
       const answer = await submitProposal(id, spec, proposal, draftOf(proposal.id), deps);
       if (answer.outcome === 'refused') throw new Error(answer.reason);
       return waitForDraftOutcome(proposal.id, answer, store, AbortSignal.timeout(240_000));

@@ -19,8 +19,8 @@ import type { Notification } from '../../src/contract/notification.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { toDispatchOutcome } from '../../src/policy/dispatch/draft-state.ts';
 import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import Sqlite from 'libsql';
+import { createActivityEnvironment } from './activity-environment.ts';
 import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 /** Judges and executes actions without a Temporal server. Each method calls one activity. */
@@ -141,7 +141,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
       ),
     async reconcile(draftId, payload, { call = randomUUID(), trustNamespace = true } = {}) {
       const workflowExecution = { workflowId: `action/${draftId}`, runId: call };
-      const environment = new MockActivityEnvironment({ workflowExecution });
+      const environment = createActivityEnvironment({ workflowExecution });
       const settled = environment.run(() =>
         createRequestActivities({ ...requests, trustNamespace }).settle({ payload }),
       );

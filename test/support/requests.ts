@@ -1,6 +1,5 @@
 import type { Client } from '@temporalio/client';
 import { defaultDataConverter } from '@temporalio/common';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { createRequestActivities, type RequestActivities } from '../../src/activities/index.ts';
 import { createChannels } from '../../src/notifications/channels.ts';
 import type { RequestDeps } from '../../src/activities/approval/request-deps.ts';
@@ -16,6 +15,7 @@ import { requestIdOf } from '../../src/contract/ids.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { toInboxItem } from '../../src/policy/approval/inbox-item.ts';
 import type { Store } from '../../src/store/open.ts';
+import { createActivityEnvironment } from './activity-environment.ts';
 import { aRequest } from './ask.ts';
 
 type Call = keyof RequestActivities;
@@ -63,7 +63,7 @@ export class RequestOnStore {
     number = (this.calls += 1),
   ): Promise<Awaited<ReturnType<RequestActivities[Name]>>> {
     const workflowExecution = { workflowId: this.workflowId, runId: this.runId };
-    const environment = new MockActivityEnvironment(
+    const environment = createActivityEnvironment(
       {
         workflowExecution,
         activityId: String(number),

@@ -1,9 +1,9 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
 import type { WorkerOptions } from '@temporalio/worker';
 import { expect, it, vi } from 'vitest';
 import { getActivityActionId, MandatePlugin, type PluginOptions } from '../../packages/tools/temporal/index.ts';
 import { govern } from '../../packages/tools/index.ts';
 import { startServer } from '../tools/support.ts';
+import { createActivityEnvironment } from '../support/activity-environment.ts';
 
 const ACCESS = { url: 'http://127.0.0.1:1', agentKey: 'mdk_test' };
 
@@ -32,18 +32,18 @@ it.each([
   const { activities } = configure({ url, retrySeconds: 0 }, { activities: { refund: async () => refund() } });
   const governed = (activities as Record<'refund', (input: object) => Promise<void>>).refund;
 
-  await expect(new MockActivityEnvironment().run(governed, { amount })).rejects.toMatchObject(failure);
+  await expect(createActivityEnvironment().run(governed, { amount })).rejects.toMatchObject(failure);
   expect(refund).not.toHaveBeenCalled();
 });
 
 it('fails an activity that needs its action on a worker without the plugin', async () => {
-  await expect(new MockActivityEnvironment().run(async () => getActivityActionId())).rejects.toThrow('does not govern');
+  await expect(createActivityEnvironment().run(async () => getActivityActionId())).rejects.toThrow('does not govern');
 });
 
 it('refuses a governed function in an activity that would lose its second argument', async () => {
   const refund = govern((input: object) => input, { ...ACCESS, name: 'refund', session: 'one' });
 
-  await expect(new MockActivityEnvironment().run(async () => refund({}, { dryRun: true } as object))).rejects.toThrow(
+  await expect(createActivityEnvironment().run(async () => refund({}, { dryRun: true } as object))).rejects.toThrow(
     'would not get dryRun',
   );
 });

@@ -1,8 +1,7 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
-import { DefaultLogger } from '@temporalio/worker';
 import { expect, it } from 'vitest';
 import { createFailure } from '../../src/failures.ts';
 import { redactingInterceptor } from '../../src/worker/interceptors.ts';
+import { createActivityEnvironment } from '../support/activity-environment.ts';
 
 const SECRET = `ghp_${'0'.repeat(36)}`;
 
@@ -11,10 +10,7 @@ it.each([
   ['the cause of a failure', () => createFailure('NothingStarted', 'It was not begun.', new Error(`said ${SECRET}`))],
   ['an error whose message cannot be set', () => new DOMException(`aborted ${SECRET}`, 'AbortError')],
 ])('a credential leaves no activity in %s', async (_, make) => {
-  const environment = new MockActivityEnvironment(
-    {},
-    { interceptors: [redactingInterceptor], logger: new DefaultLogger('ERROR') },
-  );
+  const environment = createActivityEnvironment({}, { interceptors: [redactingInterceptor] });
   const thrown = make();
 
   const error = await environment.run(() => Promise.reject(thrown)).catch((caught: unknown) => caught);

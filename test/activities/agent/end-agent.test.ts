@@ -1,4 +1,3 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { expect, it } from 'vitest';
 import { ensureAgentRecord, ensureAgent } from '../../../src/agent-runtime/agent-record.ts';
 import { createEndAgentActivities } from '../../../src/activities/agent/end-agent.ts';
@@ -8,6 +7,7 @@ import { RunLifecycle } from '../../../src/policy/run/run-lifecycle.ts';
 import { validateRunRequest } from '../../../src/policy/run/admission.ts';
 import { createRunRecord } from '../../../src/policy/run/record.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
@@ -15,7 +15,7 @@ import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 const ID = 'agent/run-1/work';
 
 function end(store: Store, why: AgentEndReason): Promise<AgentOutcome> {
-  const call = new MockActivityEnvironment({ workflowExecution: { workflowId: ID, runId: 'first' } });
+  const call = createActivityEnvironment({ workflowExecution: { workflowId: ID, runId: 'first' } });
   return call.run(() => createEndAgentActivities({ store }).endAgent(why));
 }
 

@@ -1,9 +1,9 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Channel, Message } from '../../../src/notifications/channel.ts';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { NO_FILES } from '../../support/notifications.ts';
 
@@ -39,7 +39,7 @@ describeOnEachDatabase('notifications of denied calls', (fresh) => {
     const channels = { byName: new Map([['chat', chat]]), defaults: ['chat'], approvals, hostsByChannel: {} };
     const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators: undefined });
     for (const notice of await store.notifications.listDueIds({ before: now(), limit: 50 }))
-      await new MockActivityEnvironment().run(() => activities.tell({ notice }));
+      await createActivityEnvironment().run(() => activities.tell({ notice }));
     return sent;
   }
   const countCalls = (sent: readonly Message[]): unknown[] =>

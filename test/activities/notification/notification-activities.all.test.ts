@@ -1,5 +1,3 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
-import { DefaultLogger } from '@temporalio/worker';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { TryLater, Undeliverable, type Channel, type Message } from '../../../src/notifications/channel.ts';
 import type { Channels } from '../../../src/notifications/channels.ts';
@@ -10,6 +8,7 @@ import {
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { ConfiguredRoutes, NewNotification } from '../../../src/contract/notification.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
 import { aNotice, NO_FILES, note } from '../../support/notifications.ts';
@@ -64,8 +63,7 @@ describeOnSqlite('delivering notifications', (fresh) => {
     return [name, shared ? { name, shared, send } : { name, send, findAddress: async (person) => `${person}@example` }];
   }
 
-  const tell = (notice: string): Promise<void> =>
-    new MockActivityEnvironment({}, { logger: new DefaultLogger('ERROR') }).run(() => activities.tell({ notice }));
+  const tell = (notice: string): Promise<void> => createActivityEnvironment().run(() => activities.tell({ notice }));
   const recorded = async ({ run }: NewNotification): Promise<object[]> =>
     (await store.ledger.listEntries({ run })).map(({ type, body }) => ({ type, ...body }));
   const route = (...channels: string[]): Promise<unknown> =>

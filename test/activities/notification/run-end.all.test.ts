@@ -1,9 +1,9 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { expect, it } from 'vitest';
 import type { Channel } from '../../../src/notifications/channel.ts';
 import type { Channels } from '../../../src/notifications/channels.ts';
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import type { RunRequest } from '../../../src/client.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
 import { NO_FILES } from '../../support/notifications.ts';
 import { RunOnStore } from '../../support/run-on-store.ts';
@@ -73,7 +73,7 @@ describeOnSqlite('the end of a run', (fresh) => {
     const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators: undefined });
     const before = new Date(Date.now() + 1_000).toISOString();
     for (const notice of await store.notifications.listDueIds({ before, limit: 10 }))
-      await new MockActivityEnvironment().run(() => activities.tell({ notice }));
+      await createActivityEnvironment().run(() => activities.tell({ notice }));
     expect(await store.notifications.listDueIds({ before, limit: 10 })).toEqual([]);
     return told.sort();
   }

@@ -1,4 +1,3 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
 import type { Channel } from '../../../src/notifications/channel.ts';
@@ -6,6 +5,7 @@ import { createNotificationActivities } from '../../../src/activities/notificati
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { LedgerEntryType } from '../../../src/contract/ledger.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { NO_FILES } from '../../support/notifications.ts';
 import { openOn } from '../../support/requests.ts';
@@ -41,7 +41,7 @@ describeOnSqlite('which notifications are sent', (fresh) => {
     const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators: undefined });
     pass(1);
     for (const notice of await store.notifications.listDueIds({ before: now(), limit: 10 }))
-      await new MockActivityEnvironment().run(() => activities.tell({ notice }));
+      await createActivityEnvironment().run(() => activities.tell({ notice }));
     expect(await store.notifications.listDueIds({ before: now(), limit: 10 })).toEqual([]);
     return sent.toSorted();
   }

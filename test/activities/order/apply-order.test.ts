@@ -1,10 +1,10 @@
 import type { Client } from '@temporalio/client';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { createOrderActivities, type OrderActivities } from '../../../src/activities/index.ts';
 import { proveAgentOrder, proveStandstill } from '../../../src/client.ts';
 import { signOrder, signProof } from '../../../src/client/prove-order.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { tokenFor } from '../../support/tokens.ts';
 
@@ -19,7 +19,7 @@ describeOnEachDatabase('an order that had no effect', (fresh) => {
   /** Starts the activity alone, as any client can. */
   function order(name: keyof OrderActivities, given: unknown): Promise<unknown> {
     const activities = createOrderActivities({ store, trustNamespace: false, operators: undefined });
-    return new MockActivityEnvironment({ scheduledTimestampMs: Date.now() }).run(() => activities[name](given));
+    return createActivityEnvironment({ scheduledTimestampMs: Date.now() }).run(() => activities[name](given));
   }
 
   it.each([
@@ -86,7 +86,7 @@ describeOnEachDatabase('an order that had no effect', (fresh) => {
       proveStandstill(token, { order: 'stop', reason: 'a fire' }),
       { order: 'stop', reason: 'a fire', orderId: 'claimed', by: 'gus' },
     ])
-      await new MockActivityEnvironment({ scheduledTimestampMs: Date.now() }).run(() => activities.orderAll(given));
+      await createActivityEnvironment({ scheduledTimestampMs: Date.now() }).run(() => activities.orderAll(given));
 
     const entries = await store.ledger.listEntries({ type: 'message.refused' });
     expect(entries.map(({ body }) => body['by'])).toEqual(['olga', undefined]);
@@ -101,7 +101,7 @@ describeOnEachDatabase('an order that had no effect', (fresh) => {
     const client = { withAbortSignal, activity: { getHandle: () => ({ describe }) } } as unknown as Client;
     const activities = createOrderActivities({ store, trustNamespace: false, operators: undefined });
 
-    const resumed = await new MockActivityEnvironment({ scheduledTimestampMs: slowNow }, { client }).run(() =>
+    const resumed = await createActivityEnvironment({ scheduledTimestampMs: slowNow }, { client }).run(() =>
       activities.orderAll(proveStandstill(token, { order: 'start', reason: 'go on' })),
     );
 

@@ -1,4 +1,3 @@
-import { MockActivityEnvironment } from '@temporalio/testing';
 import {
   NativeConnection,
   Worker,
@@ -8,6 +7,7 @@ import {
 import { describe, expect, inject, it } from 'vitest';
 import { refuseEffectsOnShutdown } from '../../../src/worker/interceptors.ts';
 import { createRoleWorker, type RoleWorker } from '../../../src/worker/role-worker.ts';
+import { createActivityEnvironment } from '../../support/activity-environment.ts';
 import { quietRuntime } from '../../support/open-mandate.ts';
 import { until } from '../../support/until.ts';
 
@@ -27,7 +27,7 @@ async function withExecutor(
     activities: { carryOut: () => 'carried out' },
   });
   const executor = createRoleWorker(worker);
-  const gate = new MockActivityEnvironment({ activityType: 'carryOut' });
+  const gate = createActivityEnvironment({ activityType: 'carryOut' });
   const { inbound } = interceptor(gate.context);
   if (inbound === undefined) throw new Error('The executor has no gate.');
   try {

@@ -1,7 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { AgentDeps } from '../../../../src/agent-runtime/agent-deps.ts';
 import { ensureAgentRecord, requireAgentRecord } from '../../../../src/agent-runtime/agent-record.ts';
@@ -17,6 +16,7 @@ import { AgentRunInput } from '../../../../src/contract/agent/agent.ts';
 import { agentWorkflowId } from '../../../../src/contract/ids.ts';
 import type { AgentLifecycle } from '../../../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../../../src/policy/agent/record.ts';
+import { createActivityEnvironment } from '../../../support/activity-environment.ts';
 import { createCallsOn } from '../../../support/call-deps.ts';
 import { castVote } from '../../../support/cast-vote.ts';
 import { ENFORCEMENT } from '../../../support/enforcement.ts';
@@ -81,7 +81,7 @@ async function prepareStage(script: string, settings: object = {}): Promise<Stag
   };
   const id = agentWorkflowId(runId, 'work');
   const run = (step: () => Promise<AgentRecord>): Promise<AgentRecord> =>
-    new MockActivityEnvironment({ activityId: randomUUID() }, { client }).run(step);
+    createActivityEnvironment({ activityId: randomUUID() }, { client }).run(step);
   await ensureAgentRecord(id, AgentRunInput.parse(input), store);
   const prepared = await run(() => runPreflight(id, deps, WORK));
   expect(prepared.error).toBeUndefined();

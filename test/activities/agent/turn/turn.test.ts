@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { MockActivityEnvironment } from '@temporalio/testing';
 import { expect, it } from 'vitest';
 import { createArtifactStore } from '../../../../src/store/artifact-store.ts';
 import { getNextAgentStep } from '../../../../src/agent-runtime/agent-record.ts';
@@ -9,6 +8,7 @@ import { takeTurn } from '../../../../src/activities/agent/turn/turn.ts';
 import { TierRules } from '../../../../src/policy/agent/tier.ts';
 import { StoreUnavailable } from '../../../../src/store/database/unavailable.ts';
 import type { Store } from '../../../../src/store/open.ts';
+import { createActivityEnvironment } from '../../../support/activity-environment.ts';
 import { anAgentInput, openedAgent } from '../../../support/agent-record.ts';
 import { describeOnSqlite, openFresh } from '../../../support/databases.ts';
 import { ENFORCEMENT } from '../../../support/enforcement.ts';
@@ -51,7 +51,7 @@ describeOnSqlite('a turn of an agent', (fresh) => {
     };
     const work = { signal: new AbortController().signal, hasWaited: false, setWaiting: () => undefined };
 
-    const agentAfter = await new MockActivityEnvironment().run(() => takeTurn(ID, { phase: 'EXECUTE' }, deps, work));
+    const agentAfter = await createActivityEnvironment().run(() => takeTurn(ID, { phase: 'EXECUTE' }, deps, work));
     const next = await getNextAgentStep(ID, agentAfter, store);
     await rm(folder, { recursive: true });
 
