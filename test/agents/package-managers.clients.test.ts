@@ -1,3 +1,4 @@
+import { symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -6,6 +7,8 @@ import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { hasProgram, writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { reportNotRun } from '../support/not-run.ts';
+import { installNpmPackages } from '../support/npm-packages.ts';
+import { installPythonPackages } from '../support/python.ts';
 import { createTask } from './support/task.ts';
 
 let mandate: Mandate;
@@ -62,6 +65,17 @@ const PROJECTS: Record<string, readonly [program: string, files: Record<string, 
   ],
   Maven: ['mvn', { 'pom.xml': POM }, 'true'],
 };
+// The package `bun` gets its program from this one in an install script.
+const BUN = `@oven/bun-${process.platform}-${process.arch.replace('arm64', 'aarch64')}`;
+
+/** The package managers that come with no language, so that most machines lack them. Each returns its program. */
+const INSTALLERS: Record<string, () => Promise<string>> = {
+  pnpm: async () => path.join(await installNpmPackages({ pnpm: '10.34.10' }), '.bin/pnpm'),
+  yarn: async () => path.join(await installNpmPackages({ yarn: '1.22.22' }), '.bin/yarn'),
+  bun: async () => path.join(await installNpmPackages({ [BUN]: '1.5.0' }), BUN, 'bin/bun'),
+  uv: async () => path.join(await installPythonPackages(['uv==0.13.15']), '../uv'),
+  poetry: async () => path.join(await installPythonPackages(['poetry==2.5.3']), '../poetry'),
+};
 const IGNORED = 'node_modules\n.yarn\n.pnp.*\ntarget\n__pycache__\n*.egg-info\n';
 const TOKENS = {
   '.npmrc': '//npm.example/:_authToken=made-up\n',
@@ -79,13 +93,15 @@ const CLIENT = [
 describe.runIf((await findSandboxFault(process.env)) === undefined)('the proposed commands', () => {
   it.for(Object.keys(PROJECTS))('work in the sandbox for %s, beside hidden tokens', async (name, { skip }) => {
     const [program = '', files = {}, lock = ''] = PROJECTS[name] ?? [];
-    if (!hasProgram(program)) {
+    const installed = await INSTALLERS[program]?.();
+    if (installed === undefined && !hasProgram(program)) {
       reportNotRun(`the test of ${name} in the sandbox, because ${program} is not installed.`);
       skip();
     }
     const { HOME = '', RUSTUP_HOME = `${HOME}/.rustup`, PYENV_ROOT = `${HOME}/.pyenv` } = process.env;
     const task = await createTask(mandate, 'claude', 'claude', { ...files, '.gitignore': IGNORED });
     writeFiles(task.root, { 'bin/.keep': '' });
+    if (installed !== undefined) symlinkSync(installed, path.join(task.root, 'bin', program));
     const variables = { RUSTUP_HOME, PYENV_ROOT, PATH: `${path.join(task.root, 'bin')}:${task.env.PATH}` };
     for (const [variable, value] of Object.entries(variables)) vi.stubEnv(variable, value);
     await execa('sh', ['-c', `${lock} && git add . && git commit --allow-empty -m Lock && git push`], {
