@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
 import { CallWatch } from '../../src/store/call/call-watch.ts';
 import type { Database } from '../../src/store/database/database.ts';
@@ -13,6 +14,8 @@ describeOnEachDatabase('calls that wait in one process', (fresh) => {
     await openFresh(async () => created);
     const database = await openDatabase(created.location);
     const stop = new AbortController();
+    // All calls of this test share one signal.
+    setMaxListeners(0, stop.signal);
     onTestFinished(() => stop.abort());
     const ids = Array.from({ length: 50 }, (_, index) => `call-${index}`);
     const fixed = { execution: '', given: '', lastCall: '', lastAnswer: '', state: '{}', status: '', createdAt: '' };
