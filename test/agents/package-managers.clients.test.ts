@@ -68,7 +68,7 @@ const PROJECTS: Record<string, readonly [program: string, files: Record<string, 
 // The package `bun` gets its program from this one in an install script.
 const BUN = `@oven/bun-${process.platform}-${process.arch.replace('arm64', 'aarch64')}`;
 
-/** The package managers that come with no language, so that most machines lack them. Each returns its program. */
+/** Most machines lack these package managers. Each function installs one, and returns the path of its program. */
 const INSTALLERS: Record<string, () => Promise<string>> = {
   pnpm: async () => path.join(await installNpmPackages({ pnpm: '10.34.10' }), '.bin/pnpm'),
   yarn: async () => path.join(await installNpmPackages({ yarn: '1.22.22' }), '.bin/yarn'),

@@ -34,9 +34,17 @@ function findRequests(command: string, count = 1): Promise<InboxRow[]> {
   });
 }
 
-async function decide(command: string, by: string, verdict: 'approve' | 'reject' = 'approve'): Promise<void> {
+async function findRequestId(command: string): Promise<string> {
   const [request] = await findRequests(command);
-  await castVote(team.client, request?.requestId ?? '', { by, verdict, reason: 'as agreed' });
+  return request?.requestId ?? '';
+}
+
+async function decide(command: string, by: string, verdict: 'approve' | 'reject' = 'approve'): Promise<void> {
+  await castVote(team.client, await findRequestId(command), { by, verdict, reason: 'as agreed' });
+}
+
+async function tryToApprove(command: string, by: string): Promise<string> {
+  return (await team.client.decide(await findRequestId(command), { by, verdict: 'approve' })).outcome;
 }
 
 it("asks the team's approvers, and records calls in the team's ledger", async () => {
@@ -53,14 +61,14 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
   // The hook asks again after less than a minute, and waits for five.
   const waitsUntil = await until('the wait', async () => (await findRequests('npm publish'))[0]?.waitsUntil);
   expect(Date.parse(waitsUntil)).toBeGreaterThanOrEqual(startMs + 299_000);
-  await expect(decide('npm publish', 'me')).rejects.toThrow('NotAnApprover');
+  expect(await tryToApprove('npm publish', 'me')).toBe('NotAnApprover');
   await team.stopServer();
   await team.startServer();
   await decide('npm publish', 'ana');
   expect(await approved).toBe('');
 
   const rejected = laptop.call('cargo publish');
-  await expect(decide('cargo publish', 'ana')).rejects.toThrow('NotAnApprover');
+  expect(await tryToApprove('cargo publish', 'ana')).toBe('NotAnApprover');
   await decide('cargo publish', 'bo', 'reject');
   expect(await rejected).toContain('as agreed');
 
