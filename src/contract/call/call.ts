@@ -15,6 +15,9 @@ export const MAX_REPORT_BYTES = 16 * 1_024 * 1_024;
 /** The largest `context`, in bytes of JSON. It does not count towards the size of its call. */
 export const MAX_CONTEXT_BYTES = 32_768;
 
+/** The largest `hints`, in bytes of JSON. */
+const MAX_HINTS_BYTES = 2_000;
+
 const Attempt = Line.min(16).max(100);
 
 const CallContext = JsonObject.refine(
@@ -58,6 +61,20 @@ export const ToolCall = z.strictObject({
   key: Line.min(1).max(200).optional(),
   /** Executes an equal call again if it has a new `callId`. With `ask`, a person decides about each repetition. */
   repeatable: z.union([z.boolean(), z.literal('ask')]).default(false),
+  /**
+   * The arguments that only explain the call; `true` means the usual ones, such as `reason`. A person decides about a
+   * call that differs only in these from another of its session. With `key` or `repeatable: true`, none are compared.
+   */
+  remarks: z.union([z.literal(true), z.array(Line.min(1).max(200)).max(100)]).optional(),
+  /** If the call must wait, `POST /calls/due` lists it once it can run or has ended. Default of `remarks`: `true`. */
+  later: z.boolean().optional(),
+  /** With `later`: what the client must know to make the call again. Mandate only stores it. */
+  hints: JsonObject.refine(
+    (hints) => new TextEncoder().encode(JSON.stringify(hints)).length <= MAX_HINTS_BYTES,
+    `must have at most ${MAX_HINTS_BYTES} bytes of JSON`,
+  ).optional(),
+  /** The id of a due call. The call then gets only that action, or the one that has replaced it. */
+  dueId: Line.min(1).max(200).optional(),
   /** If false, the result is not stored. */
   store: z.boolean().default(true),
   /** The outcome becomes unknown if it is not reported in this time after the claim. */
@@ -77,6 +94,8 @@ const ACTION = {
   id: z.string(),
   /** The arguments that approvers changed. */
   edits: JsonObject.exactOptional(),
+  /** Advice for the developer, which a client prints once. It is not for the model. */
+  warning: z.string().exactOptional(),
 };
 
 /** What the caller does next. Each `message` is written for the model. */
@@ -101,13 +120,17 @@ export const CallAnswer = z.discriminatedUnion('status', [
     at: z.string(),
     /** Whether it was executed under this `callId`. */
     isReplay: z.boolean(),
+    /** Set if the tool has run again since, with other arguments. It tells the model that the result may be outdated. */
+    note: z.string().exactOptional(),
   }),
   z.object({ status: z.literal('ready'), ...ACTION }),
   z.object({
     status: z.enum(['waiting', 'unknown']),
     ...ACTION,
     message: z.string(),
-    /** Set if the call waits for an equal one that is being executed, and not for people. */
+    /** With `waiting`. `limit` includes a pause, and `call` is an equal call that is being executed. */
+    waitsFor: z.enum(['person', 'limit', 'call']).exactOptional(),
+    /** The same as `waitsFor: 'call'`, for older clients. */
     isRunning: z.literal(true).exactOptional(),
     /** With `unknown`: the error of the execution. `message` quotes it. */
     error: z.string().exactOptional(),
