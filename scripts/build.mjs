@@ -19,7 +19,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { mergePythonPackage } from './python-module.mjs';
 import { getQuickOptions } from './quick-script.mjs';
-import { buildToolsPackage, mergeDeclarations } from './tools-package.mjs';
+import { buildToolsPackage, readToolsTypes } from './tools-package.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const src = join(root, 'src');
@@ -155,10 +155,7 @@ function requireDeclaredImports(inputs) {
 async function buildDeclarations() {
   const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
   execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
-  const toolsTypes = {
-    index: mergeDeclarations(join(dist, 'packages', 'tools', 'index.d.ts')),
-    temporal: mergeDeclarations(join(dist, 'packages', 'tools', 'temporal', 'index.d.ts')),
-  };
+  const toolsTypes = readToolsTypes(dist);
   for (const name of readdirSync(join(dist, 'src'))) renameSync(join(dist, 'src', name), join(dist, name));
   writeFileSync(join(dist, 'tools.d.ts'), toolsTypes.index);
   const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));

@@ -1,14 +1,15 @@
 // Builds `mandate-tools`, the package for programs that need `govern` and nothing else of Mandate.
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { build } from 'esbuild';
+import { build, transform } from 'esbuild';
 
+/** What the package exports. The files, the declarations and the manifest follow from this list. */
 const ENTRY_POINTS = {
   index: 'packages/tools/index.ts',
   temporal: 'packages/tools/temporal/index.ts',
-  // The plugin adds this file to the application's bundle of workflows.
-  'temporal-workflow': 'packages/tools/temporal/workflow.ts',
 };
+// The plugin adds this file to the application's bundle of workflows.
+const WORKFLOW_FILE = { 'temporal-workflow': 'packages/tools/temporal/workflow.ts' };
 const PEERS = ['activity', 'common', 'worker', 'workflow'].map((name) => `@temporalio/${name}`);
 const RELATIVE_STATEMENT = /^(import|export) (type )?\{([^}]*)\} from ['"](\.[^'"]+)\.[jt]s['"];\n/gm;
 
@@ -29,7 +30,7 @@ The manual comes with Mandate: \`docs/guides/tools.md\`, and \`docs/guides/tempo
 /** Writes the package to a folder. `types` has the declarations of each entry point. */
 export async function buildToolsPackage(root, folder, types) {
   await build({
-    entryPoints: ENTRY_POINTS,
+    entryPoints: { ...ENTRY_POINTS, ...WORKFLOW_FILE },
     absWorkingDir: root,
     outdir: folder,
     bundle: true,
@@ -40,7 +41,11 @@ export async function buildToolsPackage(root, folder, types) {
     target: 'node20.19',
     logLevel: 'warning',
   });
-  for (const [name, text] of Object.entries(types)) writeFileSync(join(folder, `${name}.d.ts`), text);
+  await writeCommonJs(folder);
+  for (const [name, text] of Object.entries(types)) {
+    writeFileSync(join(folder, `${name}.d.ts`), text);
+    writeFileSync(join(folder, `${name}.d.cts`), text);
+  }
   const { version, license, engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const manifest = {
     name: 'mandate-tools',
@@ -50,12 +55,10 @@ export async function buildToolsPackage(root, folder, types) {
     type: 'module',
     engines,
     // For projects whose `moduleResolution` does not read `exports`.
-    main: './index.js',
-    exports: {
-      '.': { types: './index.d.ts', default: './index.js' },
-      './temporal': { types: './temporal.d.ts', default: './temporal.js' },
-      './package.json': './package.json',
-    },
+    main: './index.cjs',
+    module: './index.js',
+    types: './index.d.ts',
+    exports: { ...Object.fromEntries(Object.keys(ENTRY_POINTS).map(toExport)), './package.json': './package.json' },
     peerDependencies: Object.fromEntries(PEERS.map((name) => [name, '^1.14.1'])),
     peerDependenciesMeta: Object.fromEntries(PEERS.map((name) => [name, { optional: true }])),
   };
@@ -65,8 +68,42 @@ export async function buildToolsPackage(root, folder, types) {
   if (existsSync(join(root, 'LICENSE'))) copyFileSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
 }
 
+/** Node can require an ES module, and so loads one copy. Jest and some bundlers cannot, and get CommonJS. */
+function toExport(name) {
+  const conditions = {
+    require: { types: `./${name}.d.cts`, 'module-sync': `./${name}.js`, default: `./${name}.cjs` },
+    default: { types: `./${name}.d.ts`, default: `./${name}.js` },
+  };
+  return [name === 'index' ? '.' : `./${name}`, conditions];
+}
+
+/** Converts the modules one by one, because esbuild shares code between entry points only for ES modules. */
+async function writeCommonJs(folder) {
+  const names = readdirSync(folder).map((file) => file.replace(/\.js$/, ''));
+  for (const name of names.filter((each) => !Object.hasOwn(WORKFLOW_FILE, each))) {
+    const source = readFileSync(join(folder, `${name}.js`), 'utf8');
+    const ownUrl = 'const ownUrl = require("node:url").pathToFileURL(__filename).href;';
+    const { code } = await transform(source, {
+      format: 'cjs',
+      platform: 'node',
+      // Jest runs `import()` only with an experimental flag.
+      supported: { 'dynamic-import': false },
+      define: { 'import.meta.url': 'ownUrl' },
+      // ES modules are strict without saying so.
+      banner: `"use strict";${source.includes('import.meta.url') ? ownUrl : ''}`,
+    });
+    writeFileSync(join(folder, `${name}.cjs`), code.replaceAll(/require\("(\.\/[^"]+)\.js"\)/g, 'require("$1.cjs")'));
+  }
+}
+
+/** Returns the declarations of each entry point. `folder` has the output of TypeScript. */
+export function readToolsTypes(folder) {
+  const read = (source) => mergeDeclarations(join(folder, source.replace(/\.ts$/, '.d.ts')));
+  return Object.fromEntries(Object.entries(ENTRY_POINTS).map(([name, source]) => [name, read(source)]));
+}
+
 /** Returns the declarations of a file of re-exports as one text, so that a project can copy it. */
-export function mergeDeclarations(entry) {
+function mergeDeclarations(entry) {
   const [files, texts] = [new Set([entry]), []];
   for (const file of files) {
     const text = readFileSync(file, 'utf8').replaceAll(RELATIVE_STATEMENT, (_, keyword, type = '', names, module) => {
