@@ -1,4 +1,4 @@
-import { AccessError, CallError } from './errors.ts';
+import { AccessError, CallError, LaterError } from './errors.ts';
 import { field, invoke, isObject, toText, tryTo, type Fields } from './values.ts';
 
 // A call can outlive the Temporal activity that made it: a timeout or the end of a workflow stops no code.
@@ -31,6 +31,8 @@ export const HELD: readonly string[] = ['waiting', 'unknown', 'stopped', 'unreac
 
 /** Returns whether Temporal must not retry a refused call. After an expired request, it would ask people for ever. */
 export function isFinal(error: CallError): boolean {
+  // `runApproved` executes the call. The retry of a repeatable one would open a further request.
+  if (error instanceof LaterError) return true;
   const { status, cause, isToolError } = error;
   const isPassing = status === 'failed' && (isToolError || (cause !== undefined && !field(cause, 'nonRetryable')));
   return !isPassing && !HELD.includes(status) && !(error instanceof AccessError);
@@ -44,7 +46,8 @@ export function throwForActivity(error: unknown): never {
   if (!(error instanceof CallError) || findActivity() === undefined) throw error;
   const { status, cause, isToolError } = error;
   const own = isToolError && cause instanceof Error ? toFailure(cause) : undefined;
-  const failure = own ?? (isFinal(error) ? { type: `Mandate.${status}`, nonRetryable: true } : undefined);
+  const type = error instanceof LaterError ? 'Mandate.later' : `Mandate.${status}`;
+  const failure = own ?? (isFinal(error) ? { type, nonRetryable: true } : undefined);
   throw failure ? Object.assign(error, failure, Object.fromEntries(FAILURE_MARKS.map((mark) => [mark, true]))) : error;
 }
 

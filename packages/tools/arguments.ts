@@ -1,5 +1,6 @@
+import { canCopy } from './copyable.ts';
 import { toWellFormed } from './json.ts';
-import { field, invoke, isObject, tryTo, typeOf, type Fields } from './values.ts';
+import { field, invoke, isObject, tryTo, type Fields } from './values.ts';
 
 export function toArguments(input: unknown): Fields {
   return isObject(input) && !Array.isArray(input) ? input : { input };
@@ -33,24 +34,6 @@ export function copyArguments(input: unknown): unknown {
   };
   // Arguments that are nested too deeply are refused when they are sent.
   return tryTo(() => copy(input)) ?? input;
-}
-
-// A method that names a private field, or passes `this` on, may need state that a copy lacks.
-const USES_IDENTITY = /\.#|\[native code\]|[(,=]\s*this\s*[,;)]/;
-
-/** Returns false for an object whose copy could behave differently, such as a URL or an entity of a database. */
-function canCopy(value: Fields): boolean {
-  if (Array.isArray(value)) return true;
-  const hasOwnMethod = Object.values(value).some((each) => typeof each === 'function');
-  if (typeOf(value) !== 'Object' || 'toJSON' in value || hasOwnMethod) return false;
-  const hasPlainMethods = (prototype: object | null): boolean =>
-    prototype === null ||
-    Object.getPrototypeOf(prototype) === null ||
-    (Object.entries(Object.getOwnPropertyDescriptors(prototype))
-      .flatMap(([name, member]) => (name === 'constructor' ? [] : (Object.values(member) as unknown[])))
-      .every((each) => typeof each !== 'function' || !USES_IDENTITY.test(String(each))) &&
-      hasPlainMethods(Object.getPrototypeOf(prototype) as object | null));
-  return hasPlainMethods(Object.getPrototypeOf(value) as object | null);
 }
 
 export async function checkEdits(

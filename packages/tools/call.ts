@@ -15,6 +15,8 @@ export interface Call {
   readonly signal?: unknown;
   readonly runtime?: unknown;
   readonly schema?: unknown;
+  /** Set if a program writes the call, and no model. It then has no remarks by default. */
+  readonly isFromProgram?: boolean;
   /** Finds an error that a tool returns. It is recorded like a thrown one, and the caller gets it as it is. */
   readonly findError?: (result: unknown) => Error | undefined;
   readonly onNote?: (note: string | undefined) => void;
@@ -30,6 +32,7 @@ export function isAborted({ signal }: Call): boolean {
 export async function describe(options: GovernOptions, call: Call): Promise<Fields> {
   const { tool, alias, input, callId, thread, runtime } = call;
   const { repeatable, store, timeoutSeconds } = options;
+  const key = findKey(options, tool, input);
   const body = {
     tool,
     // A tool that the application has named has no other name in the rules.
@@ -37,9 +40,14 @@ export async function describe(options: GovernOptions, call: Call): Promise<Fiel
     input: toArguments(input),
     // Some providers put a long signature after the id.
     callId: typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined,
-    key: findKey(options, tool, input),
+    key,
     repeatable,
-    ...(options.watch !== true && { store, timeoutSeconds }),
+    ...(options.watch !== true && {
+      store,
+      timeoutSeconds,
+      remarks: chooseRemarks(options, call, key),
+      later: options.later === true ? true : undefined,
+    }),
   };
   const copy = JSON.parse(toJson(body, MAX_CALL_BYTES)) as Fields;
   const session = evaluate(options.session, runtime) ?? (await thread);
@@ -47,6 +55,15 @@ export async function describe(options: GovernOptions, call: Call): Promise<Fiel
     throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
   }
   return { session: String(session), ...copy };
+}
+
+function chooseRemarks(options: GovernOptions, call: Call, key: string | undefined): unknown {
+  if (options.remarks === false) return [];
+  if (options.remarks !== undefined) return options.remarks;
+  // Both say in their own way what counts as a repeat.
+  if (key !== undefined || options.repeatable === true) return undefined;
+  const isFromModel = call.isFromProgram !== true || options.later === true;
+  return isFromModel ? true : undefined;
 }
 
 /** Refuses a call whose key is missing, because it could run a second time in another session. */

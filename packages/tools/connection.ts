@@ -1,28 +1,18 @@
-import { AccessError, CallError, invalid, type CallStatus } from './errors.ts';
+import type { Answer } from './answer.ts';
+import { AccessError, invalid, TooOldError } from './errors.ts';
 import { toJson } from './json.ts';
+import { findMissingFeature, findMissingRoute, inferWaitsFor, isAboutRemarks } from './older-servers.ts';
 import type { GovernOptions } from './options.ts';
-import { field, isObject, sleep, unref, type Fields } from './values.ts';
+import { OutageError } from './outage.ts';
+import { field, isObject, sleep, tryTo, unref, type Fields } from './values.ts';
+import { warnOnce } from './warnings.ts';
 
-export interface Answer {
-  readonly status: CallStatus | 'run' | 'ready' | 'recorded' | 'withdrawn' | 'refused';
-  readonly id?: string;
-  readonly message?: string;
-  /** The error of an earlier execution, which `message` quotes. */
-  readonly error?: string;
-  readonly edits?: Fields;
-  readonly result?: unknown;
-  readonly isReplay?: boolean;
-  readonly at?: string;
-  readonly startWithinMs?: number;
-  readonly isRunning?: boolean;
-  readonly reversible?: boolean;
-  /** Added by this client: why the look-up of the context has failed. */
-  readonly cause?: unknown;
-}
+export { REMEDY } from './outage.ts';
 
 const MAX_RESULT_BYTES = 15 * 1_024 * 1_024;
 export const RETRY_MS = 500;
-export const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
+// Any other answer has an id or a message, which tells it from that of another site.
+const BARE_STATUSES: readonly unknown[] = ['listed', 'approved', 'ended', 'not_due', 'released'];
 
 interface Waiting {
   /** Retries go on until this time, and at least for `retrySeconds`. */
@@ -34,40 +24,84 @@ interface Waiting {
   readonly isClaim?: boolean;
 }
 
-export async function post(
-  options: GovernOptions,
-  path: string,
-  given: Fields | (() => Promise<Fields>),
-  waiting: Waiting = {},
-): Promise<Answer> {
+interface Access {
+  readonly url: string;
+  readonly agentKey: string;
+}
+
+/** A function is called again for each try. */
+type Body = Fields | (() => Promise<Fields>);
+
+/** The server's answer, or why another try is needed. */
+type Received = { readonly code: number; readonly body: unknown } | { readonly failure: unknown };
+
+/** Sends a call, and prints the warning of its answer. */
+export async function postCall(options: GovernOptions, given: Body, waiting: Waiting = {}): Promise<Answer> {
+  const answer = await post(options, '', given, waiting).catch((error: unknown) => {
+    if (!canOmitRemarks(options, error)) throw error;
+    if (options.remarks === undefined)
+      warnOnce('this Mandate is too old to recognize a reworded call, which can run twice. Upgrade it, or set key.');
+    return post(options, '', async () => ({ ...(await readBody(given)), remarks: undefined }), waiting);
+  });
+  if (typeof answer['warning'] === 'string') warnOnce(answer['warning']);
+  if (answer['status'] === 'waiting') answer['waitsFor'] ??= inferWaitsFor(answer);
+  return answer as unknown as Answer;
+}
+
+/** A program that has not asked for remarks keeps working with a server that does not know them. */
+function canOmitRemarks({ remarks }: GovernOptions, error: unknown): boolean {
+  if (!(error instanceof TooOldError) || !isAboutRemarks(error.feature)) return false;
+  if (Array.isArray(remarks)) return remarks.length === 0;
+  return remarks !== true;
+}
+
+/** Posts to a route below `/api/calls`, and retries while Mandate does not answer. */
+export async function post(options: GovernOptions, path: string, given: Body, waiting: Waiting = {}): Promise<Fields> {
   const { until = 0, seconds = 0, signal, isClaim = false } = waiting;
-  const { url, agentKey } = readAccess(options);
+  const access = readAccess(options);
   const retryMs = (options.retrySeconds ?? 20) * 1_000;
-  const headers = { authorization: `Bearer ${agentKey}`, 'content-type': 'application/json' };
-  for (let giveUpAt; ; await sleep(RETRY_MS)) {
-    const body = typeof given === 'function' ? await given() : given;
+  let giveUpAt: number | undefined;
+  for (;;) {
+    const body = await readBody(given);
     const text = toJson(body, MAX_RESULT_BYTES);
     giveUpAt ??= Math.max(until, Date.now() + retryMs);
     const timeout = AbortSignal.timeout(Math.ceil(seconds * 1_000 + Math.max(retryMs, 1_000)));
+    const ending = signal === undefined || isClaim ? timeout : AbortSignal.any([signal, timeout]);
+    const received = await send(access, path, text, ending);
+    if ('code' in received) return readAnswer(received.code, received.body, path);
+
+    const isOver = Date.now() >= giveUpAt;
+    const isLastTry = isOver || signal?.aborted === true;
+    // Remarks do not identify the attempt, and an older server would refuse them.
+    if (isClaim && isLastTry) await giveBack(access, JSON.stringify({ ...body, remarks: undefined, unstarted: true }));
+    signal?.throwIfAborted();
+    if (isOver) throw new OutageError(access.url, received.failure);
+    await sleep(RETRY_MS);
+  }
+}
+
+async function readBody(given: Body): Promise<Fields> {
+  return typeof given === 'function' ? given() : given;
+}
+
+async function send({ url, agentKey }: Access, path: string, text: string, signal: AbortSignal): Promise<Received> {
+  const headers = { authorization: `Bearer ${agentKey}`, 'content-type': 'application/json' };
+  try {
     const response = await fetch(`${url}/api/calls${path}`, {
       method: 'POST',
       headers,
       body: text,
       redirect: 'manual',
-      signal: signal === undefined || isClaim ? timeout : AbortSignal.any([signal, timeout]),
-    })
-      .then(async (received) => ({ code: received.status, text: await received.text() }))
-      .catch(() => undefined);
-    if (response !== undefined && !isTemporary(response.code)) {
-      return readAnswer(response.code, response.text, path);
-    }
-    if (isClaim && (signal?.aborted === true || Date.now() >= giveUpAt))
-      await giveBack(`${url}/api/calls`, headers, JSON.stringify({ ...body, unstarted: true }));
-    signal?.throwIfAborted();
-    if (Date.now() >= giveUpAt) {
-      const advice = `Make the same call again later, or tell the user to ${REMEDY}. Do not try it in another way.`;
-      throw new CallError('unreachable', `Not executed: Mandate, which must permit it, does not answer. ${advice}`);
-    }
+      signal,
+    });
+    const answered = await response.text();
+    const body = tryTo((): unknown => JSON.parse(answered));
+    const code = response.status;
+    if (!isTemporary(code)) return { code, body };
+    const reason = field(field(body, 'error'), 'message');
+    return { failure: new Error(typeof reason === 'string' ? `HTTP ${code}: ${reason}` : `HTTP ${code}`) };
+  } catch (failure) {
+    return { failure };
   }
 }
 
@@ -77,27 +111,24 @@ export async function reportOutcome(options: GovernOptions, actionId: string, re
   try {
     await post(options, path, report);
   } catch (error) {
-    if (error instanceof CallError && error.status === 'unreachable') return;
+    if (error instanceof OutageError) return;
     // The outcome matters more than a result that is too large or no JSON.
     await post(options, path, { attempt: report['attempt'], outcome: report['outcome'] }).catch(() => undefined);
   }
 }
 
 /** Reports that an attempt without an answer will never start. Retries for eight minutes, unless the process ends. */
-async function giveBack(url: string, headers: Record<string, string>, body: string, delayMs = 1_000): Promise<void> {
-  const signal = AbortSignal.timeout(1_000);
-  const code = await fetch(url, { method: 'POST', headers, body, redirect: 'manual', signal })
-    .then((response) => response.text().then(() => response.status))
-    .catch(() => undefined);
-  if ((code !== undefined && !isTemporary(code)) || delayMs > 256_000) return;
-  unref(setTimeout(() => void giveBack(url, headers, body, delayMs * 2), delayMs));
+async function giveBack(access: Access, text: string, delayMs = 1_000): Promise<void> {
+  const received = await send(access, '', text, AbortSignal.timeout(1_000));
+  if ('code' in received || delayMs > 256_000) return;
+  unref(setTimeout(() => void giveBack(access, text, delayMs * 2), delayMs));
 }
 
 function isTemporary(code: number): boolean {
   return code >= 500 || code === 408 || code === 429;
 }
 
-export function readAccess(options: GovernOptions): { url: string; agentKey: string } {
+export function readAccess(options: GovernOptions): Access {
   const env = typeof process === 'undefined' ? {} : process.env;
   const url = (options.url ?? env['MANDATE_URL'] ?? '').trim().replace(/\/+$/, '');
   const agentKey = (options.agentKey ?? env['MANDATE_AGENT_KEY'] ?? '').trim();
@@ -107,29 +138,19 @@ export function readAccess(options: GovernOptions): { url: string; agentKey: str
   return { url, agentKey };
 }
 
-function readAnswer(code: number, text: string, path: string): Answer {
-  let body: unknown;
-  try {
-    body = JSON.parse(text);
-  } catch {
-    // Reported below, like any other answer that is not Mandate's.
-  }
-  const { status, id, message } = isObject(body) ? body : ({} as Fields);
-  if (code === 200 && typeof status === 'string' && typeof (id ?? message) === 'string') return body as Answer;
-  const reason = field(field(body, 'error'), 'message');
-  const option = typeof reason === 'string' ? findNewOption(code, reason, path) : undefined;
-  if (option !== undefined) throw invalid(`this Mandate is too old for ${option}. Tell the user to upgrade it.`);
-  if (typeof reason !== 'string' || code === 404)
-    throw new AccessError(`the answer (HTTP ${code}) is not Mandate's. Tell the user to check MANDATE_URL.`);
-  throw code === 401 || code === 403 ? new AccessError(reason) : invalid(reason);
+function readAnswer(code: number, body: unknown, path: string): Fields {
+  if (code === 200 && isAnswer(body)) return body;
+  const error = field(body, 'error');
+  const reason = field(error, 'message');
+  const foreign = `the answer (HTTP ${code}) is not Mandate's. Tell the user to check MANDATE_URL.`;
+  if (typeof reason !== 'string') throw new AccessError(foreign);
+  if (code === 401 || code === 403) throw new AccessError(reason);
+  const missing = code === 404 ? findMissingRoute(path) : findMissingFeature(error);
+  if (missing !== undefined) throw new TooOldError(missing);
+  throw code === 404 ? new AccessError(foreign) : invalid(reason);
 }
 
-/** Returns the option that a server has refused because it does not know it. */
-function findNewOption(code: number, reason: string, path: string): string | undefined {
-  if (path === '/watched' && code === 404) return 'the option watch';
-  if (path.endsWith('/withdraw') && code === 404) return 'withdrawals';
-  if (code !== 400) return undefined;
-  if (/\balias: unknown field/.test(reason)) return 'a tool that the model knows by another name';
-  if (/\bcontext(?:Failed)?: unknown field/.test(reason)) return 'the option context';
-  return reason.includes('repeatable: must be true or false, given "ask"') ? "repeatable: 'ask'" : undefined;
+function isAnswer(body: unknown): body is Fields {
+  if (!isObject(body) || typeof body['status'] !== 'string') return false;
+  return typeof (body['id'] ?? body['message']) === 'string' || BARE_STATUSES.includes(body['status']);
 }

@@ -53,3 +53,19 @@ export class AccessError extends CallError {
     super('invalid', invalid(reason).message);
   }
 }
+
+export class TooOldError extends CallError {
+  readonly feature: string;
+
+  constructor(feature: string) {
+    super('invalid', `Not executed: this Mandate is too old for ${feature}. Tell the user to upgrade it.`);
+    this.feature = feature;
+  }
+}
+
+/** A call with `later` waits. `runApproved` executes it, so its caller must not retry. */
+export class LaterError extends CallError {
+  constructor(message: string, actionId: string) {
+    super('waiting', message, actionId);
+  }
+}

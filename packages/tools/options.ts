@@ -11,7 +11,9 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly watch?: boolean | undefined;
   /** How long a call waits for a decision before the model reads "Not executed yet". Default: 300. */
   readonly waitSeconds?: number | undefined;
-  /** Pauses the framework's run instead of waiting: `true`, or in LangGraph its function `interrupt`. */
+  /** For chats: a call that must wait returns at once, and `runApproved` executes it after the approval. */
+  readonly later?: boolean | undefined;
+  /** For jobs: pauses the framework's run instead of waiting: `true`, or in LangGraph its function `interrupt`. */
   readonly pause?: boolean | ((request: { mandate: string }) => unknown) | undefined;
   /** Withdraws the request if the run is aborted while the call waits. By default, it stays open for a retry. */
   readonly withdrawOnAbort?: boolean | undefined;
@@ -19,6 +21,11 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly key?: ((input: Input) => string | number | false | undefined) | undefined;
   /** Executes an equal call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
   readonly repeatable?: boolean | 'ask' | undefined;
+  /**
+   * The arguments that only explain a call. A person decides about a call that differs from an earlier one only in
+   * these. `true`: the usual ones, such as `reason`. That is the default if a model writes the calls.
+   */
+  readonly remarks?: boolean | readonly string[] | undefined;
   /** Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. */
   readonly nothingHappened?: ((error: Error & Readonly<Record<string, unknown>>) => boolean) | undefined;
   /** Returns the result of a call whose outcome is unknown, or undefined if it finds no effect. */
@@ -42,10 +49,12 @@ const OPTION_NAMES: Readonly<Record<keyof GovernOptions, true>> = {
   context: true,
   watch: true,
   waitSeconds: true,
+  later: true,
   pause: true,
   withdrawOnAbort: true,
   key: true,
   repeatable: true,
+  remarks: true,
   nothingHappened: true,
   lookUp: true,
   store: true,
@@ -77,4 +86,14 @@ export interface ContextCall {
 export function warnUnknownOptions(options: object): void {
   for (const name of Object.keys(options).filter((each) => !Object.hasOwn(OPTION_NAMES, each)))
     warnOnce(`the option ${name} is unknown and has no effect. The options: ${Object.keys(OPTION_NAMES).join(', ')}.`);
+}
+
+/** Throws if two options contradict each other. */
+export function requireValidOptions({ later, pause, watch, remarks }: GovernOptions): void {
+  if (watch === true) return;
+  if (later === true && Boolean(pause))
+    throw new TypeError('govern: later and pause exclude each other. Use later for a chat, and pause for a job.');
+  const isList = Array.isArray(remarks) && remarks.every((each) => typeof each === 'string');
+  if (remarks !== undefined && typeof remarks !== 'boolean' && !isList)
+    throw new TypeError(`govern: remarks is ${JSON.stringify(remarks)}. Pass true, false or a list of argument names.`);
 }

@@ -1,7 +1,7 @@
-import { post, REMEDY, RETRY_MS } from './connection.ts';
+import { post, RETRY_MS } from './connection.ts';
 import type { GovernOptions } from './options.ts';
-import { field, toText, unref, type Fields } from './values.ts';
-import { warnOnce } from './warnings.ts';
+import { field, unref, type Fields } from './values.ts';
+import { explain, warnOnce } from './warnings.ts';
 
 interface Report {
   readonly options: GovernOptions;
@@ -39,7 +39,7 @@ async function sendReports(): Promise<void> {
       if (body !== undefined) await post({ ...options, retrySeconds: 0 }, '/watched', body, { seconds });
     } catch (error) {
       isAway = field(error, 'status') === 'unreachable';
-      warnUnrecorded(isAway ? `Mandate does not answer. To fix it, ${REMEDY}.` : error);
+      warnUnrecorded(error);
     }
     if (!isAway || Date.now() >= giveUpAt) reports.shift();
     if (!isAway) continue;
@@ -51,5 +51,5 @@ async function sendReports(): Promise<void> {
 }
 
 export function warnUnrecorded(reason: unknown): void {
-  warnOnce(`a watched call is not recorded: ${toText(reason).replace(/^Not executed: /, '')}`);
+  warnOnce(`a watched call is not recorded: ${explain(reason)}`);
 }

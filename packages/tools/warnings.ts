@@ -1,3 +1,6 @@
+import { OutageError } from './outage.ts';
+import { toText } from './values.ts';
+
 const MAX_WARNINGS = 100;
 const warned = new Set<string>();
 
@@ -8,4 +11,9 @@ export function warn(text: string): void {
 
 export function warnOnce(text: string): void {
   if (warned.size < MAX_WARNINGS && warned.size < warned.add(text).size) warn(text);
+}
+
+/** Returns the text of an error for the developer, without the words that are meant for the model. */
+export function explain(error: unknown): string {
+  return error instanceof OutageError ? error.advice : toText(error).replace(/^Not executed: /, '');
 }

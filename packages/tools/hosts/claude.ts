@@ -30,7 +30,7 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     ...tool,
     // A hook sees the arguments before defaults are filled in, and the handler afterwards.
     async [MUST_WAIT](given: unknown, callId: unknown): Promise<boolean> {
-      if (options.watch === true) return false;
+      if (options.watch === true || options.later === true) return false;
       const { value, issues } = await validate(schema, given);
       return issues === undefined && isWaiting(options, { tool: name, input: value, callId });
     },

@@ -20,7 +20,7 @@ export function adaptFunction(tool: Fields, name: string, options: GovernOptions
       throw new TypeError(`${name} is governed, so it would not get ${lost} from its second argument. ${advice}`);
     }
     const own = { ...options, session: session ?? options.session };
-    return run(own, { tool: name, input, callId, signal, runtime: given }, (edited, actionId) =>
+    return run(own, { tool: name, input, callId, signal, runtime: given, isFromProgram: true }, (edited, actionId) =>
       evaluate(tool, edited, { actionId, signal }),
     );
   };

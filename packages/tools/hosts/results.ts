@@ -1,5 +1,5 @@
+import type { Finished } from '../claim.ts';
 import { CallError } from '../errors.ts';
-import type { Finished } from '../execute.ts';
 import { field, toText, type Fields } from '../values.ts';
 
 export /** Returns the error in a result of MCP's shape. */
