@@ -4,19 +4,25 @@ from __future__ import annotations
 
 import dataclasses
 import time
+from collections.abc import Callable
+from typing import cast
 
 from ._activity import require_open_activity
+from ._answers import Answer, FinalAnswer, RefusedAnswer, RunAnswer, WaitingAnswer
 from ._call import Attempt
 from ._connection import RETRY_SECONDS, Connection, Fields, to_action_path
 from ._context import LookUp
-from ._errors import CallError, to_text
+from ._errors import CallError, to_reason, to_text
+from ._older_servers import TooOldError, add_waits_for
 from ._options import Options
-from ._warnings import warn
+from ._warnings import warn, warn_once
 
 # Proxies close connections that stay silent for 30 seconds.
 _POLL_SECONDS = 25
 # A cancelled run waits this long for a server that does not answer.
 _WITHDRAW_SECONDS = 5
+# JSON has no number for an endless wait.
+_MAX_WAIT_SECONDS = 2**53
 
 
 class Wait:
@@ -25,100 +31,127 @@ class Wait:
     look_up: LookUp
 
     def __init__(self, attempt: Attempt) -> None:
-        self.attempt, self.pause = attempt, attempt.options.pause
-        self.until = time.time() + attempt.options.wait_seconds
-        self.answer: Fields = {}
-        self.sent_at, self.tries = 0.0, 0
-        self.announced: str | None = None
+        self.attempt = attempt
+        self.options = attempt.options
+        self.until = time.time() + self.options.wait_seconds
+        self.waits_for_people = not self.options.pause and not self.options.later
+        self.claim_sent_at = 0.0
+        self.claims_sent = 0
+        self.announced_id: str | None = None
 
-    def for_claim(self) -> Fields:
+    def for_claim(self) -> FinalAnswer:
         """Returns the first answer that is final, or that of the end of the wait."""
-        attempt, is_first = self.attempt, True
-        while not attempt.cancelled.is_set():
-            self._keep(
-                attempt.connection.post(
-                    "", self._to_claim, 0 if is_first or self.pause else self.until, attempt.cancelled
-                )
-            )
-            if self._must_claim_again():
+        answer: Answer | None = None
+        is_first_round = True
+        while not self.attempt.cancelled.is_set():
+            # A call that has waited for people also waits through an outage.
+            outlasts_outage = self.waits_for_people and not is_first_round
+            answer = self._claim(answer, self.until if outlasts_outage else 0)
+            if answer["status"] == "run" and self._may_have_lapsed(answer):
                 continue
-            self._require_context()
-            while self._can_wait():
-                self._poll()
-            if self.answer["status"] == "waiting" and callable(self.pause):
+            if answer["status"] == "unknown" and self._return_lost_claim(answer["id"]):
+                continue
+            if answer["status"] == "failed":
+                self._require_context(answer)
+            while answer["status"] == "waiting" and self._can_wait(answer):
+                answer = self._poll(answer)
+            if answer["status"] == "waiting" and callable(self.options.pause):
                 # LangGraph's interrupt raises, except that it first returns the values of earlier resumes.
-                self.pause({"mandate": self.answer["id"]})
-            elif self.answer["status"] != "ready":
-                return self.answer
+                self.options.pause({"mandate": answer["id"]})
+            elif answer["status"] != "ready":
+                return answer
             # An approved call that a limit holds back is ready at once, each time.
-            if not is_first:
+            if not is_first_round:
                 time.sleep(RETRY_SECONDS)
-            is_first = False
+            is_first_round = False
         raise CallError("failed", "Not executed: the call was cancelled.")
 
-    def _keep(self, answer: Fields) -> None:
-        self.answer = answer
-        self.attempt.action_id = answer.get("id", self.attempt.action_id)
+    def _claim(self, previous: Answer | None, retry_until: float) -> Answer:
+        has_claim = previous is not None and previous["status"] == "run"
+        edits = previous.get("edits") if previous else None
 
-    def _to_claim(self) -> Fields:
-        """Called for each try, because facts from before an outage are stale."""
-        attempt = self.attempt
-        if self.answer.get("status") != "run":
-            self.look_up = LookUp(attempt, self.answer.get("edits"))
-        claim = {**attempt.body, **self.look_up.wait(attempt.cancelled.is_set), "attempt": attempt.id}
-        self.sent_at, self.tries = time.time(), self.tries + 1
-        return claim
+        def to_fields() -> Fields:
+            """Called for each try, because facts from before an outage are stale."""
+            if not has_claim:
+                self.look_up = LookUp(self.attempt, edits)
+            facts = self.look_up.wait(self.attempt.cancelled.is_set)
+            self.claim_sent_at = time.time()
+            self.claims_sent += 1
+            return {**facts, "attempt": self.attempt.id}
 
-    def _must_claim_again(self) -> bool:
-        answer = self.answer
-        # The permission may have run out on its way. The same attempt can ask how much of it is left.
-        if answer["status"] == "run":
-            return 0 < answer["startWithinMs"] < (time.time() - self.sent_at) * 1000
-        if answer["status"] != "unknown" or self.tries <= 1:
+        return _send_call(self.attempt, to_fields, retry_until)
+
+    def _may_have_lapsed(self, answer: RunAnswer) -> bool:
+        """Returns whether the permission may have run out on its way. The same attempt can ask how much is left."""
+        elapsed_ms = (time.time() - self.claim_sent_at) * 1000
+        return 0 < answer["startWithinMs"] < elapsed_ms
+
+    def _return_lost_claim(self, action_id: str) -> bool:
+        """Returns whether an unknown outcome was only this attempt's own claim, whose answer was lost."""
+        if self.claims_sent <= 1:
             return False
-        # The unknown outcome may be that of an earlier try, whose answer was lost. If not, the report is refused.
-        self.tries = 0
+        self.claims_sent = 0
+        # Mandate refuses this report if another attempt has claimed the action.
         unstarted = {"attempt": self.attempt.id, "outcome": "failed", "unstarted": True}
-        return self.attempt.connection.post(to_action_path(answer["id"], "outcome"), unstarted)["status"] == "recorded"
+        receipt = self.attempt.connection.post(to_action_path(action_id, "outcome"), unstarted)
+        return receipt["status"] == "recorded"
 
-    def _require_context(self) -> None:
+    def _require_context(self, answer: RefusedAnswer) -> None:
         error = self.look_up.error
-        if self.answer["status"] != "failed" or error is None or self.attempt.cancelled.is_set():
+        if error is None or self.attempt.cancelled.is_set():
             return
+        if self.options.had_no_effect(error):
+            raise CallError("failed", f"Not executed: {to_text(error)}", answer.get("id")) from error
         # Other errors may quote facts, which are not for the model.
-        is_for_model = self.attempt.options.had_no_effect(error)
-        if not is_for_model:
-            warn(self.look_up.explain())
-        message = f"Not executed: {to_text(error)}" if is_for_model else self.answer["message"]
-        raise CallError("failed", message, self.answer.get("id")) from error
+        warn(self.look_up.explain())
+        raise CallError("failed", answer["message"], answer.get("id")) from error
 
-    def _can_wait(self) -> bool:
+    def _can_wait(self, answer: WaitingAnswer) -> bool:
+        if self.attempt.cancelled.is_set() or time.time() >= self.until:
+            return False
         # The end of an equal call that is running would not resume a paused run.
-        is_patient = self.answer["status"] == "waiting" and (not self.pause or self.answer.get("isRunning", False))
-        return is_patient and time.time() < self.until and not self.attempt.cancelled.is_set()
+        return self.waits_for_people or answer["waitsFor"] == "call"
 
-    def _poll(self) -> None:
-        attempt, action_id = self.attempt, self.answer["id"]
-        # A call can also wait for a limit, or for an equal call.
-        if action_id != self.announced and f"request {action_id}" in self.answer["message"]:
-            self.announced = action_id
-            where = f"at {attempt.connection.url}/requests/{action_id} or with: mandate approve {action_id}"
-            warn(f"{attempt.tool} waits for a person. Decide {where}")
-        # JSON has no number for an endless wait.
-        total = max(0, min(2**53, self.until - time.time()))
-        waits = {"waitSeconds": min(_POLL_SECONDS, total), "totalWaitSeconds": total}
-        body = {**attempt.body, **self.look_up.fields, **waits}
-        self._keep(attempt.connection.post("", body, self.until, attempt.cancelled))
-        require_open_activity(attempt.action_id)
+    def _poll(self, waiting: WaitingAnswer) -> Answer:
+        if waiting["waitsFor"] == "person":
+            self._announce(waiting["id"])
+        seconds_left = max(0, min(_MAX_WAIT_SECONDS, self.until - time.time()))
+        waits = {"waitSeconds": min(_POLL_SECONDS, seconds_left), "totalWaitSeconds": seconds_left}
+        answer = _send_call(self.attempt, lambda: {**self.look_up.fields, **waits}, self.until)
+        require_open_activity(self.attempt.action_id)
+        return answer
+
+    def _announce(self, action_id: str) -> None:
+        if action_id == self.announced_id:
+            return
+        self.announced_id = action_id
+        where = f"at {self.attempt.connection.url}/requests/{action_id} or with: mandate approve {action_id}"
+        warn(f"{self.attempt.tool} waits for a person. Decide {where}")
 
 
-def ask_once(attempt: Attempt) -> Fields:
-    """Starts or finds the request of a call, and claims nothing. `cause` is the error of a failed look-up."""
+def ask_once(attempt: Attempt) -> tuple[Answer, BaseException | None]:
+    """Starts or finds the request of a call, and claims nothing. Also returns the error of a failed look-up."""
     look_up = LookUp(attempt)
-    body = {**attempt.body, **look_up.wait(attempt.cancelled.is_set)}
-    answer = attempt.connection.post("", body, 0, attempt.cancelled)
-    attempt.action_id = answer.get("id")
-    return {**answer, "cause": look_up.error}
+    facts = look_up.wait(attempt.cancelled.is_set)
+    return _send_call(attempt, lambda: facts), look_up.error
+
+
+def _send_call(attempt: Attempt, to_fields: Callable[[], Fields], retry_until: float = 0) -> Answer:
+    """Sends the call with further fields, which `to_fields` makes anew for each try."""
+    try:
+        found = attempt.connection.post("", lambda: {**attempt.body, **to_fields()}, retry_until, attempt.cancelled)
+    except TooOldError as error:
+        is_optional = error.lacks_remarks and attempt.options.remarks is None
+        if not is_optional or "remarks" not in attempt.body:
+            raise
+        warn_once("this Mandate is too old to notice a call that the model repeats in other words. Upgrade it.")
+        del attempt.body["remarks"]
+        return _send_call(attempt, to_fields, retry_until)
+    answer = cast(Answer, add_waits_for(found))
+    attempt.action_id = answer.get("id", attempt.action_id)
+    if warning := answer.get("warning"):
+        warn_once(warning)
+    return answer
 
 
 def withdraw(options: Options, action_id: str, session: str, reason: str) -> None:
@@ -127,4 +160,4 @@ def withdraw(options: Options, action_id: str, session: str, reason: str) -> Non
     try:
         Connection(impatient).post(to_action_path(action_id, "withdraw"), {"session": session, "reason": reason})
     except CallError as error:
-        warn(f"request {action_id} is not withdrawn: {error.message.removeprefix('Not executed: ')}")
+        warn(f"request {action_id} is not withdrawn: {to_reason(error)}")

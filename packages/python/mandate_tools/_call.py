@@ -13,7 +13,7 @@ from typing import Any
 from ._activity import refuse_workflow
 from ._arguments import Arguments, apply_edits, copy_arguments
 from ._connection import Connection, Fields
-from ._errors import invalid
+from ._errors import SetupError, invalid
 from ._json import encode, to_json
 from ._options import Options, count_required
 from ._task_calls import number_in_task
@@ -60,6 +60,8 @@ class Call(ModelCall):
     """Returns the arguments with the approvers' edits, and raises if the tool would refuse them."""
     find_error: Callable[[Any], Exception | None] | None = None
     """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
+    is_from_model: bool = False
+    """Whether a model has written the call, and so may repeat it in other words."""
 
 
 class Attempt:
@@ -93,6 +95,9 @@ class Attempt:
             self.body["key"] = key
         if not options.watch:
             self.body.update(store=options.store, timeoutSeconds=options.timeout_seconds)
+            self.body.update(self._describe_remarks())
+        if options.later and not options.watch:
+            self.body["later"] = True
         # Some providers put a long signature after the id.
         self.body["callId"] = (call.call_id or number_in_task(self.tool, self.body["input"]) or self.id)[:200]
 
@@ -109,6 +114,14 @@ class Attempt:
             return {"formerly": {"tool": tool, "input": arguments}}
         return {} if tool == self.tool else {"formerly": {"tool": tool}}
 
+    def _describe_remarks(self) -> Fields:
+        remarks = self.options.remarks
+        if remarks is not None:
+            return {"remarks": True if remarks is True else list(remarks or ())}
+        if "key" in self.body or self.options.repeatable is True:
+            return {}
+        return {"remarks": True} if self.call.is_from_model or self.options.later else {}
+
     def _find_session(self) -> str:
         session = self.options.session
         if callable(session):
@@ -116,7 +129,7 @@ class Attempt:
         elif session is None:
             session = self.call.thread
         if not isinstance(session, (str, int, uuid.UUID)):
-            raise invalid("the tool has no session. Tell the user to pass the id of the conversation to govern.")
+            raise invalid("the tool has no session. Pass the id of the conversation to govern.", SetupError)
         return str(session)
 
     def find_key(self, arguments: Arguments) -> str | None:

@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import re
+import ssl
 import threading
 import time
 import urllib.error
@@ -16,15 +17,21 @@ import urllib.request
 from collections.abc import Callable
 from typing import Any
 
-from ._errors import AccessError, CallError, invalid
+from ._errors import AccessError, CallError, invalid, to_text
 from ._json import encode
+from ._older_servers import find_too_old
 from ._options import Options
+from ._warnings import warn_once
 
 Fields = dict[str, Any]
 
 RETRY_SECONDS = 0.5
 REMEDY = "start Mandate (mandate dev) or check MANDATE_URL"
 _MAX_RESULT_BYTES = 15 * 1024 * 1024
+_UNREACHABLE = (
+    "Not executed: the service that must permit this call does not answer. Tell the user that this cannot be done "
+    "right now, and to try again later. Do not try it in another way."
+)
 
 
 class Connection:
@@ -34,7 +41,8 @@ class Connection:
         self.url = (options.url or os.environ.get("MANDATE_URL", "")).strip().rstrip("/")
         self.agent_key = (options.agent_key or os.environ.get("MANDATE_AGENT_KEY", "")).strip()
         self.retry_seconds = options.retry_seconds
-        advice = "Tell the user to set it to the value from: mandate keys create NAME"
+        self.failure: BaseException | None = None
+        advice = "Set it to the value from: mandate keys create NAME"
         if not re.fullmatch(r"https?://[!-~]+", self.url, re.IGNORECASE):
             raise invalid(f"MANDATE_URL is not an HTTP address. {advice}", AccessError)
         if not re.fullmatch(r"[!-~]+", self.agent_key):
@@ -61,26 +69,41 @@ class Connection:
             if time.time() >= give_up_at or (cancelled and cancelled.is_set()):
                 if not path and "attempt" in body:
                     self._give_back(encode({**body, "unstarted": True}))
-                problem = "Not executed: Mandate, which must permit it, does not answer."
-                advice = f"Make the same call again later, or tell the user to {REMEDY}. Do not try it in another way."
-                raise CallError("unreachable", f"{problem} {advice}")
+                explanation = self.explain_failure()
+                warn_once(explanation)
+                cause = ConnectionError(explanation)
+                cause.__cause__ = self.failure
+                raise CallError("unreachable", _UNREACHABLE) from cause
             time.sleep(RETRY_SECONDS)
 
     def send(self, path: str, data: bytes, timeout: float) -> Fields | None:
         """Returns None if Mandate does not answer."""
         headers = {"Authorization": f"Bearer {self.agent_key}", "Content-Type": "application/json"}
         request = urllib.request.Request(f"{self.url}/api/calls{path}", data, headers)
-        with contextlib.suppress(OSError, http.client.HTTPException):
-            response: Any
-            try:
-                response = _get_opener().open(request, timeout=timeout)
-            except urllib.error.HTTPError as error:
-                response = error
-            with response:
-                code: Any = response.status
+        try:
+            with _open_request(request, timeout) as response:
+                code: int = response.status
                 if code < 500 and code not in (408, 429):
                     return _read_answer(code, response.read(), path)
+                self.failure = http.client.HTTPException(f"HTTP {code}")
+        except urllib.error.URLError as error:
+            self.failure = error.reason if isinstance(error.reason, BaseException) else error
+        except (OSError, http.client.HTTPException) as error:
+            self.failure = error
         return None
+
+    def explain_failure(self) -> str:
+        """Returns why the last request got no answer, for the developer."""
+        remedy = REMEDY
+        if isinstance(self.failure, ssl.SSLCertVerificationError):
+            remedy = "check the server's certificate, or set SSL_CERT_FILE to that of its authority"
+        elif isinstance(self.failure, ssl.SSLError):
+            remedy = "check whether MANDATE_URL must start with http or with https"
+        elif isinstance(self.failure, (TimeoutError, http.client.HTTPException)):
+            remedy = "check the server and its proxy (mandate status)"
+        # An address can hold a password.
+        address = re.sub(r"//[^/]*@", "//", self.url)
+        return f"Mandate does not answer at {address}: {to_text(self.failure)}. To fix it, {remedy}."
 
     def _give_back(self, data: bytes, delay: int = 1) -> None:
         """Reports that an attempt without an answer will never start. Retries for eight minutes in the background."""
@@ -105,30 +128,29 @@ def _get_opener() -> urllib.request.OpenerDirector:
     return urllib.request.build_opener(_NoRedirects)
 
 
+def _open_request(request: urllib.request.Request, timeout: float) -> Any:
+    """Returns the response, whatever its status."""
+    try:
+        return _get_opener().open(request, timeout=timeout)
+    except urllib.error.HTTPError as error:
+        return error
+
+
 def _read_answer(code: int, data: bytes, path: str) -> Fields:
     with contextlib.suppress(ValueError, LookupError, TypeError):
         body = json.loads(data)
-        if code == 200 and isinstance(body["status"], str) and ("id" in body or "message" in body):
+        if code == 200 and _is_answer(body, path):
             return body
         reason = str(body["error"]["message"])
-        option = _find_new_option(code, reason, path)
-        if option:
-            raise invalid(f"this Mandate is too old for {option}. Tell the user to upgrade it.")
+        if too_old := find_too_old(code, reason, path):
+            raise too_old
         if code != 404:
             raise invalid(reason, AccessError if code in (401, 403) else CallError)
-    raise invalid(f"the answer (HTTP {code}) is not Mandate's. Tell the user to check MANDATE_URL.", AccessError)
+    raise invalid(f"the answer (HTTP {code}) is not Mandate's. Check MANDATE_URL.", AccessError)
 
 
-def _find_new_option(code: int, reason: str, path: str) -> str | None:
-    """Returns the option that a server has refused because it does not know it."""
-    if code == 404 and path == "/watched":
-        return "the option watch"
-    if code == 404 and path.endswith("/withdraw"):
-        return "withdrawals"
-    if code != 400:
-        return None
-    if re.search(r"\b(alias|formerly): unknown field", reason):
-        return "a tool whose name or arguments differ from those of its function"
-    if re.search(r"\bcontext(Failed)?: unknown field", reason):
-        return "the option context"
-    return 'repeatable="ask"' if 'repeatable: must be true or false, given "ask"' in reason else None
+def _is_answer(body: Fields, path: str) -> bool:
+    """Tells an answer from the `{"status": "ok"}` of another service."""
+    if path.startswith("/due"):
+        return body["status"] in ("listed", "approved", "ended", "not_due", "released")
+    return isinstance(body["status"], str) and ("id" in body or "message" in body)

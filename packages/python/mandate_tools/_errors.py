@@ -20,7 +20,11 @@ class CallError(Exception):
         return self.message
 
 
-class AccessError(CallError):
+class SetupError(CallError):
+    """The program or its settings are wrong. The message is for the developer, so adapters keep it from the model."""
+
+
+class AccessError(SetupError):
     """The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call."""
 
 
@@ -30,6 +34,12 @@ class NothingHappened(Exception):
 
 def invalid(reason: str, kind: type[CallError] = CallError) -> CallError:
     return kind("invalid", reason if reason.startswith("Not executed") else f"Not executed: {reason}")
+
+
+def to_reason(error: BaseException) -> str:
+    """Returns why a request has failed, for the developer."""
+    is_unreachable = isinstance(error, CallError) and error.status == "unreachable"
+    return to_text(error.__cause__ if is_unreachable and error.__cause__ else error).removeprefix("Not executed: ")
 
 
 def to_text(error: object) -> str:

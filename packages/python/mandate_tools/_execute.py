@@ -10,10 +10,11 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from ._action_id import running_action
+from ._answers import DoneAnswer, RunAnswer
 from ._arguments import Arguments, copy_arguments
 from ._ask import Wait, withdraw
 from ._call import Attempt, Call, CallResult
-from ._connection import Fields, to_action_path
+from ._connection import to_action_path
 from ._errors import CallError, to_text
 from ._json import to_json
 from ._options import Options
@@ -81,25 +82,43 @@ class _Execution:
         except (KeyboardInterrupt, SystemExit):
             self._withdraw()
             raise
-        status, self.action_id = answer["status"], answer.get("id", "")
-        if status == "done" and "result" in answer:
-            self.result = from_stored(answer["result"], self.attempt.call.call_id)
-            if not answer["isReplay"]:
-                self.notes.append(f"This call was already executed at {answer['at']} and was not repeated.")
-        elif status == "unknown":
-            self.doubt = CallError(status, answer["message"], self.action_id, is_tool_error=True)
-        elif status != "run":
-            raise CallError(status, answer.get("message", "Not executed."), answer.get("id"), "error" in answer)
-        bad_edit = self._edit(answer["edits"]) if answer.get("edits") else None
-        if status != "run":
-            return False
+        self.action_id = answer.get("id", "")
+        if answer["status"] == "run":
+            self._accept_claim(answer)
+            return True
+        if answer["status"] == "done":
+            self._accept_result(answer)
+        elif answer["status"] == "unknown":
+            self.doubt = CallError("unknown", answer["message"], self.action_id, is_tool_error=True)
+        else:
+            message = answer.get("message", "Not executed.")
+            raise CallError(answer["status"], message, answer.get("id"), is_tool_error="error" in answer)
+        # The note and `look_up` need the arguments with which the equal call ran.
+        self._edit(answer.get("edits"))
+        return False
+
+    def _accept_claim(self, answer: RunAnswer) -> None:
+        """Raises if the tool must not start, although Mandate has permitted it."""
+        bad_edit = self._edit(answer.get("edits"))
         obstacle = self._find_obstacle(answer)
-        if obstacle or bad_edit:
-            # After an obstacle, the approval stays usable.
-            self._report(outcome="failed", error=obstacle or bad_edit, **({"unstarted": True} if obstacle else {}))
-            raise CallError("failed", f"Not executed: {obstacle or bad_edit}", self.action_id)
+        if obstacle:
+            # The approval stays usable.
+            self._report(outcome="failed", error=obstacle, unstarted=True)
+            raise CallError("failed", f"Not executed: {obstacle}", self.action_id)
+        if bad_edit:
+            self._report(outcome="failed", error=bad_edit)
+            raise CallError("failed", f"Not executed: {bad_edit}", self.action_id)
         self.is_reversible = answer.get("reversible", False)
-        return True
+
+    def _accept_result(self, answer: DoneAnswer) -> None:
+        if "result" not in answer:
+            sentences = [answer.get("message", "This call took effect."), answer.get("note")]
+            raise CallError("done", " ".join(filter(None, sentences)), self.action_id)
+        self.result = from_stored(answer["result"], self.attempt.call.call_id)
+        if not answer["isReplay"]:
+            self.notes.append(f"This call was already executed at {answer['at']} and was not repeated.")
+        if "note" in answer:
+            self.notes.append(answer["note"])
 
     async def begin_async(self) -> bool:
         beginning = start_thread(self.begin)
@@ -120,8 +139,10 @@ class _Execution:
                 await in_thread(self._withdraw)
             raise
 
-    def _edit(self, edits: Arguments) -> str | None:
+    def _edit(self, edits: Arguments | None) -> str | None:
         """Applies the approvers' edits, or returns why the tool must not get them."""
+        if not edits:
+            return None
         changes = json.dumps(edits, ensure_ascii=False)
         self.notes.append(f"An approver changed these arguments before the call ran: {changes}.")
         try:
@@ -135,7 +156,7 @@ class _Execution:
         advice = f"Make the call again with these arguments: {changes}."
         return f"an approver changed an argument on which the key depends. {advice}"
 
-    def _find_obstacle(self, answer: Fields) -> str | None:
+    def _find_obstacle(self, answer: RunAnswer) -> str | None:
         """Returns why a permitted call must not start."""
         if answer["startWithinMs"] <= 0:
             return "the permission arrived too late. Make the same call again."

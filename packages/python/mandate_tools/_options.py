@@ -30,12 +30,19 @@ class GovernOptions(TypedDict, total=False):
     """How long a call waits for a decision before the model reads "Not executed yet". Default: 300."""
     pause: bool | Callable[[dict[str, str]], Any] | None
     """Pauses the framework's run instead of waiting. For a plain function in LangGraph, pass `interrupt`."""
+    later: bool
+    """A call that must wait returns at once, and `run_approved` executes it after its approval."""
     withdraw_on_abort: bool
     """Withdraws the request if the call is cancelled or interrupted while it waits."""
     key: Callable[[dict[str, Any]], Any] | None
     """Identifies an action across sessions, from the arguments. It returns False if a call needs no key."""
     repeatable: bool | Literal["ask"]
     """Executes an equal call again. With "ask", a person decides."""
+    remarks: bool | Iterable[str] | None
+    """The arguments that only explain a call. A person decides about a repeat that differs only in these.
+
+    True means the usual ones, such as `reason`, and is the default where a model writes the calls.
+    """
     nothing_happened: Callable[[Any], bool] | type | tuple[type, ...] | None
     """The classes of errors after which the tool has certainly had no effect, or a test of an error."""
     look_up: Callable[[dict[str, Any], str], Any] | None
@@ -66,9 +73,11 @@ class Options:
     watch: bool = False
     wait_seconds: float = 300
     pause: Any = None
+    later: bool = False
     withdraw_on_abort: bool = False
     key: Callable[[dict[str, Any]], Any] | None = None
     repeatable: bool | str = False
+    remarks: bool | tuple[str, ...] | None = None
     nothing_happened: Any = None
     look_up: Callable[[dict[str, Any], str], Any] | None = None
     store: bool = True
@@ -96,9 +105,28 @@ def read_options(given: Mapping[str, Any]) -> Options:
     for name in given:
         if name not in names:
             raise TypeError(f"govern: the option {name} is unknown. The options: {', '.join(names)}.")
-    ignore = given.get("ignore")
-    ignored = None if ignore is None else (ignore,) if isinstance(ignore, str) else tuple(ignore)
-    return dataclasses.replace(Options(**given), watch=given.get("watch") is True, ignore=ignored)
+    if given.get("later") and given.get("pause"):
+        raise TypeError("govern: later and pause exclude each other. Use later for a chat, and pause for a job.")
+    return dataclasses.replace(
+        Options(**given),
+        watch=given.get("watch") is True,
+        ignore=_read_names("ignore", given.get("ignore")),
+        remarks=_read_remarks(given.get("remarks")),
+    )
+
+
+def _read_remarks(given: Any) -> bool | tuple[str, ...] | None:
+    return given if isinstance(given, bool) else _read_names("remarks", given)
+
+
+def _read_names(option: str, given: Any) -> tuple[str, ...] | None:
+    if given is None:
+        return None
+    is_list = isinstance(given, Iterable) and not isinstance(given, str)
+    names: tuple[Any, ...] = tuple(given) if is_list else (given,)
+    if not all(isinstance(each, str) for each in names):
+        raise TypeError(f'govern: the option {option} is {given!r}, and must be a list of names, such as ["reason"].')
+    return names
 
 
 def count_required(function: Callable[..., Any]) -> int:

@@ -24,8 +24,8 @@ def run_call(call: ModelCall, execute: Callable[[Arguments], Any], **options: Un
     """Runs a call under the rules. `execute` gets the judged arguments. Raises CallError if there is no result."""
     settings = read_options(options)
     if settings.watch:
-        return CallResult(watch_call(settings, lambda: Call(**vars(call)), lambda: execute(dict(call.input))))
-    return run_once(settings, Call(**vars(call)), execute)
+        return CallResult(watch_call(settings, lambda: _to_call(call), lambda: execute(dict(call.input))))
+    return run_once(settings, _to_call(call), execute)
 
 
 async def run_call_async(
@@ -34,9 +34,9 @@ async def run_call_async(
     """Does what `run_call` does, for a coroutine function. Cancelling it ends the wait."""
     settings = read_options(options)
     if settings.watch:
-        watching = watch_call_async(settings, lambda: Call(**vars(call)), lambda: execute(dict(call.input)))
+        watching = watch_call_async(settings, lambda: _to_call(call), lambda: execute(dict(call.input)))
         return CallResult(await watching)
-    return await run_once_async(settings, Call(**vars(call)), execute)
+    return await run_once_async(settings, _to_call(call), execute)
 
 
 def must_wait(call: ModelCall, **options: Unpack[GovernOptions]) -> bool:
@@ -44,13 +44,13 @@ def must_wait(call: ModelCall, **options: Unpack[GovernOptions]) -> bool:
     settings = read_options(options)
     # A refusal is reported when the call is run.
     with contextlib.suppress(CallError):
-        return not settings.watch and _is_waiting(Attempt(settings, Call(**vars(call))))
+        return not settings.watch and _is_waiting(Attempt(settings, _to_call(call)))
     return False
 
 
 async def must_wait_async(call: ModelCall, **options: Unpack[GovernOptions]) -> bool:
     """Does what `must_wait` does, without blocking the event loop."""
-    return await is_waiting_async(read_options(options), Call(**vars(call)))
+    return await is_waiting_async(read_options(options), _to_call(call))
 
 
 async def is_waiting_async(options: Options, call: Call) -> bool:
@@ -60,5 +60,9 @@ async def is_waiting_async(options: Options, call: Call) -> bool:
 
 
 def _is_waiting(attempt: Attempt) -> bool:
-    answer = ask_once(attempt)
-    return answer["status"] == "waiting" and not answer.get("isRunning")
+    answer, _ = ask_once(attempt)
+    return answer["status"] == "waiting" and answer["waitsFor"] != "call"
+
+
+def _to_call(call: ModelCall) -> Call:
+    return Call(**vars(call), is_from_model=True)

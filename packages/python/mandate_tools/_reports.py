@@ -7,7 +7,7 @@ import os
 import threading
 import time
 
-from ._connection import REMEDY, RETRY_SECONDS, Connection, Fields
+from ._connection import RETRY_SECONDS, Connection, Fields
 from ._context import LookUp
 from ._errors import to_text
 from ._json import encode
@@ -83,7 +83,7 @@ class _ReportQueue:
             # A longer patience than the default is meant for a slow server.
             seconds = connection.retry_seconds if connection.retry_seconds > 20 else _REPORT_SECONDS
             if connection.send("/watched", data, seconds) is None:
-                warn_unrecorded(f"Mandate does not answer. To fix it, {REMEDY}.")
+                warn_unrecorded(connection.explain_failure())
                 return False
         except Exception as error:
             warn_unrecorded(error)

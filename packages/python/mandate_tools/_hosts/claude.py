@@ -26,7 +26,9 @@ def adapt_claude(tool: Any, options: Options) -> Any:
     def describe(arguments: Arguments) -> Call:
         alias = getattr(tool.handler, "__name__", None)
         former = find_former_call(tool.handler, options, (arguments,), {})
-        return Call(tool.name, arguments, alias=alias, former=former, find_error=find_returned_error)
+        return Call(
+            tool.name, arguments, alias=alias, former=former, find_error=find_returned_error, is_from_model=True
+        )
 
     async def handler(arguments: Arguments) -> Any:
         if options.watch:

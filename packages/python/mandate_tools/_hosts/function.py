@@ -14,7 +14,8 @@ from .._errors import CallError
 from .._execute import run_once, run_once_async
 from .._options import Options
 from .._watch import watch_call, watch_call_async
-from .error_handling import has_own_handling
+from .artifact_pair import needs_pair
+from .own_handling import has_own_handling
 from .results import add_note, explain_refusal, find_own_error, find_returned_error
 
 
@@ -27,19 +28,20 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
     def bind(args: tuple[Any, ...], kwargs: Arguments) -> BoundCall:
         return BoundCall(function, options.ignore or (), args, kwargs)
 
-    def refuse(error: CallError, is_pair: bool) -> Any:
+    def refuse(error: CallError) -> Any:
         if options.raises:
             raise to_activity_error(error)
-        message, raised = error.message, find_own_error(error)
-        if error.is_tool_error and has_own_handling(function, raised):
-            if raised:
-                raise raised from raised.__cause__
-            message = explain_refusal(error)
-        return (message, None) if is_pair else message
+        raised = find_own_error(error)
+        quotes_error = error.is_tool_error and not has_own_handling(function, raised)
+        if raised and not quotes_error:
+            raise raised from raised.__cause__
+        message = error.message if quotes_error else explain_refusal(error)
+        return (message, None) if needs_pair(function) else message
 
-    def answer(finished: CallResult, is_pair: bool) -> Any:
-        result, note = finished.result, None if options.raises else finished.note
-        if is_pair and isinstance(result, (list, tuple)) and len(result) == 2:
+    def answer(finished: CallResult) -> Any:
+        result = finished.result
+        note = None if options.raises else finished.note
+        if isinstance(result, (list, tuple)) and len(result) == 2 and needs_pair(function):
             return add_note(result[0], note), result[1]
         return add_note(result, note)
 
@@ -47,21 +49,21 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
     def governed(*args: Any, **kwargs: Any) -> Any:
         if options.watch:
             return watch_call(options, lambda: bind(args, kwargs).call, lambda: function(*args, **kwargs))
-        bound, is_pair = bind(args, kwargs), _needs_pair(function)
+        bound = bind(args, kwargs)
         try:
-            return answer(run_once(options, bound.call, bound.execute), is_pair)
+            return answer(run_once(options, bound.call, bound.execute))
         except CallError as error:
-            return refuse(error, is_pair)
+            return refuse(error)
 
     @functools.wraps(function)
     async def governed_async(*args: Any, **kwargs: Any) -> Any:
         if options.watch:
             return await watch_call_async(options, lambda: bind(args, kwargs).call, lambda: function(*args, **kwargs))
-        bound, is_pair = bind(args, kwargs), _needs_pair(function)
+        bound = bind(args, kwargs)
         try:
-            return answer(await run_once_async(options, bound.call, bound.execute), is_pair)
+            return answer(await run_once_async(options, bound.call, bound.execute))
         except CallError as error:
-            return refuse(error, is_pair)
+            return refuse(error)
 
     adapted: Any = governed_async if is_async else governed
     adapted._is_governed = True
@@ -93,7 +95,10 @@ class BoundCall:
             else:
                 self.places[name] = self.bound.arguments
         arguments = {name: place[name] for name, place in self.places.items()}
-        self.call = Call(function.__name__, arguments, call_id, runtime, find_error=find_returned_error)
+        is_from_model = runtime is not None or call_id is not None
+        self.call = Call(
+            function.__name__, arguments, call_id, runtime, find_error=find_returned_error, is_from_model=is_from_model
+        )
 
     def execute(self, arguments: Arguments) -> Any:
         for name, value in arguments.items():
@@ -115,16 +120,3 @@ _RUN_CONTEXTS = {
 
 def is_run_context(value: object) -> bool:
     return any((kind.__module__.partition(".")[0], kind.__name__) in _RUN_CONTEXTS for kind in type(value).__mro__)
-
-
-def _needs_pair(function: Callable[..., Any]) -> bool:
-    """Returns whether the caller is this function's tool of LangChain, and expects content and an artifact."""
-    frame = inspect.currentframe()
-    for _ in range(8):
-        frame = frame and frame.f_back
-        if frame and frame.f_globals.get("__name__", "").startswith("langchain_core.tools"):
-            owner = frame.f_locals.get("self")
-            functions: list[Any] = [getattr(owner, each, None) for each in ("func", "coroutine")]
-            is_own = inspect.unwrap(function) in map(inspect.unwrap, functions)
-            return is_own and getattr(owner, "response_format", None) == "content_and_artifact"
-    return False

@@ -56,7 +56,7 @@ def to_host_call(name: str, first: Parsed, parse: Callable[[Arguments], Parsed],
         edited.parsed = parsed
         return edited
 
-    return Call(name, _to_input(first), edit=edit, to_json=_to_model_json, **more)
+    return Call(name, _to_input(first), edit=edit, to_json=_to_model_json, is_from_model=True, **more)
 
 
 def _to_input(parsed: Parsed) -> Arguments:

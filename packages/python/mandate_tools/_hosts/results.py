@@ -4,8 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._errors import CallError, NothingHappened, to_text
+from .._errors import CallError, NothingHappened, SetupError, to_reason, to_text
 from .._stored import is_output
+from .._warnings import warn_once
+
+_NOT_SET_UP = (
+    "Not executed: this tool is not set up correctly. Tell the user that this cannot be done right now. Do not try it "
+    "in another way."
+)
 
 
 def add_note(result: Any, note: str | None) -> Any:
@@ -61,6 +67,10 @@ def find_own_error(error: CallError) -> BaseException | None:
 
 def explain_refusal(error: CallError) -> str:
     """Returns the text for the model. It quotes no error of an earlier call, which the application may have hidden."""
+    if isinstance(error, SetupError):
+        # The person who talks to the model may be a customer, who cannot correct this.
+        warn_once(to_reason(error))
+        return _NOT_SET_UP
     if not error.is_tool_error or error.__cause__ is not None:
         return error.message
     if error.status != "unknown":

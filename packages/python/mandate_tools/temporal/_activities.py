@@ -16,6 +16,7 @@ from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
 from temporalio.worker import ActivityInboundInterceptor, ExecuteActivityInput, Interceptor
 
 from .._activity import HELD, is_final
+from .._answers import Answer, UnknownAnswer
 from .._arguments import Arguments
 from .._ask import ask_once, withdraw
 from .._call import Attempt
@@ -135,31 +136,32 @@ class _PatientConnection(Connection):
         return super().send(path, data, timeout + _ANSWER_SECONDS)
 
 
-async def _ask(call: ActivityCall) -> tuple[Attempt, Fields]:
+async def _ask(call: ActivityCall) -> tuple[Attempt, Answer, BaseException | None]:
     """Tries once, so that an outage holds no slot."""
     attempt = Attempt(dataclasses.replace(call.options, retry_seconds=0), call.call, asyncio.get_running_loop())
     attempt.connection = _PatientConnection(attempt.options)
-    return attempt, await in_thread(ask_once, attempt)
+    answer, cause = await in_thread(ask_once, attempt)
+    return attempt, answer, cause
 
 
 async def _poll_request(call: ActivityCall) -> None:
     """Fails, and so is retried, until the activity can run or has been refused. It claims nothing."""
     try:
-        attempt, answer = await _ask(call)
+        attempt, answer, cause = await _ask(call)
     except Exception as error:
         if isinstance(error, AccessError) or getattr(error, "status", None) == "unreachable":
             raise _keep_waiting(str(error)) from None
         # The activity itself reports any other error.
         return
-    status, cause = answer["status"], answer["cause"]
-    if status == "unknown" and await _finds_effect(call, attempt.arguments, answer):
+    status = answer["status"]
+    if answer["status"] == "unknown" and await _finds_effect(call, attempt.arguments, answer):
         return
     lacks_facts = status == "failed" and cause is not None and not call.options.had_no_effect(cause)
     if status in HELD or lacks_facts:
         raise _keep_waiting(answer.get("message", ""))
 
 
-async def _finds_effect(call: ActivityCall, arguments: Arguments, answer: Fields) -> bool:
+async def _finds_effect(call: ActivityCall, arguments: Arguments, answer: UnknownAnswer) -> bool:
     # A search that fails has found nothing.
     with contextlib.suppress(Exception):
         if call.options.look_up:
@@ -174,6 +176,6 @@ def _keep_waiting(message: str) -> ApplicationError:
 
 async def _withdraw_request(call: ActivityCall) -> None:
     # Stricter rules may have replaced the first request by one with another id.
-    attempt, answer = await _ask(call)
-    if answer["status"] in ("waiting", "ready"):
+    attempt, answer, _ = await _ask(call)
+    if answer["status"] == "waiting" or answer["status"] == "ready":
         await in_thread(withdraw, call.options, answer["id"], attempt.body["session"], "The workflow was cancelled.")

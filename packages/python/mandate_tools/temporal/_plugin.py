@@ -118,7 +118,7 @@ def _require_access(options: PluginOptions) -> None:
     try:
         Connection(options.shared)
     except AccessError as error:
-        reason = error.message.removeprefix("Not executed: ").replace("Tell the user to set", "Set")
+        reason = error.message.removeprefix("Not executed: ")
         raise TypeError(f"MandatePlugin: {reason}") from None
 
 

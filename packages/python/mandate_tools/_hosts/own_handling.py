@@ -1,4 +1,9 @@
-"""Finds out whether the application handles the errors of a decorated function itself."""
+"""Finds out whether the application handles the errors of a decorated function itself, by searching the heap.
+
+Version 0.3.0 promised that a decorated function returns its error as a text, unless its tool has a handler, which may
+hide the error from the model. The decorator runs before that tool exists, and a framework runs a plain `def` in
+another thread, so nothing leads from the function to the tool. A tool that is passed to `govern` needs none of this.
+"""
 
 from __future__ import annotations
 
@@ -12,8 +17,7 @@ from typing import Any
 def has_own_handling(function: Callable[..., Any], error: BaseException | None) -> bool:
     """Returns whether the function's tool has a `failure_error_function`, or a `handle_tool_error` for this error.
 
-    A framework runs a plain `def` in another thread, where nothing refers to the tool. So this searches all objects,
-    which takes too long for anything but an error.
+    The search takes too long for anything but an error.
     """
     openai_tool = getattr(sys.modules.get("agents"), "FunctionTool", None)
     langchain = sys.modules.get("langchain_core.tools.base")
