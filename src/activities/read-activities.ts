@@ -9,7 +9,7 @@ import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from '../agent-runtime/view-agent-session.ts';
-import { readShownFacts } from './approval/shown-facts.ts';
+import { readCurrentContext, readShownFacts } from './approval/shown-facts.ts';
 import { readActivity, readReview } from './review/read-review.ts';
 import { createRunEventPoller } from './run/event-reader.ts';
 
@@ -45,9 +45,10 @@ export function createReadActivities({
       const item = question && toInboxItem(state, question);
       const review = item && (await readReview(item, store));
       const facts = item && (await readShownFacts(state, store));
+      const context = item && (await readCurrentContext(item, state, store));
       return {
         workflowId,
-        ...(item && { item: { ...item, ...omitUndefined({ undelivered, review, facts }) } }),
+        ...(item && { item: { ...item, ...omitUndefined({ undelivered, review, facts, context }) } }),
         ...(draft === undefined ? {} : { outcome: toDispatchOutcome(draft, question !== undefined) }),
       };
     },

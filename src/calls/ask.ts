@@ -5,6 +5,7 @@ import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toCallState, type Call } from './call.ts';
 import { changeCall, type Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
+import { listFactRecords } from './log.ts';
 import { findBudget, type Ruling } from './ruling.ts';
 import { notifyWorkflow } from './workflow.ts';
 
@@ -19,10 +20,10 @@ interface Asking {
 
 /** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */
 export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): Promise<Changed> {
-  return notifyWorkflow(
-    deps.client,
-    await changeCall(asking.action, deps.store, (draft) => reopen(draft, call, asking)),
-  );
+  const { action, ruling } = asking;
+  const facts = listFactRecords(action.state.requestId, call, ruling);
+  const reopened = await changeCall(action, deps.store, (draft) => reopen(draft, call, asking), facts);
+  return notifyWorkflow(deps.client, reopened);
 }
 
 export function reopen(draft: DraftLifecycle, call: Call, asking: Asking): Partial<CallState> {

@@ -11,6 +11,7 @@ import { listApproverSets, type LineApprovers, type LineTerms } from '../judge/t
 import { uniteSets } from '../policy/approval/sets.ts';
 import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
+import { digestGist, findComparedRemarks } from '../policy/call/remarks.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
 import { citeRuling, type Ruling } from './ruling.ts';
 
@@ -25,6 +26,8 @@ export interface Entrance {
   isSessionApproval?(request: CallRequest): boolean;
   /** Set if people can approve the tool, with any arguments, for the rest of the session. */
   readonly offersSession?: true;
+  /** Set if calls can have `later` and `remarks`. */
+  readonly offersLater?: true;
   /** Set if a call id can be that of an earlier call. */
   readonly mayReuseId?: true;
   /** Set if a call that meets an unknown outcome waits for its settlement, as it would for an approval. */
@@ -69,6 +72,9 @@ export interface Call {
   readonly question: CallQuestion;
 }
 
+// A call with `later` keeps no process waiting, so its request can outlast a weekend and a holiday.
+const LATER_TIMEOUT_SECONDS = 7 * 86_400;
+
 /** `approvers` decide if neither the entrance nor the rules name approvers. */
 export function createCall(
   { agent, given, entrance, connection }: Pick<Call, 'agent' | 'given' | 'entrance' | 'connection'>,
@@ -95,6 +101,7 @@ export function createCall(
       run: codingAgentSessionLedgerRun(sessionId),
       irreversible: false,
       ...(approvers.length > 0 && { approvers }),
+      ...(given.later === true && { timeoutSeconds: LATER_TIMEOUT_SECONDS }),
       ...question,
       context: { agent, session: sessionId, ...question?.context },
     },
@@ -155,13 +162,20 @@ export function digestContext({ given: { context } }: Call): string | undefined 
   return context && digestOf(context);
 }
 
+function describeGist({ given, sessionId }: Call): Pick<CallState, 'remarks' | 'gist'> {
+  const remarks = findComparedRemarks(given);
+  return remarks === undefined ? {} : { remarks, gist: digestGist(sessionId, given.tool, given.input, remarks) };
+}
+
 /** Returns what an action stores of a call and its ruling. */
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
   const { concern, rules, followsApplied, doneAt, offersSession } = ruling;
   const serverTool = rules === undefined ? undefined : ruling.serverTool;
   const judged = { concern, rules, serverTool, followsApplied, doneAt, offersSession };
-  const ruled = { ...citeRuling(ruling), ...judged, contextDigest: digestContext(call) };
+  const { repeatConcern, note, warning, shownFacts } = ruling;
+  const compared = omitUndefined({ ...describeGist(call), repeatConcern, note, warning, shownFacts });
+  const ruled = { ...citeRuling(ruling), ...judged, ...compared, contextDigest: digestContext(call) };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };
 }
 

@@ -60,15 +60,23 @@ async function saveClaim(
   const claim = toClaimRequest(timed, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
   const { rule, line, lines, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
+  const mayHavePoller =
+    call.entrance.offersLater === true && (unsaved === undefined || draft.call.replaces !== undefined);
   // `CallState` explains these fields.
   const claimed = {
     contextDigest: digestContext(call),
     editedIdentity: identifyEdited(call, draft),
     isSole: (isIdentifiedByArguments(call) && given.repeatable === false) || undefined,
+    isClaimedByRepeat: (mayHavePoller && given.dueId === undefined) || undefined,
     isReversible: ruling.isIrreversible === false || undefined,
   };
   const claiming = deps.store.requests.claimRequestEffect(
-    { ...caller, version: action.version, byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs) },
+    {
+      ...caller,
+      version: action.version,
+      byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs),
+      seenGists: ruling.seenGists,
+    },
     claim,
     { ...deps.limits, attestations: [], mandate: draft.mandate, charges },
     (_, result) => {

@@ -4,7 +4,7 @@ import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { deriveCallId, findChanges } from '../policy/call/call-request.ts';
-import type { CallQuestion } from '../policy/call/call-state.ts';
+import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
@@ -29,24 +29,29 @@ const USABLE_SECONDS = 86_400;
  */
 export async function createAction(
   given: Call,
-  { latest, sessionApproval, ruling, edits, isSavedLater }: Extract<CallStep, { do: 'create' }>,
+  { latest, sessionApproval, ruling, edits, replaces, isSavedLater }: Extract<CallStep, { do: 'create' }>,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
   if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
   const before = latest?.state;
   const call = edits === undefined ? given : withEdits(given, edits);
   for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
-    const action = buildAction(call, ruling, repetition, { before, sessionApproval });
+    const action = buildAction(call, ruling, { repetition, replaces }, { before, sessionApproval });
     const inserted = isSavedLater ? action : await insertAction(action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
   }
 }
 
-function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Predecessors): Required<StoredCall> {
-  const id = deriveCallId(call.identity, repetition);
+function buildAction(
+  call: Call,
+  ruling: Ruling,
+  place: Pick<CallState, 'repetition' | 'replaces'>,
+  earlier: Predecessors,
+): Required<StoredCall> {
+  const id = deriveCallId(call.identity, place.repetition);
   const nowMs = Date.now();
-  const state = { ...toCallState(call, ruling), repetition, edits: findChanges(call.given.input, call.action.payload) };
+  const state = { ...toCallState(call, ruling), ...place, edits: findChanges(call.given.input, call.action.payload) };
   const created = createDraft(toDispatch(id, call, state.question), nowMs);
   const draft = { ...created, call: state };
   const request = inherit(
@@ -82,6 +87,8 @@ async function insertAction(
 
 function toDispatch(draftId: string, { agent, action, sessionId, given }: Call, question: CallQuestion): DispatchInput {
   const { run = codingAgentSessionLedgerRun(sessionId), stage, timeoutSeconds = APPROVAL_TIMEOUT_SECONDS } = question;
+  const openSeconds = Number(timeoutSeconds);
+  const usableSeconds = given.later === true ? Math.max(openSeconds, USABLE_SECONDS) : USABLE_SECONDS;
   return {
     draftId,
     action,
@@ -91,7 +98,7 @@ function toDispatch(draftId: string, { agent, action, sessionId, given }: Call, 
     declared: [],
     approval: 'none',
     ...omitUndefined({ stage }),
-    ttlSeconds: Number(timeoutSeconds) + USABLE_SECONDS,
+    ttlSeconds: openSeconds + usableSeconds,
     timeoutSeconds: given.timeoutSeconds,
   };
 }

@@ -7,6 +7,7 @@ import { explainToolDenial } from '../judge/tool-rules.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { NO_CONTEXT } from '../policy/call/answer.ts';
 import { deriveCallId, findEdits, identifyCall, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
+import type { CallState } from '../policy/call/call-state.ts';
 import { STATUS_MARKS } from '../policy/call/call-status.ts';
 import type { Obstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -70,7 +71,7 @@ export async function endAction(action: StoredCall, { why, reason }: Obstacle, d
 
 /** Withdraws an open action that a rule now denies. */
 export function withdrawAction(action: StoredCall, { rule, because }: Denial, deps: CallDeps): Promise<Changed> {
-  return withdrawRequest(action, `Rule ${rule} now denies this call: ${because}`, deps);
+  return withdrawRequest(action, `Rule ${rule} now denies this call: ${because}`, deps, STATUS_MARKS.denied);
 }
 
 /** Withdraws an open action. An equal call is then judged anew, and may ask again in a new request. */
@@ -78,9 +79,10 @@ export async function withdrawRequest(
   action: StoredCall,
   reason: string,
   { client, store }: CallDeps,
+  marks: Pick<CallState, 'isWithdrawn' | 'isDenied'> = STATUS_MARKS.withdrawn,
 ): Promise<Changed> {
   const changes = createEmptyChanges();
   const ended = cancelUnstartedParts(action.state, reason, changes, Date.now()) as CallRequest;
-  const draft = { ...ended.draft, call: { ...ended.draft.call, ...STATUS_MARKS.withdrawn } };
+  const draft = { ...ended.draft, call: { ...ended.draft.call, ...marks } };
   return notifyWorkflow(client, await saveUpdate(action, store, { state: { ...ended, draft }, changes }));
 }

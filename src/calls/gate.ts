@@ -14,6 +14,7 @@ import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
+import { addAdvice } from './advice.ts';
 import { answerCall, blockCall } from './answer.ts';
 import { passToPeople } from './ask.ts';
 import { createCall, type Call, type CallerLink, type Entrance } from './call.ts';
@@ -21,10 +22,12 @@ import type { Changed } from './change.ts';
 import { claimCall, repeatClaim } from './claim.ts';
 import { createAction } from './create.ts';
 import type { CallDeps } from './deps.ts';
+import { createDueCalls, type DueCalls } from './due.ts';
 import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawRequest } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
+import { followAction, matchDueCall, recordForPollers } from './later.ts';
 import { nextCallStep, type CallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
 import { createRecheck } from './recheck.ts';
@@ -43,6 +46,7 @@ export interface Calls {
    */
   govern(agent: string, call: ToolCall, connection?: CallerLink, entrance?: Entrance): Promise<CallAnswer>;
   report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
+  readonly due: DueCalls;
   /** Marks the outcome of a running call as unknown, if the attempt with the digest `holder` has its claim. */
   markAbandoned(agent: string, claim: { readonly id: string; readonly holder: string }, error: string): Promise<void>;
   /** Records what would have become of a call that an agent has executed without asking. */
@@ -88,8 +92,15 @@ export function createCalls(deps: CallDeps): Calls {
           },
           listDefaultApprovers(deps),
         );
-      return passGate(former ? await chooseForm(toCall(given), toCall(former), deps) : toCall(given), deps);
+      const call = await findForm(toCall(given), former && toCall(former), deps);
+      if ('status' in call) return call;
+      const { step, answer } = await passGate(call, deps);
+      if (call.entrance.offersLater !== true) return answer;
+      if (step !== undefined) await recordForPollers(call, given, { step, answer }, deps);
+      return addAdvice(call, answer, deps.store);
     },
+
+    due: createDueCalls(deps.store),
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
 
@@ -130,9 +141,16 @@ export function createCalls(deps: CallDeps): Calls {
   };
 }
 
-async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
+/** Returns the form in which a call passes the gate, or the refusal of a poller's call that is not the due one. */
+async function findForm(current: Call, former: Call | undefined, deps: CallDeps): Promise<Call | CallAnswer> {
+  if (current.given.dueId !== undefined) return matchDueCall(current, former, deps.store);
+  return former === undefined ? current : chooseForm(current, former, deps);
+}
+
+/** Returns the answer to a call, and the step that has given it. */
+async function passGate(call: Call, deps: CallDeps): Promise<{ answer: CallAnswer; step?: CallStep }> {
   const tooLarge = validateActionSize(call.action);
-  if (tooLarge !== undefined) return { status: 'denied', message: `Not executed. ${tooLarge}` };
+  if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not executed. ${tooLarge}` } };
   const wait = new Wait(call, deps);
   try {
     for (let progress = START; ;) {
@@ -141,7 +159,7 @@ async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
       if (step.do !== 'wait' && 'ruling' in step && step.ruling.source !== undefined)
         await storeProjectRules(step.ruling.source, deps.store);
       const result = await takeStep(step, call, wait, deps);
-      if (result !== 'changed' && 'status' in result) return result;
+      if (result !== 'changed' && 'status' in result) return { answer: result, step };
       progress = remember(progress, step, result);
     }
   } finally {
@@ -169,6 +187,8 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
       return withdrawRequest(step.action, step.reason, deps);
     case 'wait':
       return wait.forChange(step.action, step.ruling);
+    case 'follow':
+      return followAction(step, deps);
     case 'end':
       return endAction(step.action, step.obstacle, deps);
     case 'ask':

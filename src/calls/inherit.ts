@@ -38,7 +38,7 @@ export function inherit(created: CallRequest, { before, sessionApproval }: Prede
   // The new action is neither claimed nor ended.
   const { holder: _holder, repeats: _repeats, unanswered: _unanswered, ...unclaimed } = asked;
   const { isWithdrawn: _withdrawn, isInterrupted: _interrupted, editedIdentity: _edited, ...terms } = unclaimed;
-  const { repetition, callId } = created.draft.call;
+  const { repetition, callId, replaces } = created.draft.call;
   return {
     ...created,
     question: { ...question, approvedIn: question.approvedIn ?? approved.requestId },
@@ -50,7 +50,7 @@ export function inherit(created: CallRequest, { before, sessionApproval }: Prede
       status: 'approved',
       expiresAtMs,
       digests,
-      call: { ...terms, repetition, callId },
+      call: { ...terms, repetition, callId, replaces },
     },
   };
 }

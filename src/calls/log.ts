@@ -23,8 +23,9 @@ export function listCreationRecords(requestId: string, call: Call, ruling: Rulin
 }
 
 /** Returns the record of a call's facts, if it has any. */
-export function listFactRecords(requestId: string, { given: { context } }: Call, { facts = [] }: Ruling): CallRecord[] {
+export function listFactRecords(requestId: string, { given: { context } }: Call, ruling: Ruling): CallRecord[] {
   if (context === undefined) return [];
+  const { facts = [], changedFacts: changes } = ruling;
   const read = facts.flatMap((path) => (path.length === 0 ? Object.keys(context) : [path.join('.')]));
-  return [{ facts: { requestId, time: new Date().toISOString(), context, read: [...new Set(read)] } }];
+  return [{ facts: { requestId, time: new Date().toISOString(), context, read: [...new Set(read)], changes } }];
 }

@@ -4,7 +4,7 @@ import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { permitsAnyEdit } from '../judge/terms.ts';
-import { describeConflict } from '../policy/call/answer.ts';
+import { describeConflict, describeWait, NOT_DUE } from '../policy/call/answer.ts';
 import {
   deriveCallId,
   digestAsRequested,
@@ -14,8 +14,9 @@ import {
   isUnclaimed,
   type CallRequest,
 } from '../policy/call/call-request.ts';
-import { getCallStatus } from '../policy/call/call-status.ts';
+import { getCallStatus, isReplaceable } from '../policy/call/call-status.ts';
 import { isSameEdit } from '../policy/call/executed-arguments.ts';
+import type { LaterCall } from '../policy/call/later-call.ts';
 import { asksEnough, formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
@@ -43,6 +44,10 @@ export interface Situation {
   readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
   readonly sameArguments?: StoredCall | undefined;
+  /** Set for the call of a poller. `gone`: it has ended without its action, or its outcome is delivered. */
+  readonly due?: LaterCall | 'gone' | undefined;
+  /** The action of `due`, if a new one must replace it. */
+  readonly replaced?: StoredCall | undefined;
   /** Set if the action belongs to another session, unless the call's facts are missing. */
   readonly access?: Access | undefined;
   /**
@@ -79,6 +84,7 @@ export type CallStep =
       readonly sessionApproval: CallRequest | undefined;
       readonly ruling: Ruling;
       readonly edits: JsonObject | undefined;
+      readonly replaces: string | undefined;
       /** Set if the transaction of the claim saves the new action too, which spares an allowed call a second one. */
       readonly isSavedLater: boolean;
     }
@@ -90,6 +96,7 @@ export type CallStep =
       readonly terms: string;
       readonly edits?: JsonObject | undefined;
     }
+  | { readonly do: 'follow'; readonly action: StoredCall; readonly due: LaterCall }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
   | {
       readonly do: 'ask';
@@ -103,21 +110,26 @@ export type CallStep =
   // The steps after a claim. `block` keeps the call from running until a person settles the action's unknown outcome.
   | { readonly do: 'repeat claim' | 'mark overdue' | 'answer outcome' | 'block'; readonly action: StoredCall };
 
-// Two causes of a withdrawal that are no change of approvers.
+// The causes of a withdrawal that are no change of approvers.
 const IRREVERSIBLE = 'irreversible';
 const APPROVED_FOR_SESSION = 'approved for the session';
+const CHANGED_FACTS = 'changed facts';
+const OVERTAKEN = 'overtaken';
 
 const NEW_TERMS = 'The rules now have other terms for this call, so a new request replaces this one.';
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
 export function nextCallStep(call: Call, situation: Situation, nowMs: number): CallStep {
-  const { progress, stop, action, ruling, approval } = situation;
+  const { progress, stop, action, ruling, approval, due } = situation;
+  if (due === 'gone') return { do: 'answer', answer: NOT_DUE };
   if (stop !== undefined && (action === undefined || isUnclaimed(action.state)))
     return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
   const barred = action && checkAccess(call, action.state, situation.access);
   if (barred !== undefined) return barred;
   if (action !== undefined && isConflict(action.state, call))
     return { do: 'answer', answer: describeConflict(action.state, situation.access?.mayReadArguments ?? true) };
+  if (due !== undefined && action !== undefined && action.state.requestId !== due.actionId)
+    return { do: 'follow', action, due };
   if (call.given.contextFailed === true && (action === undefined || isUnclaimed(action.state)))
     return { do: 'refuse without facts' };
   if (situation.isStale === true) return toLookUp(call, situation, nowMs);
@@ -126,7 +138,7 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
     return { do: 'deny', action: situation.access === undefined ? action : undefined, ruling };
   const refusal = situation.watched && refuseAfterWatched(call, situation.watched);
   if (refusal !== undefined) return { do: 'answer', answer: refusal };
-  if (action === undefined) return toCreation(call, situation, ruling as Ruling);
+  if (action === undefined) return toCreation(call, situation, ruling as Ruling, nowMs);
   if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
 
   const terms = findNewTerms(call, action.state, ruling);
@@ -134,6 +146,8 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (terms !== undefined && (approval !== undefined || terms !== progress.replaced?.terms))
     return { do: 'withdraw', action, reason: NEW_TERMS, terms, edits: findCarriedEdits(call, action.state, terms) };
   if (approval?.lapse !== undefined) return { do: 'withdraw', action, reason: approval.lapse, terms: '' };
+  const renewal = findRenewal(call, action.state, { ...situation, ruling });
+  if (renewal !== undefined) return { do: 'withdraw', action, ...renewal, edits: findEdits(action.state.draft) };
   if (approval === undefined || isDeferred(action.state, progress, nowMs)) return { do: 'wait', action, ruling };
 
   const obstacle = findObstacle(approval.claim, nowMs);
@@ -145,13 +159,13 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (approval.restore?.why === 'not_covered') return { do: 'ask', action, ruling, reason: approval.restore.reason };
   if (approval.exceeded !== undefined) return { do: 'ask', action, ruling, exceeded: approval.exceeded };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
-  if (approval.isPaused === true) return toPaused(action.state);
+  if (approval.isPaused === true) return toPaused(call, action.state);
   return toReady(action.state.requestId, findEdits(action.state.draft));
 }
 
-function toPaused({ requestId: id, draft }: CallRequest): CallStep {
-  const message = `Not executed yet: ${draft.deferred?.reason ?? 'the agent is paused.'}`;
-  return { do: 'answer', answer: { status: 'waiting', id, message, ...omitUndefined({ edits: findEdits(draft) }) } };
+function toPaused({ callId, given }: Call, request: CallRequest): CallStep {
+  const cause = request.draft.deferred?.reason ?? 'the agent is paused.';
+  return { do: 'answer', answer: describeWait(request, { callId, isLater: given.later }, 'limit', cause) };
 }
 
 /** Returns the step of a call that must not learn of another session's action, or not yet. It leaves the action alone. */
@@ -183,9 +197,10 @@ function toReady(id: string, edits: JsonObject | undefined): CallStep {
 }
 
 function toCreation(
-  { attemptDigest }: Call,
-  { progress, latest, sessionApproval }: Situation,
+  { attemptDigest, given }: Call,
+  { progress, latest, sessionApproval, replaced }: Situation,
   ruling: Ruling,
+  nowMs: number,
 ): CallStep {
   // An action that inherits edits must outlast this request, because its caller has to look up their facts. One that
   // inherits an approval must be stored before its claim, so that an approver who takes that back finds it.
@@ -199,9 +214,34 @@ function toCreation(
     sessionApproval,
     ruling,
     edits: progress.replaced?.edits,
+    replaces: (replaced ?? findReplaced(given, latest, nowMs))?.state.requestId,
     isSavedLater:
       ruling.verdict === 'allow' && attemptDigest !== undefined && progress.stage !== 'unsaved' && !mayInherit,
   };
+}
+
+/** Returns the latest action if a new one continues its call. Under a key, it may have had other arguments. */
+function findReplaced({ input }: Call['given'], latest: StoredCall | undefined, nowMs: number): StoredCall | undefined {
+  if (latest === undefined || !isReplaceable(latest.state, nowMs)) return undefined;
+  const { draft } = latest.state;
+  return draft.digests.includes(digestAsRequested(draft, input)) ? latest : undefined;
+}
+
+/** Returns why a new request must replace this one, if its approvers have not seen what the call would do now. */
+function findRenewal(
+  { attemptDigest }: Call,
+  { draft, question }: CallRequest,
+  { ruling, progress, access }: Situation & { readonly ruling: Ruling },
+): { readonly reason: string; readonly terms: string } | undefined {
+  if (ruling.isOvertaken === true)
+    return { reason: 'A reworded call has started since the approval, so a new request asks again.', terms: OVERTAKEN };
+  if (ruling.changedFacts === undefined) return undefined;
+  const renewal = { reason: 'The facts of this call have changed, so a new request asks again.', terms: CHANGED_FACTS };
+  // An action that no person has approved goes to people as it is.
+  if (draft.status === 'approved') return question === undefined ? undefined : renewal;
+  // A poll may repeat old facts, and another session has other facts. Either would replace requests without end.
+  const isFresh = attemptDigest !== undefined && access === undefined;
+  return isFresh && progress.replaced?.terms !== CHANGED_FACTS ? renewal : undefined;
 }
 
 function nextStepAfterClaim({ attemptDigest }: Call, action: StoredCall, nowMs: number): CallStep {

@@ -47,6 +47,10 @@ export async function reportOutcome(
     await giveBack(id, () => true, deps);
     return { status: 'recorded', id };
   }
+  if (isHolder && call.isClaimedByRepeat) {
+    const session = call.sessionId.slice(`${agent}/`.length);
+    await deps.store.laterCalls.markRead(id, session, outcome === 'unknown');
+  }
   if (outcome === 'unknown') {
     if (status === 'executing') await markUnknown(state, error ?? 'The agent does not know the outcome.', deps);
     return { status: 'recorded', id };
@@ -114,10 +118,11 @@ export async function readCallAnswer(
   callId: string,
   { store }: OutcomeDeps,
 ): Promise<CallAnswer> {
-  const { result, resultDigest } = state.draft.receipt ?? {};
-  return describeCall(
-    state,
-    callId,
-    resultDigest === undefined ? result : await store.toolCalls.getResult(state.requestId),
-  );
+  return describeCall(state, { callId }, await readResult(state, store));
+}
+
+/** Returns the result of an action's tool, if it is stored. */
+export async function readResult({ requestId, draft }: CallRequest, { toolCalls }: Store): Promise<Json | undefined> {
+  const { result, resultDigest } = draft.receipt ?? {};
+  return resultDigest === undefined ? result : toolCalls.getResult(requestId);
 }

@@ -1,4 +1,5 @@
 import type { Action } from '../contract/action.ts';
+import type { FactChange } from '../contract/approval/request.ts';
 import type { ServerTool } from '../contract/mcp.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { findBudgetProject } from '../judge/budget-project.ts';
@@ -11,6 +12,7 @@ import type { ToolJudgement } from '../judge/tool-rules.ts';
 import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 import { isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
+import type { SeenGists } from '../store/call/gists.ts';
 
 type Citation = Pick<CallState, 'rule' | 'line' | 'lines' | 'rulesVersion' | 'because'>;
 
@@ -29,6 +31,10 @@ export interface Ruling extends Pick<
   | 'lines'
   | 'because'
   | 'concern'
+  | 'repeatConcern'
+  | 'note'
+  | 'warning'
+  | 'shownFacts'
   | 'rules'
   | 'serverTool'
   | 'followsApplied'
@@ -56,6 +62,12 @@ export interface Ruling extends Pick<
   readonly lineText?: string | undefined;
   /** The facts that the lines of the tool read. */
   readonly facts?: readonly FactPath[];
+  /** Set if facts have changed on which an approval rests, or would rest. */
+  readonly changedFacts?: readonly FactChange[];
+  /** Set if a possible repeat has started since people approved the call. */
+  readonly isOvertaken?: boolean;
+  /** Set if reworded calls are compared. The claim checks that no other one has started since. */
+  readonly seenGists?: SeenGists;
 }
 
 /** Converts a judgement by the rules of a source. A call that no line matches asks. */

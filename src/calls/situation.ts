@@ -7,12 +7,14 @@ import {
   isUnclaimed,
   type CallRequest,
 } from '../policy/call/call-request.ts';
+import { isReplaceable } from '../policy/call/call-status.ts';
 import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
 import { preventsRepetition, isSameEdit, listExecutions } from '../policy/call/executed-arguments.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { isIdentifiedByArguments, identifyEdited, type Call } from './call.ts';
+import { addConcerns } from './concerns.ts';
 import type { CallDeps } from './deps.ts';
 import { explainLapse } from './lapsed-approval.ts';
 import type { Situation } from './next.ts';
@@ -20,15 +22,16 @@ import { isFromOtherSession, judgeAccess } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
 import { applyToolApproval, findSessionApproval } from './session-approval.ts';
-import { describeWatchedRun, findWatchedRun } from './watched-key.ts';
+import { findWatchedRun } from './watched-key.ts';
 
-type Found = Pick<Situation, 'stop' | 'action' | 'latest' | 'sessionApproval' | 'sameArguments'>;
+type Found = Pick<Situation, 'stop' | 'action' | 'latest' | 'sessionApproval' | 'sameArguments' | 'due' | 'replaced'>;
 
 /** Reads everything that the next step of a call depends on. Changes nothing. */
 export async function readSituation(call: Call, progress: Progress, deps: CallDeps): Promise<Situation> {
   const { store } = deps;
   const found: Found = progress.written ? { action: progress.written } : await findAction(call, progress, deps);
   const { action } = found;
+  if (found.due === 'gone') return { progress, ...found };
   const isOthers = action !== undefined && isFromOtherSession(call, action.state);
   const hasFailed = call.given.contextFailed === true;
   const access = isOthers && !hasFailed ? await judgeAccess(call, action.state) : undefined;
@@ -71,26 +74,12 @@ function isContextStale({ given, attemptDigest }: Call, { action, progress }: Si
 }
 
 async function judge(call: Call, situation: Situation, deps: CallDeps): Promise<Ruling> {
-  const { action, progress, watched } = situation;
+  const { action, progress } = situation;
   const input =
     action === undefined ? { ...call.given.input, ...progress.replaced?.edits } : getArguments(action.state.draft);
   const judged = await call.entrance.judge(input);
-  const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
-  const concern = `An equal call was already executed at ${doneAt}. An approval executes it again.`;
-  const first = watched === undefined ? judged : { ...judged, concern: describeWatchedRun(watched) };
-  const ruling = doneAt === undefined ? first : { ...judged, doneAt, concern };
+  const ruling = await addConcerns(call, input, { judged, situation }, deps);
   return applyToolApproval(call, raiseRuling(ruling, call.action, deps.approvalRules), deps);
-}
-
-/** Returns when an equal call was last executed. Each action passes this on to the next one. */
-function findExecution({ action, latest, sameArguments }: Situation): string | undefined {
-  if (action !== undefined) return action.state.draft.call.doneAt;
-  const times = [latest, sameArguments].flatMap((each) => {
-    if (each === undefined) return [];
-    const { status, begunAtMs = each.state.createdAtMs, call } = each.state.draft;
-    return status === 'completed' || status === 'executing' ? new Date(begunAtMs).toISOString() : (call.doneAt ?? []);
-  });
-  return times.sort().at(-1);
 }
 
 /** Returns the action that answers a call, if any, and the earlier actions from which a new one would inherit. */
@@ -107,13 +96,30 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
   const usable =
     sessionApproval === undefined ? equal : equal.filter(({ state }) => entrance.isSessionApproval?.(state));
   const chosen = chooseCall(usable, { ...lookup, isDecidedFor: (request) => entrance.isDecidedFor(request) });
-  const action = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
-  const found = { stop, action, latest: equal.at(-1), sessionApproval };
+  const ofEqualCall = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
+  const { due, own, replaced } = await findDue(call, deps);
+  const action = own ?? ofEqualCall;
+  const found = { stop, action, latest: equal.at(-1), sessionApproval, due, replaced };
   if (!isIdentifiedByArguments(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
   const edited = action && identifyEdited(call, action.state.draft);
   const executions = listExecutions(edited ? await store.toolCalls.listEqual(edited, '') : related, edited ?? identity);
   const answering = executions.find(({ state }) => preventsRepetition(state, lookup));
   return { ...found, action: answering ?? action, sameArguments: executions.at(-1) };
+}
+
+/**
+ * Returns the due call of a poller, with its action. It is read after the equal calls: if another poller replaces the
+ * action in between, this one finds the new action here, or else fails to create one with the same id.
+ */
+async function findDue(
+  { agent, given }: Call,
+  { store }: CallDeps,
+): Promise<Pick<Situation, 'due' | 'replaced'> & { readonly own?: StoredCall }> {
+  if (given.dueId === undefined) return {};
+  const due = (await store.laterCalls.get(agent, given.dueId))?.later;
+  const action = due && (await store.toolCalls.get(due.actionId));
+  if (due === undefined || action === undefined || due.endedAs !== undefined) return { due: 'gone' };
+  return isReplaceable(action.state, Date.now()) ? { due, replaced: action } : { due, own: action };
 }
 
 function isSettled(action: StoredCall | undefined): boolean {

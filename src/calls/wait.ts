@@ -38,7 +38,7 @@ export class Wait {
     const { call, deps, waitMs } = this;
     const { requestId, draft, question } = state;
     const { signal } = call.connection;
-    const answer = describeCall(state, call.callId);
+    const answer = describeCall(state, { callId: call.callId, isLater: call.given.later, note: ruling?.note });
     // A deferral has ended since the step was chosen.
     if (answer.status !== 'waiting') return 'changed';
     const isPending = draft.status === 'pending';
@@ -78,6 +78,8 @@ export class Wait {
   /** Shows approvers the facts of the latest call. A request without an attempt may repeat old ones. */
   private async refreshFacts(requestId: string, ruling: Ruling): Promise<void> {
     if (this.hasSavedFacts || this.call.attemptDigest === undefined) return;
+    // An approver may have the request open, and would approve facts that the page has not shown.
+    if (ruling.changedFacts !== undefined) return;
     this.hasSavedFacts = true;
     for (const record of listFactRecords(requestId, this.call, ruling)) await this.deps.store.callLog.add(record);
   }

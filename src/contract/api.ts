@@ -20,6 +20,7 @@ import {
   Withdrawal,
   WithdrawalAnswer,
 } from './call/call.ts';
+import { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from './call/due.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
@@ -262,6 +263,24 @@ export const OPERATIONS = {
     what: "withdraw the agent's own request, unless its call is claimed; can be repeated",
     input: Withdrawal,
     answer: WithdrawalAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES },
+  }),
+  dueCalls: definePost('/calls/due', {
+    what: "list the agent's calls with later that can run now, or whose outcome is not delivered",
+    input: DueQuery,
+    answer: DuePage,
+    agents: { maxBytes: MAX_CALL_BYTES },
+  }),
+  leaseCall: definePost('/calls/due/{dueId}/lease', {
+    what: 'keep other pollers away from a due call, and read its arguments or its outcome; can be repeated',
+    input: Lease,
+    answer: LeaseAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES },
+  }),
+  releaseCall: definePost('/calls/due/{dueId}/release', {
+    what: 'end the lease of a due call, and say whether its outcome is delivered; can be repeated',
+    input: Release,
+    answer: ReleaseAnswer,
     agents: { maxBytes: MAX_CALL_BYTES },
   }),
   hook: definePost('/hook', {

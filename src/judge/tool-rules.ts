@@ -6,6 +6,7 @@ import { citeLine, explainLine, namesTool, type FactPath, type RuleLine } from '
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
+import { listShownPaths } from './show.ts';
 import { combineTerms, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tools.ts';
@@ -64,6 +65,14 @@ export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: Lo
 /** Returns the lines from which a request takes its `title` and its `show`, each from the first line that has one. */
 export function listDescribingLines({ deciding, asking }: Weighing): RuleLine[] {
   return [...deciding.map(({ line }) => line), ...asking];
+}
+
+/** Returns the facts that the request of a call names under `show`, such as `order.total`. */
+export function listShownFacts(call: ClientToolCall, rules: RuleSet): string[] {
+  if (rules.lines.every(({ show }) => show === undefined)) return [];
+  const { show = [] } = listDescribingLines(weighTool(call, rules)).find((line) => line.show !== undefined) ?? {};
+  const paths = show.flatMap(listShownPaths).filter((path) => path.startsWith('context.'));
+  return [...new Set(paths)].map((path) => path.slice('context.'.length));
 }
 
 function findTitle(lines: readonly RuleLine[], call: ClientToolCall): string | undefined {

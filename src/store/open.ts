@@ -39,6 +39,7 @@ import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 import { createBudgetQueries } from './call/budgets.ts';
 import { createCallLog } from './call/call-log.ts';
+import { createLaterCalls } from './call/later-calls.ts';
 import { createMcpCalls } from './call/mcp-calls.ts';
 import { createToolCalls } from './call/tool-calls.ts';
 import { createUnknownCalls } from './call/unknown-calls.ts';
@@ -141,6 +142,7 @@ function createStore(
     budgets: createBudgetQueries(database),
     mcpCalls: createMcpCalls(database),
     callLog: createCallLog(database),
+    laterCalls: createLaterCalls(database),
     unknownCalls: createUnknownCalls(database),
     watchedCalls: createWatchedCalls(database),
     tokens: createTokens(database),

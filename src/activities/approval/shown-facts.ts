@@ -1,5 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { digestEditedGist, isCall } from '../../policy/call/call-request.ts';
+import { canBeRepeated, warnOfRepeat } from '../../policy/call/possible-repeat.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Returns the latest facts of a call, which after its claim are those of the claim, with those that its approvers saw. */
@@ -11,5 +13,24 @@ export async function readShownFacts(
   if (latest === undefined) return undefined;
   // After a claim that was given back, the next action has the approval of the first.
   const seen = await callLog.listSeenFacts(question?.approvedIn ?? requestId);
-  return seen.length === 0 ? latest : { ...latest, seen };
+  const changes = await callLog.listFactChanges(question?.approvedIn ?? requestId);
+  return { ...latest, ...(seen.length > 0 && { seen }), ...(changes.length > 0 && { changes }) };
+}
+
+/** Returns the `context` of an open request with its possible repeats as they stand now, also those that came later. */
+export async function readCurrentContext(
+  { context }: InboxItem,
+  state: RequestState,
+  { toolCalls }: Pick<Store, 'toolCalls'>,
+): Promise<InboxItem['context']> {
+  if (!isCall(state) || state.draft.status !== 'pending') return context;
+  const { gist, identity, concern = '', repeatConcern = '' } = state.draft.call;
+  if (gist === undefined) return context;
+  const alike = await toolCalls.listOfGists([gist, digestEditedGist(state.draft) ?? gist]);
+  const others = alike
+    .map((each) => each.state)
+    .filter((other) => other.draft.call.identity !== identity && canBeRepeated(other, Date.now()));
+  if (others.length === 0) return context;
+  const shown = typeof context['concern'] === 'string' ? context['concern'] : concern;
+  return { ...context, concern: `${warnOfRepeat(others)} ${shown.replace(repeatConcern, '').trim()}`.trim() };
 }

@@ -1,6 +1,6 @@
 import type { ToolCall } from '../../contract/call/call.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
-import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+import { judgeTool, listFacts, listShownFacts } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
 import { combineRulings, isUnrestricted, toRuling, type Ruling } from '../ruling.ts';
 
@@ -19,10 +19,13 @@ export function createFrameworkEntrance(
       const isRestricted =
         other !== undefined && other.rule !== '' && !isUnrestricted(other) && other.line !== own.line;
       const ruling = isRestricted ? combineRulings(own, other) : own;
-      return context === undefined ? ruling : { ...ruling, facts: listFacts(loaded.rules, tool) };
+      if (context === undefined) return ruling;
+      const shown = listShownFacts({ tool, input, context }, loaded.rules);
+      return { ...ruling, facts: listFacts(loaded.rules, tool), ...(shown.length > 0 && { shownFacts: shown }) };
     },
     describe: () => ({}),
     isDecidedFor: () => true,
     mayReuseId: true,
+    offersLater: true,
   };
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { Action } from '../action.ts';
-import { JsonObject } from '../json.ts';
+import { JsonObject, JsonValue } from '../json.ts';
 import { ChannelName, Priority } from '../notification.ts';
 import { Review } from '../run/evidence.ts';
 import { DecisionRecord } from '../run/run.ts';
@@ -65,6 +65,10 @@ const CallFacts = z.object({ context: JsonObject, read: Strings, time: z.string(
 const SeenFacts = CallFacts.extend({ by: z.string() });
 export type SeenFacts = z.infer<typeof SeenFacts>;
 
+/** A fact whose change has made a call ask. A missing value is omitted. */
+const FactChange = z.object({ path: z.string(), before: JsonValue.exactOptional(), after: JsonValue.exactOptional() });
+export type FactChange = z.infer<typeof FactChange>;
+
 /** How a request ended: the result of its workflow. */
 export const ApprovalResult = z.object({
   requestId: z.string(),
@@ -126,7 +130,10 @@ export const InboxItem = z.object({
   /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
   review: Review.exactOptional(),
   /** The latest `context` of a tool call, and the paths in it that the tool's lines read. Absent in lists. */
-  facts: CallFacts.extend({ seen: z.array(SeenFacts).readonly().exactOptional() }).exactOptional(),
+  facts: CallFacts.extend({
+    seen: z.array(SeenFacts).readonly().exactOptional(),
+    changes: z.array(FactChange).readonly().exactOptional(),
+  }).exactOptional(),
 });
 export type InboxItem = Readonly<z.infer<typeof InboxItem>>;
 

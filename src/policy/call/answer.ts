@@ -9,6 +9,10 @@ import { getCallStatus } from './call-status.ts';
 import { isRejectedByPeople } from './choose-call.ts';
 
 const AGAIN = 'Continue with other work, and make exactly the same call again later.';
+const LATER = {
+  person: 'It runs by itself if it is approved. Tell the user so, and do not call it again.',
+  limit: 'It runs by itself as soon as it may. Tell the user so, and do not call it again.',
+} as const;
 const AFTER_UNKNOWN =
   'It may have had an effect, so it is not repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.';
 
@@ -18,28 +22,48 @@ export const NO_CONTEXT = {
     'Not executed: the facts for checking this call could not be looked up. Check that the arguments name something that exists. If they do, make the same call again later, or tell the user. Do not try to do the same in another way.',
 } as const satisfies CallAnswer;
 
+export const NOT_DUE = {
+  status: 'failed',
+  message: 'Not executed: this call is no longer due.',
+} as const satisfies CallAnswer;
+
+/** What the answer to a call depends on, besides its action. */
+export interface CallReader {
+  readonly callId: string;
+  readonly isLater?: boolean | undefined;
+  /** Replaces the stored note about possible repeats, which may be outdated. */
+  readonly note?: string | undefined;
+}
+
 /** Returns how an action stands, for a call that does not claim it. `result` is the stored result of its tool. */
-export function describeCall(request: CallRequest, callId: string, result?: Json): CallAnswer {
+export function describeCall(request: CallRequest, reader: CallReader, result?: Json): CallAnswer {
+  const { callId } = reader;
   const { requestId: id, draft } = request;
   const action = { id, ...omitUndefined({ edits: findEdits(draft) }) };
-  const wait = (why: string): CallAnswer => ({ status: 'waiting', ...action, message: `${why} ${AGAIN}` });
-  const error = endSentence(draft.error === REMOVED ? explainErasedError(request) : (draft.error ?? ''));
-  if (getCallStatus(request) === 'rejected')
-    return { status: 'rejected', id, message: `Not executed: ${error} Do not try to do the same in another way.` };
+  const error = explainActionEnd(request);
+  if (getCallStatus(request) === 'rejected') {
+    const message = joinSentences(
+      `Not executed: ${error}`,
+      draft.call.note,
+      'Do not try to do the same in another way.',
+    );
+    return { status: 'rejected', id, message };
+  }
   switch (draft.status) {
     case 'pending':
       return request.question === undefined
-        ? wait(`Not executed yet: no worker of Mandate has opened request ${id}.`)
-        : wait(`Not executed yet: request ${id} waits for approval.`);
+        ? describeWait(request, reader, 'person', `no worker of Mandate has opened request ${id}.`)
+        : describeWait(request, reader, 'person', `request ${id} waits for approval.`);
     case 'approved':
       return draft.deferred === undefined || draft.deferred.untilMs <= Date.now()
         ? { status: 'ready', ...action }
-        : wait(`Not executed yet: ${endSentence(draft.deferred.reason)}`);
+        : describeWait(request, reader, 'limit', draft.deferred.reason);
     case 'executing':
       return {
         status: 'waiting',
         ...action,
         message: `An equal call is running as action ${id}. ${AGAIN}`,
+        waitsFor: 'call',
         isRunning: true,
       };
     case 'needs_reconciliation':
@@ -71,6 +95,29 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
     case 'terminal_unrecoverable':
       return { status: 'failed', id, message: `Not executed: ${error}` };
   }
+}
+
+/** Returns the answer to a call that waits for people, a limit or a pause. */
+export function describeWait(
+  { requestId: id, draft }: CallRequest,
+  { isLater, note = draft.call.note }: CallReader,
+  waitsFor: keyof typeof LATER,
+  cause: string,
+): CallAnswer {
+  const advice = isLater === true ? LATER[waitsFor] : AGAIN;
+  const message = joinSentences(`Not executed yet: ${endSentence(cause)}`, note, advice);
+  const details = omitUndefined({ edits: findEdits(draft), warning: draft.call.warning });
+  return { status: 'waiting', id, ...details, waitsFor, message };
+}
+
+/** Returns why an action has ended without a result, as whole sentences. */
+export function explainActionEnd(request: CallRequest): string {
+  const { error = '' } = request.draft;
+  return endSentence(error === REMOVED ? explainErasedError(request) : error);
+}
+
+function joinSentences(...sentences: readonly (string | undefined)[]): string {
+  return sentences.filter((each) => each !== undefined).join(' ');
 }
 
 /** Returns the answer to a call whose key belongs to an action with other arguments. */

@@ -5,6 +5,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { RequestState } from '../approval/request-state.ts';
 import { currentAction, type DraftState } from '../dispatch/draft-state.ts';
 import type { CallState } from './call-state.ts';
+import { digestGist } from './remarks.ts';
 
 export type CallDraft = DraftState & { readonly call: CallState };
 
@@ -75,6 +76,13 @@ export function getArguments(draft: DraftState): JsonObject {
 /** Returns the digest that an action has for a caller's arguments, if it was requested with them. */
 export function digestAsRequested({ request, call }: CallDraft, input: JsonObject): string {
   return digestOf({ ...request.action, payload: { ...input, ...call.edits } });
+}
+
+/** Returns the gist of the arguments as approvers have changed them, if reworded calls are compared. */
+export function digestEditedGist(draft: CallDraft): string | undefined {
+  const { remarks, sessionId } = draft.call;
+  if (remarks === undefined || findEdits(draft) === undefined) return undefined;
+  return digestGist(sessionId, getTool(draft), getArguments(draft), remarks);
 }
 
 /** Returns whether approvers have allowed the tool of an action for the rest of its session. */

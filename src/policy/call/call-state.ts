@@ -2,6 +2,7 @@ import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
+import type { Remarks } from './remarks.ts';
 
 /** What people are asked if a call needs them. Without `approvers`, the approval rules must name some. */
 export type CallQuestion = Omit<ApprovalRequestInput, 'action' | 'approvers'> & {
@@ -29,6 +30,11 @@ interface CallOrigin {
   readonly store: boolean;
   /** The approvers' changes in an earlier request, which the arguments of this action already contain. */
   readonly edits?: JsonObject | undefined;
+  /** Set if reworded calls are compared: the tool's remarks, and the digest of the requested call without them. */
+  readonly remarks?: Remarks | undefined;
+  readonly gist?: string | undefined;
+  /** The action that has ended before it could run, and whose calls with `later` now wait for this one. */
+  readonly replaces?: string | undefined;
 }
 
 /** What the rules said about the call. */
@@ -44,6 +50,14 @@ interface CallJudgement {
   readonly question: CallQuestion;
   /** Why people decide even if a standing approval covers the call. */
   readonly concern?: string | undefined;
+  /** The part of `concern` that names possible repeats. An open request shows their current state in its place. */
+  readonly repeatConcern?: string | undefined;
+  /** Tells the model of the calls that this one may repeat. */
+  readonly note?: string | undefined;
+  /** Advice for the developer. */
+  readonly warning?: string | undefined;
+  /** The facts that the request shows, such as `order.total`. If one of them changes, people are asked again. */
+  readonly shownFacts?: readonly string[] | undefined;
   /** The rules by which edits are judged, as JSON. */
   readonly rules?: string | undefined;
   /** Set with `rules` for the tool of an MCP server. */
@@ -68,6 +82,8 @@ interface CallClaim {
   readonly editedIdentity?: string | undefined;
   /** Set if the call must not be repeated. A unique index then keeps other actions from claiming the same arguments. */
   readonly isSole?: true | undefined;
+  /** Set if a poller may wait for the action, and the agent's own call has claimed it. */
+  readonly isClaimedByRepeat?: true | undefined;
   /** Set if a restore has lost an earlier claim of the action. Its holder cannot give this one back. */
   readonly hasLostClaim?: true;
   /** How often the holder has asked for its claim again, because an answer was lost. */
@@ -81,6 +97,8 @@ interface CallEnd {
   /** Read these two with `getCallStatus`, and write them with `STATUS_MARKS`. */
   readonly isWithdrawn?: true;
   readonly isInterrupted?: true;
+  /** Set with `isWithdrawn` if a rule has denied the call, so that no other action replaces this one. */
+  readonly isDenied?: true;
   /** The digest of the attempt whose model has read of the end. A later call with the same call id starts anew. */
   readonly toldTo?: string;
 }

@@ -1,3 +1,4 @@
+import { isErased } from '../retention.ts';
 import type { CallRequest } from './call-request.ts';
 
 /** The states of a tool call's action. ARCHITECTURE.md draws them. */
@@ -57,8 +58,17 @@ export function keepsApproval(request: CallRequest, nowMs: number): boolean {
   );
 }
 
-/** The marks that store the two states for which drafts have no status. */
+/** Returns whether an action has ended without a decision against its call, which a new action then continues. */
+export function isReplaceable(request: CallRequest, nowMs: number): boolean {
+  const { call, expiresAtMs } = request.draft;
+  const status = getCallStatus(request);
+  if (status !== 'withdrawn' && status !== 'interrupted') return false;
+  return call.isDenied !== true && !isErased(call) && nowMs < expiresAtMs;
+}
+
+/** The marks that store the states for which drafts have no status. */
 export const STATUS_MARKS = {
   withdrawn: { isWithdrawn: true },
+  denied: { isWithdrawn: true, isDenied: true },
   interrupted: { isWithdrawn: true, isInterrupted: true },
 } as const;

@@ -11,7 +11,7 @@ export function listOutdatedFacts({ context, seen = [] }: Facts): SeenFacts[] {
   return seen.filter((each) => digestOf(each.context) !== digestOf(context));
 }
 
-/** Describes facts in rows: first those that the lines read, then the others, then those that approvers saw instead. */
+/** Describes facts in rows: their changes, those that the lines read, then the others, then those that approvers saw instead. */
 export function factRows(facts: Facts): readonly Row[] {
   const { lines, others } = formatFacts(facts);
   const earlier = listOutdatedFacts(facts).map((seen): Row => {
@@ -19,7 +19,15 @@ export function factRows(facts: Facts): readonly Row[] {
     const heading = `${escapeControls(seen.by)} decided on other facts:`;
     return ['earlier facts', [heading, ...then.lines, ...then.others].join('\n')];
   });
-  return [['facts', lines.join('\n') || undefined], ['other facts', others.join('\n') || undefined], ...earlier];
+  const changes = (facts.changes ?? []).map(
+    ({ path, before, after }) => `${formatFact(path, before)} -> ${formatValue(after)}`,
+  );
+  return [
+    ['changed facts', changes.join('\n') || undefined],
+    ['facts', lines.join('\n') || undefined],
+    ['other facts', others.join('\n') || undefined],
+    ...earlier,
+  ];
 }
 
 function formatFacts({ context, read }: Pick<Facts, 'context' | 'read'>): Record<'lines' | 'others', string[]> {
@@ -37,5 +45,9 @@ function formatFacts({ context, read }: Pick<Facts, 'context' | 'read'>): Record
 }
 
 function formatFact(path: string, value: Json | undefined): string {
-  return `${escapeControls(path)}: ${value === undefined ? 'missing' : toEscapedJson(value)}`;
+  return `${escapeControls(path)}: ${formatValue(value)}`;
+}
+
+function formatValue(value: Json | undefined): string {
+  return value === undefined ? 'missing' : toEscapedJson(value);
 }

@@ -1,3 +1,4 @@
+import type { FactChange } from '../../contract/approval/request.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 
@@ -34,6 +35,8 @@ export interface ActionFacts {
   readonly read: readonly string[];
   /** Set for the copy that is kept of the facts on which a person has decided. */
   readonly seenBy?: string;
+  /** The changes of facts that have made the action ask. */
+  readonly changes?: readonly FactChange[] | undefined;
 }
 
 /** What is stored beside the state of an action. */

@@ -27,6 +27,9 @@ export function createAgentHandlers({ calls }: ServerOptions, hooks?: AgentCallH
     watchCall: ({ agent, input }) => requireCalls().watch(agent, input),
     reportCall: ({ agent, path, input, connection }) => requireCalls().report(agent, path.actionId, input, connection),
     withdrawCall: ({ agent, path, input }) => requireCalls().withdraw(agent, path.actionId, input),
+    dueCalls: ({ agent, input }) => requireCalls().due.list(agent, input),
+    leaseCall: ({ agent, path, input }) => requireCalls().due.lease(agent, path.dueId, input),
+    releaseCall: ({ agent, path, input }) => requireCalls().due.release(agent, path.dueId, input),
     hook({ agent, input, connection }) {
       if (hooks === undefined) throw new MandateError('Unavailable', 'This server does not accept the calls of hooks.');
       return hooks.answerTeamHook(agent, input, connection);

@@ -7,7 +7,7 @@ import { MandateError } from '../../client/error.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { describeEdit } from '../../activities/approval/edited-title.ts';
-import { readShownFacts } from '../../activities/approval/shown-facts.ts';
+import { readCurrentContext, readShownFacts } from '../../activities/approval/shown-facts.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -200,11 +200,12 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       readReview(item, store),
       readPatches(item.action, artifacts),
     ]);
-    const [facts, earlierCalls] = await Promise.all([
+    const [facts, current, earlierCalls] = await Promise.all([
       readShownFacts(state, store),
+      readCurrentContext(item, state, store),
       sessionId === undefined ? undefined : readEarlierCalls(item, store),
     ]);
-    const shown = { ...item, ...omitUndefined({ review, facts }) };
+    const shown = { ...item, context: current, ...omitUndefined({ review, facts }) };
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(

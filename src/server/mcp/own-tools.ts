@@ -76,5 +76,5 @@ export async function checkRequest(input: JsonObject, exchange: Exchange): Promi
 function describeOpenRequest(request: CallRequest): string {
   const { requestId, draft } = request;
   const input = JSON.stringify(getArguments(draft)).slice(0, 200);
-  return `request_id "${requestId}": ${describeCall(request, '').status}: ${getTool(draft)} ${input}`;
+  return `request_id "${requestId}": ${describeCall(request, { callId: '' }).status}: ${getTool(draft)} ${input}`;
 }

@@ -39,6 +39,7 @@ import { saveStandingApprovals, type StandingApprovalUse } from '../standing-app
 import type { Notifications } from '../notification/notifications.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { countCall, toCallFact } from '../agent/agent-sessions.ts';
+import { OvertakenClaim, requireNoNewRepeat, type SeenGists } from '../call/gists.ts';
 import { saveCall } from '../call/save-call.ts';
 import { saveDecision } from '../overview/decisions.ts';
 import { saveUsedProofs } from './proofs.ts';
@@ -133,11 +134,16 @@ export function createRequests(database: Database, notices: Notifications) {
 
     /**
      * Claims the draft of a request unless a stop or a limit prevents it, and saves the result of `createUpdate` in the
-     * same transaction. Returns `changed` if the request has another `version` or if the time `byMs` has passed. The
-     * caller must then judge the request again. With `created`, the same transaction creates the request.
+     * same transaction. Returns `changed` if the request has another `version`, if the time `byMs` has passed, or if
+     * `seenGists` lacks a possible repeat that has started. The caller must then judge the request again. With
+     * `created`, the same transaction creates the request.
      */
     async claimRequestEffect<Answer>(
-      caller: RequestCaller & { readonly version: number; readonly byMs: number },
+      caller: RequestCaller & {
+        readonly version: number;
+        readonly byMs: number;
+        readonly seenGists?: SeenGists | undefined;
+      },
       claim: ClaimRequest,
       terms: ClaimTerms,
       createUpdate: (state: RequestState, result: ClaimResult) => RequestUpdate<Answer>,
@@ -160,7 +166,7 @@ export function createRequests(database: Database, notices: Notifications) {
               ...update,
               changes,
               versionFrom: request.version,
-              claimEnd: end && addGapCheck(end, tx, request.state),
+              claimEnd: end && addLastChecks(end, tx, request.state, caller.seenGists),
             };
           },
           created,
@@ -170,6 +176,7 @@ export function createRequests(database: Database, notices: Notifications) {
       } catch (error) {
         // The rollback has released everything that the claim had used.
         if (error instanceof PreventedClaim) return attemptClaim(error.result);
+        if (error instanceof OvertakenClaim) return 'changed';
         throw error;
       }
     },
@@ -234,12 +241,21 @@ export function createRequests(database: Database, notices: Notifications) {
   };
 }
 
-/** Checks the gap under the ledger's lock, which each change of a gap takes too. */
-function addGapCheck(end: ClaimEnd, tx: Transaction<Tables>, state: RequestState): ClaimEnd {
+/** Checks the gap and possible repeats under the ledger's lock, which each change of a gap and each claim takes too. */
+function addLastChecks(
+  end: ClaimEnd,
+  tx: Transaction<Tables>,
+  state: RequestState,
+  seen: SeenGists | undefined,
+): ClaimEnd {
   return {
     ...end,
     async check() {
-      const [, gap] = await Promise.all([end.check(), readGap(tx)]);
+      const [, gap] = await Promise.all([
+        end.check(),
+        readGap(tx),
+        seen && requireNoNewRepeat(tx, state.requestId, seen),
+      ]);
       const obstacle = findRestoreObstacle(state, gap);
       if (obstacle !== undefined) throw new PreventedClaim({ claimed: false, ...obstacle });
     },

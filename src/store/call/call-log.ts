@@ -1,5 +1,5 @@
 import type { Transaction } from 'kysely';
-import type { SeenFacts } from '../../contract/approval/request.ts';
+import type { FactChange, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { ActionFacts, CallRecord, LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
@@ -15,6 +15,9 @@ export interface CallLogQuery {
   readonly newestFirst?: boolean | undefined;
   readonly limit: number;
 }
+
+// The `seenBy` of the row that lists changes. Later facts replace the other rows of an action, but not this one.
+const CHANGES = '';
 
 /** The calls that rules have judged, with their arguments and facts. Retention empties the rows. */
 export function createCallLog(database: Database) {
@@ -100,7 +103,7 @@ export function createCallLog(database: Database) {
     },
 
     /** Returns the latest facts of an action. After its claim, they are those on which the claim rests. */
-    async getFacts(requestId: string): Promise<Omit<ActionFacts, 'requestId'> | undefined> {
+    async getFacts(requestId: string): Promise<Pick<ActionFacts, 'context' | 'read' | 'time'> | undefined> {
       const row = await database.read((db) =>
         db
           .selectFrom('call_facts')
@@ -121,7 +124,7 @@ export function createCallLog(database: Database) {
           .selectFrom('call_facts')
           .select(['seenBy', 'time', 'content'])
           .where('requestId', '=', requestId)
-          .where('seenBy', 'is not', null)
+          .where('seenBy', '!=', CHANGES)
           .orderBy('seenBy')
           .execute(),
       );
@@ -130,6 +133,19 @@ export function createCallLog(database: Database) {
         ...(JSON.parse(content) as Pick<ActionFacts, 'context' | 'read'>),
         time,
       }));
+    },
+
+    /** Returns the changes of facts that have made an action ask. */
+    async listFactChanges(requestId: string): Promise<FactChange[]> {
+      const row = await database.read((db) =>
+        db
+          .selectFrom('call_facts')
+          .select('content')
+          .where('requestId', '=', requestId)
+          .where('seenBy', '=', CHANGES)
+          .executeTakeFirst(),
+      );
+      return row === undefined ? [] : (JSON.parse(row.content) as { changes: FactChange[] }).changes;
     },
   };
 }
@@ -151,11 +167,19 @@ export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord
   );
 }
 
-async function saveFacts(
+async function saveFacts(tx: Transaction<Tables>, { changes, ...facts }: ActionFacts): Promise<void> {
+  const { context, read } = facts;
+  await saveFactsRow(tx, facts, { context, read });
+  // Version 0.3.0 reads this row as facts that a person saw, so it has their fields.
+  if (changes !== undefined) await saveFactsRow(tx, { ...facts, seenBy: CHANGES }, { context: {}, read: [], changes });
+}
+
+async function saveFactsRow(
   tx: Transaction<Tables>,
-  { requestId, time, context, read, seenBy }: ActionFacts,
+  { requestId, time, context, seenBy }: ActionFacts,
+  content: object,
 ): Promise<void> {
-  const latest = { time, content: JSON.stringify({ context, read }) };
+  const latest = { time, content: JSON.stringify(content) };
   await send(
     tx,
     tx

@@ -1,5 +1,6 @@
 import type { Transaction } from 'kysely';
 import {
+  digestEditedGist,
   getDueMs,
   getTool,
   approvesToolForSession,
@@ -16,6 +17,7 @@ import type { Tables } from '../database/tables.ts';
 import { refundBudget } from './budgets.ts';
 import { saveCallRecord } from './call-log.ts';
 import { CHANGED_CALLS } from './call-watch.ts';
+import { moveLaterCalls } from './later-calls.ts';
 
 /** Saves what follows from a change of a call's request. If it is the claim, returns the call for its session's record. */
 export async function saveCall(
@@ -35,6 +37,8 @@ export async function saveCall(
     ended: isFinalStatus(status) ? 1 : 0,
     dueAt: status === 'executing' ? new Date(getDueMs(draft)).toISOString() : null,
     editedIdentity: status === 'completed_with_error' ? null : (call.editedIdentity ?? null),
+    gist: call.gist ?? null,
+    editedGist: digestEditedGist(draft) ?? null,
     grantKey: approvesToolForSession(draft) ? toSessionToolKey(sessionId, getTool(draft)) : null,
     // Only the gate writes a running claim, so restoring a lost one never conflicts with another.
     ...(status === 'executing' && call.isSole === true && { soleIdentity: call.editedIdentity ?? identity }),
@@ -45,6 +49,7 @@ export async function saveCall(
     .values({ id, identity, repetition, ...columns })
     .onConflict((conflict) => conflict.column('id').doUpdateSet(columns));
   await send(tx, upsert);
+  if (before?.call === undefined && call.replaces !== undefined) await moveLaterCalls(tx, call.replaces, id);
   if (isRefunded(draft, before)) await refundBudget(database, tx, id);
   if (begunAtMs === undefined || before?.begunAtMs !== undefined) return undefined;
   return {

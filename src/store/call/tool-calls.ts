@@ -6,6 +6,7 @@ import type { StoredRequest } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { CallWatch, readControls, type WaitingCall } from './call-watch.ts';
+import { selectIdsOfGists } from './gists.ts';
 
 export interface StoredCall extends StoredRequest {
   readonly state: CallRequest;
@@ -45,6 +46,20 @@ export function createToolCalls(database: Database) {
             union select id, repetition from tool_calls where identity = ${identity}
               and repetition = (select max(repetition) from tool_calls where identity = ${identity})
           ) equal on equal.id = requests.id order by repetition`.execute(db);
+        return rows;
+      }),
+
+    async get(id: string): Promise<StoredCall | undefined> {
+      const [call] = await list((db) => selectCalls(db).where('tool_calls.id', '=', id).execute());
+      return call;
+    },
+
+    /** Returns the actions whose requested or edited arguments have one of these gists. */
+    listOfGists: (gists: readonly string[]): Promise<StoredCall[]> =>
+      list(async (db) => {
+        const { rows } = await sql<Row>`
+          select version, execution, given, last_call, state from requests
+          join (${selectIdsOfGists(gists)}) alike on alike.id = requests.id`.execute(db);
         return rows;
       }),
 

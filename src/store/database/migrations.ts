@@ -33,6 +33,7 @@ import { mcpCalls } from './migrations/0041-mcp-calls.ts';
 import { budgets } from './migrations/0042-budgets.ts';
 import { restrictions } from './migrations/0043-restrictions.ts';
 import { callSeries } from './migrations/0044-call-series.ts';
+import { laterCalls } from './migrations/0045-later-calls.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -83,4 +84,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0042_budgets': budgets,
   '0043_restrictions': { ...restrictions, worksFrom: '0038_call_context' },
   '0044_call_series': { ...callSeries, worksFrom: '0038_call_context' },
+  '0045_later_calls': { ...laterCalls, worksFrom: '0044_call_series' },
 };

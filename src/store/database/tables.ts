@@ -406,6 +406,28 @@ export const TABLES = {
     grantKey: asNullable(text),
     /** When the unknown outcome first kept an equal call from running. */
     blockedAt: asNullable(text),
+    /** The digest of session, tool and arguments without remarks, if reworded calls are compared. */
+    gist: asNullable(text),
+    /** The same for the arguments as approvers have changed them. */
+    editedGist: asNullable(text),
+  },
+
+  /** The calls with `later` whose end their application has not learned yet. */
+  later_calls: {
+    id: asKey(text),
+    agent: text,
+    session: text,
+    tool: text,
+    actionId: text,
+    /** JSON. Empty after retention. */
+    content: text,
+    endedAs: asNullable(textOf<'denied' | 'failed'>()),
+    knowsUnknown: whole,
+    poller: asNullable(text),
+    /** Empty without a lease. */
+    leasedUntil: text,
+    /** Why the last poller could not run the call, or deliver its outcome. */
+    error: asNullable(text),
   },
 
   /** What ties the messages of MCP clients to their actions. */
@@ -444,7 +466,7 @@ export const TABLES = {
     /** When a caller last sent them. */
     time: text,
     content: text,
-    /** Set for the facts on which a person has decided. `digest` is then that of the name. */
+    /** Set for the facts on which a person has decided. `digest` is then that of the name. Empty for a list of changes. */
     seenBy: asNullable(text),
   },
 

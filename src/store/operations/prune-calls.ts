@@ -27,6 +27,7 @@ export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly s
   await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
   await tx.updateTable('call_log').set({ content: '', series: null }).where('id', 'in', ids).execute();
   await tx.deleteFrom('call_facts').where('requestId', 'in', ids).execute();
+  await tx.updateTable('later_calls').set({ content: '', error: null }).where('actionId', 'in', ids).execute();
   await deleteMcpCalls(tx, ids);
   await emptyClaims(tx, ids);
   await emptyAnswers(tx, ids);

@@ -1,0 +1,110 @@
+import type { FactChange } from '../contract/approval/request.ts';
+import { digestGist, findComparedRemarks, splitRemarks } from '../policy/call/remarks.ts';
+import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
+import { isReplaceable } from '../policy/call/call-status.ts';
+import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
+import { canBeRepeated, hasStarted, isOvertaken, noteRepeat, warnOfRepeat } from '../policy/call/possible-repeat.ts';
+import type { JsonObject } from '../contract/json.ts';
+import type { Call } from './call.ts';
+import type { CallDeps } from './deps.ts';
+import type { Situation } from './next.ts';
+import type { Ruling } from './ruling.ts';
+import { describeWatchedRun } from './watched-key.ts';
+
+// A concern makes people decide about a call, whatever line or standing approval would allow it.
+
+/** Adds to a ruling what a call's history says against it. `input` has the approvers' edits. */
+export async function addConcerns(
+  call: Call,
+  input: JsonObject,
+  { judged, situation }: { readonly judged: Ruling; readonly situation: Situation },
+  deps: CallDeps,
+): Promise<Ruling> {
+  const { watched } = situation;
+  const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
+  const repeat = await findPossibleRepeat(call, input, situation.action?.state, deps);
+  const changed = await findChangedFacts(call, judged, situation, deps);
+
+  let first = judged.concern;
+  if (watched !== undefined) first = describeWatchedRun(watched);
+  if (doneAt !== undefined) first = `An equal call was already executed at ${doneAt}. An approval executes it again.`;
+  const concerns = [first, repeat?.repeatConcern, changed && warnOfChanges(changed.changedFacts), changed?.warning];
+  const concern = concerns.filter((each) => each !== undefined).join(' ') || undefined;
+  return { ...judged, ...repeat, ...changed, ...(doneAt && { doneAt }), ...(concern && { concern }) };
+}
+
+/** Returns when an equal call was last executed. Each action passes this on to the next one. */
+function findExecution({ action, latest, sameArguments }: Situation): string | undefined {
+  if (action !== undefined) return action.state.draft.call.doneAt;
+  const times = [latest, sameArguments].flatMap((each) => {
+    if (each === undefined) return [];
+    const { status, begunAtMs = each.state.createdAtMs, call } = each.state.draft;
+    return status === 'completed' || status === 'executing' ? new Date(begunAtMs).toISOString() : (call.doneAt ?? []);
+  });
+  return times.sort().at(-1);
+}
+
+async function findPossibleRepeat(
+  { agent, given, sessionId, identity }: Call,
+  input: JsonObject,
+  own: CallRequest | undefined,
+  { store }: CallDeps,
+): Promise<Pick<Ruling, 'seenGists' | 'repeatConcern' | 'note' | 'isOvertaken'> | undefined> {
+  const remarks = findComparedRemarks(given);
+  if (remarks === undefined) return undefined;
+  const gists = [...new Set([given.input, input])].map((each) => digestGist(sessionId, given.tool, each, remarks));
+  const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
+  const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
+
+  const others = alike.filter((other) => {
+    if (other.draft.call.identity === identity || !canBeRepeated(other, Date.now())) return false;
+    // An approver has changed the other call into this one, so the two are equal calls.
+    if (identifyCall(agent, { ...given, input: getArguments(other.draft) }) === identity) return false;
+    // The first call does not become a repeat because a second one waits.
+    return own === undefined || other.createdAtMs < own.createdAtMs || hasStarted(other);
+  });
+  if (others.length === 0) return { seenGists };
+  return {
+    seenGists,
+    repeatConcern: warnOfRepeat(others),
+    note: noteRepeat(others),
+    isOvertaken: own?.draft.status === 'approved' && isOvertaken(own, others),
+  };
+}
+
+/** Compares the facts of a call with those on which its approval rests, or will rest. */
+async function findChangedFacts(
+  call: Call,
+  ruling: Ruling,
+  situation: Situation,
+  { store: { callLog } }: CallDeps,
+): Promise<{ readonly changedFacts: FactChange[]; readonly warning: string | undefined } | undefined> {
+  const earlier = findJudgedBefore(call, situation);
+  if (earlier?.draft.call.contextDigest === undefined) return undefined;
+  const { input, remarks, context = {} } = call.given;
+  const shown = [...new Set([...(earlier.draft.call.shownFacts ?? []), ...(ruling.shownFacts ?? [])])];
+  const hasArguments = Object.keys(splitRemarks(input, remarks).others).length > 0;
+  if (shown.length === 0 && hasArguments) return undefined;
+
+  const id = getApprovalId(earlier);
+  const seen = await callLog.listSeenFacts(id);
+  const versions = seen.length > 0 ? seen : [await callLog.getFacts(id)].flatMap((facts) => facts ?? []);
+  const changedFacts = versions
+    .map((facts) => compareFacts(facts.context, context, shown.length > 0 ? shown : 'all'))
+    .find((changes) => changes.length > 0);
+  if (changedFacts === undefined) return undefined;
+  return { changedFacts, warning: adviseOnChanges(changedFacts, await callLog.listFactChanges(id)) };
+}
+
+/** Returns the action whose facts must still hold: the call's own, or the one that its next action replaces. */
+function findJudgedBefore({ given }: Call, { action, latest, replaced, progress }: Situation): CallRequest | undefined {
+  if (action === undefined) {
+    if (replaced !== undefined) return replaced.state;
+    const isJoined = latest !== undefined && latest.state.requestId === progress.joinedId;
+    return isJoined && isReplaceable(latest.state, Date.now()) ? latest.state : undefined;
+  }
+  if (action.unsaved !== undefined) return undefined;
+  const isAsked = action.state.question !== undefined || action.state.draft.status === 'pending';
+  // A call that a limit has delayed runs without its model, which could otherwise notice the change.
+  return isAsked || given.later === true ? action.state : undefined;
+}

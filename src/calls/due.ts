@@ -1,0 +1,65 @@
+import type { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from '../contract/call/due.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { sanitizeError } from '../lib/without-secrets.ts';
+import {
+  findDueWork,
+  identifyOutcome,
+  toLaterOutcome,
+  type LaterCall,
+  type LaterContent,
+} from '../policy/call/later-call.ts';
+import type { Store } from '../store/open.ts';
+import { readResult } from './report.ts';
+
+/** What pollers ask about the calls with `later`. They run a call through the gate. */
+export interface DueCalls {
+  list(agent: string, query: DueQuery): Promise<DuePage>;
+  lease(agent: string, id: string, lease: Lease): Promise<LeaseAnswer>;
+  release(agent: string, id: string, release: Release): Promise<ReleaseAnswer>;
+}
+
+export function createDueCalls(store: Store): DueCalls {
+  const { laterCalls } = store;
+  return {
+    async list(agent, { after = '', limit }) {
+      const rows = await laterCalls.listUnleased(agent, after, limit);
+      const due = rows.filter(({ later, action }) => findDueWork(later, action, Date.now()) !== undefined);
+      const next = rows.length === limit ? rows.at(-1)?.later.id : undefined;
+      return { status: 'listed', calls: due.map(({ later }) => toListed(later)), ...omitUndefined({ next }) };
+    },
+
+    async lease(agent, id, { poller, seconds }) {
+      const isLeased = await laterCalls.lease(agent, id, poller, seconds);
+      const leased = isLeased ? await laterCalls.get(agent, id) : undefined;
+      if (leased === undefined) return { status: 'not_due' };
+      const { later, action } = leased;
+      const work = findDueWork(later, action, Date.now());
+      if (work === undefined) {
+        await laterCalls.release(id, poller, undefined);
+        return { status: 'not_due' };
+      }
+      if (work !== 'approved')
+        return { status: 'ended', outcome: toLaterOutcome(later, action, work, await readResult(action, store)) };
+      // Retention removes the content together with that of the action, which then is no longer approved.
+      const { callId, input, hints } = later.content as LaterContent;
+      return { status: 'approved', ...toListed(later), callId, input, ...omitUndefined({ hints }) };
+    },
+
+    async release(agent, id, { poller, delivered, error }) {
+      const leased = await laterCalls.get(agent, id);
+      if (leased === undefined) return { status: 'released' };
+      const { later, action } = leased;
+      const work = findDueWork(later, action, Date.now());
+      const hasEnded = work !== undefined && work !== 'approved';
+      // The outcome may have been settled since it was read, and that is not delivered yet.
+      if (delivered === identifyOutcome(later, 'unknown')) await laterCalls.markDelivered(id, true);
+      else if (hasEnded && delivered === identifyOutcome(later, work)) await laterCalls.markDelivered(id, false);
+      await laterCalls.release(id, poller, error === undefined ? undefined : sanitizeError(error));
+      return { status: 'released' };
+    },
+  };
+}
+
+function toListed({ id, actionId, session, tool }: LaterCall): DuePage['calls'][number] {
+  return { dueId: id, actionId, session, tool };
+}

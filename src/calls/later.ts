@@ -1,0 +1,85 @@
+import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
+import { digestOf } from '../contract/canonical.ts';
+import { NOT_DUE } from '../policy/call/answer.ts';
+import { isUnclaimed } from '../policy/call/call-request.ts';
+import type { LaterCall } from '../policy/call/later-call.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { Store } from '../store/open.ts';
+import type { Call } from './call.ts';
+import { yieldToEqualCall } from './change.ts';
+import type { CallDeps } from './deps.ts';
+import { withdrawRequest } from './end.ts';
+import type { CallStep } from './next.ts';
+
+// What the gate does for calls with `later`. `due.ts` has what pollers ask besides the gate.
+
+const OTHER_CALL = {
+  status: 'conflict',
+  message:
+    'Not executed: this is not the call that was approved. Its session, tool, arguments or key have changed since it was made.',
+} as const satisfies CallAnswer;
+
+/** Returns the form of a poller's call that the due call had, or the refusal if it is another call. */
+export async function matchDueCall(current: Call, former: Call | undefined, store: Store): Promise<Call | CallAnswer> {
+  const { agent, given } = current;
+  const due = await store.laterCalls.get(agent, given.dueId ?? '');
+  if (due?.later.content === undefined) return NOT_DUE;
+  const { session, tool, content } = due.later;
+  if (digestOf([session, tool, content.input]) !== digestOf([given.session, given.tool, given.input]))
+    return OTHER_CALL;
+  const { draft } = due.action;
+  // A call that follows an equal one has the arguments that the other has executed.
+  const identities = [draft.call.identity, draft.call.editedIdentity];
+  return [current, former].find((form) => form !== undefined && identities.includes(form.identity)) ?? OTHER_CALL;
+}
+
+/** Makes a due call wait for the action of an equal call, whose outcome is then its own. */
+export async function followAction(
+  { due, action }: { readonly due: LaterCall; readonly action: StoredCall },
+  deps: CallDeps,
+): Promise<'changed'> {
+  const { requestId } = action.state;
+  await deps.store.laterCalls.follow(due, requestId).catch(yieldToEqualCall);
+  const own = await deps.store.toolCalls.get(due.actionId);
+  if (own !== undefined && isUnclaimed(own.state))
+    await withdrawRequest(own, `Action ${requestId} has executed the same arguments.`, deps);
+  return 'changed';
+}
+
+/** Records what an answer means for pollers. `sent` is the call as the program has made it. */
+export async function recordForPollers(
+  call: Call,
+  sent: ToolCall,
+  { step, answer }: { readonly step: CallStep; readonly answer: CallAnswer },
+  { store }: CallDeps,
+): Promise<void> {
+  const { agent, callId, attemptDigest } = call;
+  const { session, tool, input, hints, later, dueId } = sent;
+  if (dueId !== undefined) return endDueCall({ agent, dueId }, step, answer, store);
+  if (answer.status === 'waiting') {
+    if (later !== true || answer.waitsFor === 'call') return;
+    return store.laterCalls.add({ agent, session, tool, actionId: answer.id, content: { callId, input, hints } });
+  }
+  const ended = attemptDigest === undefined ? undefined : findToldAction(step);
+  if (ended !== undefined) await store.laterCalls.markRead(ended.state.requestId, session, answer.status === 'unknown');
+}
+
+/** Returns the action whose end a step has told its caller. */
+function findToldAction(step: CallStep): StoredCall | undefined {
+  if (step.do === 'answer outcome' || step.do === 'block') return step.action;
+  return step.do === 'deny' && step.ruling.isFaulty !== true ? step.action : undefined;
+}
+
+/** Ends a due call after a refusal that has left its action as it was. */
+async function endDueCall(
+  { agent, dueId }: { readonly agent: string; readonly dueId: string },
+  step: CallStep,
+  answer: CallAnswer,
+  { laterCalls }: Store,
+): Promise<void> {
+  if (answer.status !== 'denied' && answer.status !== 'conflict') return;
+  if (step.do === 'deny' && (step.action !== undefined || step.ruling.isFaulty === true)) return;
+  const due = await laterCalls.get(agent, dueId);
+  if (due === undefined) return;
+  await laterCalls.end(due.later, answer.status === 'denied' ? 'denied' : 'failed', answer.message);
+}

@@ -1,0 +1,56 @@
+import type { FactChange } from '../../contract/approval/request.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { ownValue } from '../../contract/own-value.ts';
+import { truncate } from '../../contract/text.ts';
+import { escapeControls } from '../plain-text.ts';
+import { isRecord } from './remarks.ts';
+
+// An approval is for what the approver saw. `cancel_flight()` takes its flight from the state of the chat, so only its
+// facts say which flight was approved.
+
+const MAX_NAMED = 5;
+const MAX_PATH_LENGTH = 80;
+
+/** Compares the facts at these paths, such as `order.total`, or each fact. */
+export function compareFacts(before: JsonObject, after: JsonObject, paths: readonly string[] | 'all'): FactChange[] {
+  if (paths === 'all') return compareValues('', before, after);
+  const outermost = paths.filter((path) => !paths.some((other) => path.startsWith(`${other}.`)));
+  return outermost.flatMap((path) => compareValues(path, readFact(before, path), readFact(after, path)));
+}
+
+function readFact(facts: JsonObject, path: string): Json | undefined {
+  let value: Json | undefined = facts;
+  for (const name of path.split('.'))
+    value = typeof value === 'object' && value !== null ? ownValue(value as JsonObject, name) : undefined;
+  return value;
+}
+
+function compareValues(path: string, before: Json | undefined, after: Json | undefined): FactChange[] {
+  if (isRecord(before) && isRecord(after)) {
+    const names = [...new Set([...Object.keys(before), ...Object.keys(after)])];
+    const prefix = path === '' ? '' : `${path}.`;
+    return names.flatMap((name) => compareValues(prefix + name, ownValue(before, name), ownValue(after, name)));
+  }
+  if (digestOf(before ?? null) === digestOf(after ?? null)) return [];
+  return [{ path, ...omitUndefined({ before, after }) }];
+}
+
+/** Names the changed facts without their values, because notifications and the ledger get this text. */
+export function warnOfChanges(changes: readonly FactChange[]): string {
+  return `These facts have changed since this call was first judged: ${listPaths(changes)}.`;
+}
+
+/** Returns advice if a fact has changed twice in a row, as the time does, so that no approval could ever be used. */
+export function adviseOnChanges(changes: readonly FactChange[], earlier: readonly FactChange[]): string | undefined {
+  const again = changes.filter(({ path }) => earlier.some((each) => each.path === path));
+  if (again.length === 0) return undefined;
+  return `The call asks each time that ${listPaths(again)} changes. If that always changes, name only the lasting facts under "show" in the rules, or remove it from "context".`;
+}
+
+function listPaths(changes: readonly FactChange[]): string {
+  const named = changes.slice(0, MAX_NAMED).map(({ path }) => escapeControls(truncate(path, MAX_PATH_LENGTH)));
+  const more = changes.length > MAX_NAMED ? ` and ${changes.length - MAX_NAMED} more` : '';
+  return named.join(', ') + more;
+}

@@ -1,0 +1,69 @@
+import { truncate } from '../../contract/text.ts';
+import { toEscapedJson } from '../plain-text.ts';
+import { isErased } from '../retention.ts';
+import { redactSecretsIn } from '../secrets.ts';
+import { getArguments, getTool, type CallRequest } from './call-request.ts';
+import { getCallStatus, keepsApproval } from './call-status.ts';
+
+// A possible repeat differs only in remarks from another call of its session. It may be a retry, or a second broken mug,
+// so a person decides.
+
+const MAX_NAMED = 3;
+const MAX_ARGUMENTS_LENGTH = 300;
+
+/** Returns whether an action has had its effect, may have, or may yet have, or whether people have rejected it. */
+export function canBeRepeated(other: CallRequest, nowMs: number): boolean {
+  const status = getCallStatus(other);
+  if (status === 'interrupted') return keepsApproval(other, nowMs);
+  return status !== 'failed' && status !== 'lapsed' && status !== 'withdrawn';
+}
+
+/** Returns whether an action's tool is running, has run, or may have had its effect. */
+export function hasStarted(action: CallRequest): boolean {
+  return ['running', 'unknown', 'done'].includes(getCallStatus(action));
+}
+
+/** Returns whether one of the others has started since people approved an action, so that they could not know it. */
+export function isOvertaken({ question }: CallRequest, others: readonly CallRequest[]): boolean {
+  if (question === undefined) return false;
+  const { approvals, endedAtMs = Infinity } = question.approval;
+  const firstVoteMs = Math.min(endedAtMs, ...approvals.map(({ atMs }) => atMs));
+  return others.some((other) => hasStarted(other) && (other.draft.begunAtMs ?? 0) >= firstVoteMs);
+}
+
+/** Tells approvers of the calls that a call may repeat. */
+export function warnOfRepeat(others: readonly CallRequest[]): string {
+  const named = selectNamed(others).map((other) => `${quoteCall(other)} ${describeState(other)}.`);
+  const more = others.length > MAX_NAMED ? ` ${others.length - MAX_NAMED} more such calls are in this session.` : '';
+  return `This may be a reworded repeat, and an approval executes it in addition. ${named.join(' ')}${more}`;
+}
+
+/** Tells the model what became of the call that it may have repeated. */
+export function noteRepeat(others: readonly CallRequest[]): string {
+  const named = selectNamed(others).map((other) => `action ${other.requestId}, which ${describeState(other)}`);
+  return `Except for its wording, this call equals ${named.join(', and ')}.`;
+}
+
+/** Puts those that have started first, because they matter most. */
+function selectNamed(others: readonly CallRequest[]): CallRequest[] {
+  const newestFirst = others.toSorted((a, b) => b.createdAtMs - a.createdAtMs);
+  const started = newestFirst.filter(hasStarted);
+  const unstarted = newestFirst.filter((other) => !hasStarted(other));
+  return [...started, ...unstarted].slice(0, MAX_NAMED);
+}
+
+function quoteCall({ requestId, draft }: CallRequest): string {
+  if (isErased(draft.call)) return `Action ${requestId}`;
+  const input = toEscapedJson(redactSecretsIn(getArguments(draft)));
+  return `Action ${requestId}, ${getTool(draft)} ${truncate(input, MAX_ARGUMENTS_LENGTH)},`;
+}
+
+function describeState(other: CallRequest): string {
+  const status = getCallStatus(other);
+  if (status === 'done') return `was executed at ${new Date(other.draft.begunAtMs ?? other.createdAtMs).toISOString()}`;
+  if (status === 'running') return 'is running';
+  if (status === 'unknown') return 'may have taken effect';
+  if (status === 'rejected') return 'was rejected';
+  if (status === 'pending') return 'waits for approval';
+  return 'is approved, and has not run yet';
+}

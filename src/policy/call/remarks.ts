@@ -1,0 +1,80 @@
+import type { ToolCall } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+
+// A remark is an argument that only explains a call. A model that writes its call anew rewords it: "wet box" becomes
+// "damaged items". The rest of the call is its gist.
+
+/** The names of a tool's remarks, or `true` for the usual ones. */
+export type Remarks = NonNullable<ToolCall['remarks']>;
+
+const EXPLANATIONS = ['reason', 'justification', 'rationale', 'explanation', 'memo'];
+// Without an amount, these are what the call is about, as the message of a chat tool is.
+const BESIDE_AMOUNT = ['note', 'comment', 'description', 'summary', 'message', 'details'];
+const AMOUNTS = ['amount', 'quantity', 'qty', 'price', 'total', 'cents'];
+
+interface SplitArguments {
+  /** The remarks by their paths, such as `reason` or `request.reason`. */
+  readonly remarks: JsonObject;
+  readonly others: JsonObject;
+}
+
+/** Separates the remarks of a call from its other arguments. It looks into objects, but not into lists. */
+export function splitRemarks(input: JsonObject, names: Remarks = true, prefix = ''): SplitArguments {
+  const remarks: [string, Json][] = [];
+  const others: [string, Json][] = [];
+  const isUsualRemark = createUsualTest(input);
+  for (const [name, value] of Object.entries(input)) {
+    const path = prefix + name;
+    const isRemark = names === true ? isUsualRemark(name, value) : names.includes(name) || names.includes(path);
+    if (isRemark) {
+      remarks.push([path, value]);
+    } else if (isRecord(value)) {
+      const inner = splitRemarks(value, names, `${path}.`);
+      remarks.push(...Object.entries(inner.remarks));
+      if (Object.keys(inner.others).length > 0) others.push([name, inner.others]);
+    } else {
+      others.push([name, value]);
+    }
+  }
+  return { remarks: Object.fromEntries(remarks), others: Object.fromEntries(others) };
+}
+
+function createUsualTest(input: JsonObject): (name: string, value: Json) => boolean {
+  const words = Object.keys(input).flatMap(splitWords);
+  const hasAmount = words.some((word) => AMOUNTS.includes(word));
+  const usual = hasAmount ? [...EXPLANATIONS, ...BESIDE_AMOUNT] : EXPLANATIONS;
+  return (name, value) => {
+    // Strict schemas make a model write null for an argument that it leaves out.
+    const isText = typeof value === 'string' || value === null;
+    return isText && usual.includes(splitWords(name).at(-1) ?? '');
+  };
+}
+
+function splitWords(name: string): string[] {
+  return name.split(/[\s_-]+|(?<=[a-z\d])(?=[A-Z])/).map((word) => word.toLowerCase());
+}
+
+export function isRecord(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Returns the remarks in which a call may differ from a possible repeat, or undefined if it is not compared. */
+export function findComparedRemarks({ key, repeatable, remarks, later }: ToolCall): Remarks | undefined {
+  if (key !== undefined || repeatable === true) return undefined;
+  if (remarks === undefined) return later === true ? true : undefined;
+  return remarks === true || remarks.length > 0 ? remarks : undefined;
+}
+
+/** Returns the digest that calls share if they differ only in remarks. */
+export function digestGist(sessionId: string, tool: string, input: JsonObject, remarks: Remarks): string {
+  return digestOf([sessionId, tool, splitRemarks(input, remarks).others]);
+}
+
+/** Returns advice for the developer if a call has remarks, and the program has not said what a rewording means. */
+export function adviseOnRemarks({ tool, input, key, repeatable, remarks, later }: ToolCall): string | undefined {
+  if (key !== undefined || repeatable === true || remarks !== undefined || later === true) return undefined;
+  const [name] = Object.keys(splitRemarks(input).remarks);
+  if (name === undefined) return undefined;
+  return `${tool} runs again if a retry rewords its argument ${name}. If a model writes its calls, set the option remarks to true, or set key. Otherwise set remarks to false.`;
+}
