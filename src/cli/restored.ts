@@ -53,9 +53,10 @@ async function reportLostResults(options: Options): Promise<void> {
   }
   try {
     const workflows = environment.client.workflow;
-    const limits = { limits: config.hardening, perAgent: config.hardening?.perAgent };
     const { found, restrictions, gap, closedGap } = await withStore(async (store) => {
       await guardAgainstLoss({ workflows, store });
+      const { hardening } = (await store.accessSettings.getLimits()) ?? config;
+      const limits = { limits: hardening, perAgent: hardening?.perAgent };
       return {
         found: await (accept
           ? acceptLostWorkflows({ workflows, store, limits })

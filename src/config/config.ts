@@ -197,7 +197,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
       secret: variables.MANDATE_NOTIFY_SECRET,
       mail: getMailHost(variables),
       ...toChannelSettings(variables),
-      defaults: hardening?.alerts ?? [LOG_CHANNEL],
+      defaults: file.alerts ?? hardening?.alerts ?? [LOG_CHANNEL],
       approvals,
       routes,
     },
@@ -211,6 +211,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
       oauth: variables.MANDATE_MAIL_OAUTH,
     },
     hardening,
+    hasImplicitLimits: file.hasImplicitLimits === true,
     retention: file.retention,
     /** Approvers of standing approvals. Default: those named in the grant. */
     standingApprovers: approvals.mandates,

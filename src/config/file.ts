@@ -3,7 +3,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
 import { Kind } from '../contract/dispatch/kinds.ts';
-import { Hardening } from '../contract/dispatch/limits.ts';
+import { AlertChannels, Hardening } from '../contract/dispatch/limits.ts';
 import { StandingApprovalApprovers } from '../contract/standing-approval.ts';
 import { createSecondsSchema } from '../contract/duration.ts';
 import { listFaults } from '../contract/issues.ts';
@@ -36,6 +36,8 @@ const Approvals = z.strictObject({
 const Sections = z.strictObject({
   /** Channels per class, or per class and priority. Routes that were changed at runtime take precedence. */
   routes: z.partialRecord(RouteName, z.array(ChannelName).min(1).max(10)).default({}),
+  /** Channels for alerts without a route. Default: the log. */
+  alerts: AlertChannels.optional(),
   /** Limits on calls. Default: no limits. */
   hardening: Hardening.optional(),
   approvals: Approvals.prefault({}),
@@ -62,8 +64,26 @@ const Sections = z.strictObject({
   /** Timeout for heartbeats of a machine that runs an agent. */
   heartbeatSeconds: createSecondsSchema(5, 3_600).default(60),
 });
-const ConfigFile = Sections.superRefine(validateKindNames);
-export type ConfigFile = z.infer<typeof Sections>;
+const ConfigFile = Sections.superRefine(validateKindNames).superRefine(validateAlerts);
+export type ConfigFile = z.infer<typeof Sections> & {
+  /** Set if `hardening` names no limit, and so turns all of them on with their defaults. */
+  readonly hasImplicitLimits?: true;
+};
+
+const OnlyAlertsInHardening = z.object({ hardening: z.strictObject({ alerts: AlertChannels }) });
+
+/** Limits hold actions back, so operators must choose where they hear of that. */
+function validateAlerts({ alerts, hardening }: z.infer<typeof Sections>, context: z.RefinementCtx): void {
+  if (hardening === undefined) return;
+  if (alerts === undefined && hardening.alerts === undefined) {
+    const message = 'limits need a channel for their alerts; add a line such as "alerts: [log]" above this section';
+    context.addIssue({ code: 'custom', path: ['hardening'], message });
+  }
+  if (alerts !== undefined && hardening.alerts !== undefined) {
+    const message = 'is also set at the top level of the file; remove it here';
+    context.addIssue({ code: 'custom', path: ['hardening', 'alerts'], message });
+  }
+}
 
 export function getDefaultFileSettings(): ConfigFile {
   return ConfigFile.parse({});
@@ -74,7 +94,10 @@ export function readConfigFile(file: string): ConfigFile {
   const read = parseYaml(file, readConfigFileText(file));
   // A file with only comments is valid.
   const parsed = ConfigFile.safeParse(read.value ?? {});
-  if (parsed.success) return resolvePathsInConfigFile(file, parsed.data);
+  if (parsed.success) {
+    const settings = resolvePathsInConfigFile(file, parsed.data);
+    return OnlyAlertsInHardening.safeParse(read.value).success ? { ...settings, hasImplicitLimits: true } : settings;
+  }
   const lines = listFaults(parsed.error, read.value).map(
     ({ path, segments, message }) => `${file}:${read.locate(segments)}: ${[path, message].filter(Boolean).join(': ')}`,
   );

@@ -113,7 +113,7 @@ export function createChannels(settings: ChannelSettings, messages: MessageSetti
     );
   }
   if (defaults.length === 0)
-    throw new Error(`No channel is set in hardening.alerts. Name at least one of: ${known.join(', ')}.`);
+    throw new Error(`No channel is set in "alerts". Name at least one of: ${known.join(', ')}.`);
   if (secret === undefined && webhooks.some(({ format }) => format === undefined)) {
     throw new Error(
       'MANDATE_NOTIFY_WEBHOOKS needs MANDATE_NOTIFY_SECRET to sign messages; create the secret with: echo whsec_$(openssl rand -base64 32)',

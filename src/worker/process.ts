@@ -30,6 +30,7 @@ import { createMailWorkers, createWorkers } from './create-workers.ts';
 import { describeHost } from './host.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
+import { warnAboutLimits } from '../config/implicit-limits.ts';
 import { warnAboutTraces } from '../temporal/trace-support.ts';
 
 /** Thrown if the deployment is not ready for a worker. The message says what to do. */
@@ -58,6 +59,7 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
   const { connectionOptions, namespace = 'default' } = readTemporalSettings(process.env);
   const { address = DEFAULT_ADDRESS } = connectionOptions;
   warnAboutTraces(config, say);
+  warnAboutLimits(config, say);
   const extensions = await loadExtensions(config);
   const store = await openStoreForRoles(roles, config, say);
   try {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readConfig, type Config } from '../../src/config/config.ts';
+import { findImplicitLimits } from '../../src/config/implicit-limits.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
 
 let folder: string;
@@ -47,6 +48,19 @@ hardening:
     expect(notifications.defaults).toEqual(['pager']);
   });
 
+  it.each([
+    ['alerts: [pager]', undefined, false],
+    ['alerts: [pager]\nhardening: { hourlyCap: 20 }', 20, false],
+    ['hardening: { alerts: [pager], hourlyCap: 5 }', 5, false],
+    ['hardening: { alerts: [pager] }', 5, true],
+  ])('takes the channels of %j, with the hourly cap %s; it warns: %s', async (text, hourlyCap, warns) => {
+    const config = await configOf(text);
+
+    expect(config.notifications.defaults).toEqual(['pager']);
+    expect(config.hardening?.hourlyCap).toBe(hourlyCap);
+    expect(findImplicitLimits(config) !== undefined).toBe(warns);
+  });
+
   it('has the approval rules of approvals, and none by default', async () => {
     const { approvalRules } = await configOf('approvals: { rules: { webhook: { quorum: 2 } } }');
 
@@ -65,8 +79,10 @@ hardening:
     [
       'limits that can tell nobody',
       'hardening:\n  hourlyCap: 3',
-      '1:1: hardening.alerts: is missing; alerts to operators need at least one channel, such as log',
+      '1:1: hardening: limits need a channel for their alerts; add a line such as "alerts: [log]"',
     ],
+    ['alerts in two places', 'alerts: [log]\nhardening: { alerts: [log] }', '2:14: hardening.alerts: is also set'],
+    ['no channel in alerts', 'alerts: []', '1:1: alerts: alerts to operators need at least one channel'],
     [
       'alerts to no channel',
       'hardening:\n  alerts: []',

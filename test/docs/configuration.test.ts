@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { getDefaultFileSettings, readConfigFile } from '../../src/config/file.ts';
 
 const DOCS = new URL('../../docs/', import.meta.url);
-const OPTIONAL = ['operators', 'auditors', 'hardening'];
+const OPTIONAL = ['operators', 'auditors', 'alerts', 'hardening'];
 const SECTIONS = [...Object.keys(getDefaultFileSettings()), ...OPTIONAL];
 
 const pages = (await readdir(DOCS, { recursive: true })).filter((name) => name.endsWith('.md'));

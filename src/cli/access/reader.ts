@@ -32,9 +32,12 @@ export async function withReader<T>(
   const config = readConfig(process.env);
   let unknown: unknown;
   if (isNoServerConfigured(process.env) || (prefersStore && hasAccessToWorkersStore(config))) {
-    const { hardening } = config;
     try {
-      return await withStore((store) => run(createReader(readDirectly(createReadActivities({ store, hardening })))));
+      return await withStore(async (store) => {
+        // This shell may lack the server's configuration file.
+        const { hardening } = (await store.accessSettings.getLimits()) ?? config;
+        return run(createReader(readDirectly(createReadActivities({ store, hardening }))));
+      });
     } catch (error) {
       if (!(error instanceof MandateError)) throw error;
       unknown = error;

@@ -1,3 +1,4 @@
+import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
@@ -12,14 +13,26 @@ export async function printLimits({ json = false, ...options }: ChoiceOptions & 
   const { tool, agent } = parseLimitTarget(options);
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
-  const { hardening } = config;
-  const layers = await withReader((reader) => reader.limits({ tool, agent }), { prefersStore: true });
-  printAnswer(json, { configured: hardening !== undefined, layers }, () => limitsText(layers));
-  if (!json && hardening === undefined) {
+  const read = async (reader: Reader) => ({
+    configured: await hasLimits(reader),
+    layers: await reader.limits({ tool, agent }),
+  });
+  const shown = await withReader(read, { prefersStore: true });
+  printAnswer(json, shown, () => limitsText(shown.layers));
+  if (!json && !shown.configured) {
     printToStderr(
-      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that MANDATE_CONFIG names; see docs/operations/rate-limits.md.',
+      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that the server\'s MANDATE_CONFIG names, and restart it; see docs/operations/rate-limits.md.',
     );
   }
+}
+
+// A cooldown, an hourly cap, a breaker and a cut-out: once for all agents together, and once for each.
+const ALL_LAYERS = 8;
+
+/** Returns whether the server has a limit. Those for each agent are listed only if a query names one. */
+async function hasLimits(reader: Reader): Promise<boolean> {
+  const layers = await reader.limits({ agent: 'any' });
+  return layers.filter(({ state }) => state === 'off').length < ALL_LAYERS;
 }
 
 /** Options that select limits. */

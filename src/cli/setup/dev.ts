@@ -10,6 +10,7 @@ import { findDevServer, type DevServer } from '../../dev/environment.ts';
 import { readSharingState } from '../../dev/sharing.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { warnAboutLimits } from '../../config/implicit-limits.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 import { warnAboutStop } from '../access/reader.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
@@ -83,6 +84,7 @@ async function runDevServer(options: DevOptions): Promise<void> {
   if (listen !== undefined) await chooseSharing(config, listen);
   if (await reportRunningServer(config, options)) return;
   warnAboutTraces(config, printToStderr);
+  warnAboutLimits(config, printToStderr);
   if (detach) return detachServer(config, options);
   const environment = await openEnvironment({ config, env: process.env, onProgress: printToStderr });
   try {

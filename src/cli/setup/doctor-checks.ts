@@ -5,6 +5,7 @@ import { getDraftKeyPath, readKeyFile } from '../../activities/dispatch/draft-ke
 import { parseDraftKeys } from '../../activities/dispatch/draft-keys.ts';
 import { listChannelNames, createChannels } from '../../notifications/channels.ts';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
+import { findImplicitLimits } from '../../config/implicit-limits.ts';
 import { checkDataFolderIsPrivate } from '../../config/data-folder.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { isSecureUrl } from '../../config/page.ts';
@@ -229,13 +230,16 @@ async function checkDraftSigningKey(
   return passedCheck(`${file}: ${current} signs, ${Object.keys(byId).length} verify`);
 }
 
-function listNotificationChannels({ notifications }: Config): CheckOutcome {
+function listNotificationChannels(config: Config): CheckOutcome {
+  const { notifications } = config;
   const { defaults } = createChannels(notifications);
   for (const { name, url, format } of notifications.webhooks) {
     const todo = format?.explainRetired?.(new URL(url));
     if (todo !== undefined)
       return warningWithFix(`the channel ${name} has an address that its service has retired`, todo);
   }
+  const limits = findImplicitLimits(config);
+  if (limits !== undefined) return warningWithFix(limits.detail, limits.todo);
   return passedCheck(`${listChannelNames(notifications).join(', ')}; default for operators: ${defaults.join(', ')}`);
 }
 

@@ -26,6 +26,7 @@ import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
 import { followSharing } from './share.ts';
 import { loadExtensions } from '../../temporal/extensions.ts';
+import { warnAboutLimits } from '../../config/implicit-limits.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 
 const RECHECK_EVERY_MS = 2_000;
@@ -52,6 +53,7 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
   warnAboutTraces(config, printToStderr);
+  warnAboutLimits(config, printToStderr);
   const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
     throw new CommandError('NoServer', 'The page cannot start, because no Temporal server is running.', {

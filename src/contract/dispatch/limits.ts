@@ -46,12 +46,15 @@ export const Limits = z.strictObject({
 });
 export type Limits = z.infer<typeof Limits>;
 
-/** The configured limits. At least one alert channel is required. */
+/** Channels for alerts to operators. */
+export const AlertChannels = z.array(ChannelName).min(1, 'alerts to operators need at least one channel, such as log');
+
+/** The configured limits. */
 export const Hardening = Limits.extend({
   /** The same layers for each agent separately. */
   perAgent: Limits.optional(),
-  /** Channels for alerts to operators. */
-  alerts: z.array(ChannelName).min(1, 'alerts to operators need at least one channel, such as log').prefault([]),
+  /** In place of the configuration file's own `alerts`. */
+  alerts: AlertChannels.optional(),
 });
 export type Hardening = z.infer<typeof Hardening>;
 

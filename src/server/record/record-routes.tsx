@@ -62,6 +62,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
       tools: listKindNames(),
       now,
     });
-    return context.html(<LimitsPage viewer={context.get('viewer')} rows={rows} notice={notice} />, status);
+    const hasAgentLimits = limits?.perAgent !== undefined;
+    return context.html(<LimitsPage viewer={context.get('viewer')} {...{ rows, notice, hasAgentLimits }} />, status);
   }
 }

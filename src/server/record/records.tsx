@@ -76,10 +76,15 @@ const STATES: Readonly<Record<LimitView['state'], readonly [ResultKind, string]>
 };
 
 /** Shows rate limits, pauses and circuit breakers. */
-export function LimitsPage({ viewer, notice, rows }: ListProps<LimitView>): Html {
+export function LimitsPage({
+  viewer,
+  notice,
+  rows,
+  hasAgentLimits,
+}: ListProps<LimitView> & { readonly hasAgentLimits: boolean }): Html {
   return (
     <Frame title="Limits" place="Limits" viewer={viewer} notice={notice}>
-      {rows.every(({ state }) => state === 'off') && (
+      {!hasAgentLimits && rows.every(({ state }) => state === 'off') && (
         <p class="head byline">
           <span>
             No limits are configured, so actions run as often as they are approved. To set limits, add the section{' '}

@@ -1,3 +1,4 @@
+import type { Hardening } from '../../contract/dispatch/limits.ts';
 import type { Operators } from '../../contract/run/order.ts';
 import type { Roles } from '../../policy/roles.ts';
 import type { Database } from '../database/database.ts';
@@ -7,10 +8,14 @@ export interface AccessSettings extends Roles {
   readonly trustNamespace: boolean;
 }
 
+export interface SavedLimits {
+  readonly hardening?: Hardening | undefined;
+}
+
 const ROLE = 'worker';
 
 /**
- * The saved settings of the workers, for commands that change the database directly and may have another configuration.
+ * The saved settings of the workers, for commands that use the database directly and may have another configuration.
  */
 export function createSavedAccessSettings(database: Database) {
   return {
@@ -28,11 +33,20 @@ export function createSavedAccessSettings(database: Database) {
       };
     },
 
-    async save({ trustNamespace, operators, auditors }: AccessSettings): Promise<void> {
+    /** Returns undefined until a worker has saved its limits. */
+    async getLimits(): Promise<SavedLimits | undefined> {
+      const row = await database.read((db) =>
+        db.selectFrom('operator_rules').select('limits').where('role', '=', ROLE).executeTakeFirst(),
+      );
+      return row?.limits ? (JSON.parse(row.limits) as SavedLimits) : undefined;
+    },
+
+    async save({ trustNamespace, operators, auditors, hardening }: AccessSettings & SavedLimits): Promise<void> {
       const rules = {
         trustNamespace: trustNamespace ? 1 : 0,
         operators: operators === undefined ? null : JSON.stringify(operators),
         auditors: auditors === undefined ? null : JSON.stringify(auditors),
+        limits: JSON.stringify({ hardening }),
       };
       await database.write((tx) =>
         tx

@@ -34,6 +34,7 @@ import { budgets } from './migrations/0042-budgets.ts';
 import { restrictions } from './migrations/0043-restrictions.ts';
 import { callSeries } from './migrations/0044-call-series.ts';
 import { laterCalls } from './migrations/0045-later-calls.ts';
+import { limitsAndKeptApprovals } from './migrations/0046-limits-and-kept-approvals.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -85,4 +86,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0043_restrictions': { ...restrictions, worksFrom: '0038_call_context' },
   '0044_call_series': { ...callSeries, worksFrom: '0038_call_context' },
   '0045_later_calls': { ...laterCalls, worksFrom: '0044_call_series' },
+  '0046_limits_and_kept_approvals': { ...limitsAndKeptApprovals, worksFrom: '0044_call_series' },
 };

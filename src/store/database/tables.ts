@@ -221,13 +221,15 @@ export const TABLES = {
     since: text,
   },
 
-  /** The workers' settings for orders, for commands that change the database directly. */
+  /** The workers' settings, for commands that use the database directly. */
   operator_rules: {
     role: asKey(text),
     trustNamespace: whole,
     /** As JSON, as in the configuration file. */
     operators: asNullable(text),
     auditors: asNullable(text),
+    /** As JSON, with the field `hardening`. Null until a worker has saved them. */
+    limits: asNullable(text),
   },
 
   /** The attempts of calls that may be repeated. */
@@ -406,6 +408,8 @@ export const TABLES = {
     grantKey: asNullable(text),
     /** When the unknown outcome first kept an equal call from running. */
     blockedAt: asNullable(text),
+    /** The expiry of the approval that an interrupted action keeps, until a worker has seen what became of it. */
+    keptUntil: asNullable(text),
     /** The digest of session, tool and arguments without remarks, if reworded calls are compared. */
     gist: asNullable(text),
     /** The same for the arguments as approvers have changed them. */

@@ -1,10 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Limits } from '../../../src/contract/dispatch/limits.ts';
+import { Hardening, Limits } from '../../../src/contract/dispatch/limits.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
+import { openStore } from '../../../src/store/open.ts';
 import { openLimiters } from '../../support/limiters.ts';
 import { openCli, type Cli } from '../support/mandate-cli.ts';
+
+const NO_LIMITS = { cooldown: null, hourlyCap: null, breaker: null, thermal: null };
 
 let cli: Cli;
 beforeEach(async () => {
@@ -58,6 +61,23 @@ describe('mandate limits', () => {
     expect(people.stdout).toMatch(/^all +breaker +webhook +open +(\d min( \d+ s)?|\d+ s) +failures: 1$/m);
     expect(people.stdout).toMatch(/^all +hourly_cap +all +ready +1 of 3 actions$/m);
     expect(people.stderr).toBe('');
+  });
+
+  it.each([
+    ['limits', { hourlyCap: 7 }, true, 7],
+    ['only limits for each agent', { ...NO_LIMITS, perAgent: {} }, true, undefined],
+    ['no limits', undefined, false, undefined],
+  ])('shows that the server has %s, whatever file this shell names', async (_, limits, isConfigured, hourlyCap) => {
+    const store = await openStore({ file: join(cli.folder, 'mandate.db') });
+    const hardening = limits && Hardening.parse(limits);
+    await store.accessSettings.save({ trustNamespace: true, operators: undefined, auditors: undefined, hardening });
+    await store.close();
+
+    for (const env of [{}, configured()]) {
+      const shown = await cli.json<Shown>(['limits'], env);
+      expect(shown.configured).toBe(isConfigured);
+      expect(shown.layers.find(({ layer }) => layer === 'hourly_cap')?.of).toBe(hourlyCap);
+    }
   });
 
   it('reports missing limits and shows pauses', async () => {
@@ -152,9 +172,7 @@ describe('mandate limits', () => {
     const { exitCode, stderr } = await cli.run(['limits'], { env: configured() });
 
     expect(exitCode).toBe(2);
-    expect(stderr).toMatch(
-      /mandate\.yaml:1:1: hardening\.alerts: is missing; alerts to operators need at least one channel, such as log/,
-    );
+    expect(stderr).toMatch(/mandate\.yaml:1:1: hardening: /);
   });
 });
 
@@ -165,6 +183,7 @@ interface Shown {
     readonly tool: string | null;
     readonly state: string;
     readonly used?: number;
+    readonly of?: number;
   }[];
 }
 

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -101,8 +101,9 @@ it('stays beyond its idle time while a request waits', async () => {
   expect(await dev.ended()).toMatchObject({ exitCode: 0 });
 });
 
-it("starts with another program's telemetry variables, and warns that it sends no traces", async () => {
+it("starts with another program's telemetry variables and implicit limits, and warns of both", async () => {
   const program = await installWithoutInterceptors();
+  writeFileSync(join(cli.folder, 'mandate.yaml'), 'hardening: { alerts: [log] }');
   const env = {
     PATH: process.env['PATH'],
     HOME: cli.folder,
@@ -111,14 +112,19 @@ it("starts with another program's telemetry variables, and warns that it sends n
     OTEL_EXPORTER_OTLP_ENDPOINT: `http://${address}`,
     OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
     OTEL_TRACES_EXPORTER: 'console',
+    MANDATE_CONFIG: join(cli.folder, 'mandate.yaml'),
   };
   dev = startProcess(program, ['dev'], env, cli.folder);
   await dev.sees(/Ready\.|^mandate: /m);
   expect(dev.output.stderr).toMatch(/^Mandate sends no traces\..*npm install @temporalio\/interceptors[^]*Ready\./);
+  expect(dev.output.stderr).toMatch(/^Allowed calls may wait\..* 5 actions an hour .*"alerts: \[log\]"/m);
+  // This shell has no MANDATE_CONFIG.
+  expect((await cli.run(['limits'])).stdout).toMatch(/hourly_cap .* 0 of 5 actions/);
 
   const { stdout } = await startProcess(program, ['doctor', '--json'], env, cli.folder).ended();
   const findings = JSON.parse(stdout) as Diagnosis[];
   expect(findings.find(({ check }) => check === 'traces')).toMatchObject({ status: 'warn' });
+  expect(findings.find(({ detail }) => detail.includes('"hardening"'))).toMatchObject({ status: 'warn' });
   expect(findings.find(({ check }) => check === 'server')).toMatchObject({ status: 'ok' });
 });
 
