@@ -59,6 +59,14 @@ groups:
         annotations:
           summary: 'The outcome of an action has been unknown for an hour. Run: mandate inbox --unknown'
 
+      - alert: MandateApprovalsUnused
+        expr: max(mandate_approvals_unused) > 0
+        # When a pause ends, the calls that it has held count until the next pass of runApproved.
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Approved tool calls have not run. Have the agent repeat them, or use later and runApproved. Run: mandate status'
+
       - alert: MandateUrgentRequestWaiting
         expr: max(mandate_requests_open_oldest_seconds{priority="P0"}) > 900
         labels: { severity: warning }

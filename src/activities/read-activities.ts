@@ -46,16 +46,20 @@ export function createReadActivities({
       const review = item && (await readReview(item, store));
       const facts = item && (await readShownFacts(state, store));
       const context = item && (await readCurrentContext(item, state, store));
+      const unused = await store.unusedApprovals.find(state, Date.now());
+      const outcome = draft && toDispatchOutcome(draft, question !== undefined);
       return {
         workflowId,
         ...(item && { item: { ...item, ...omitUndefined({ undelivered, review, facts, context }) } }),
-        ...(draft === undefined ? {} : { outcome: toDispatchOutcome(draft, question !== undefined) }),
+        ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused }) } }),
       };
     },
 
     readIds: (query) => store.findIds(query),
 
     readUnknowns: () => store.unknownCalls.list(),
+
+    readUnusedApprovals: () => store.unusedApprovals.list(Date.now()),
 
     async readRuns(query) {
       return limitToAnswerSize(await store.runs.listRuns(query));

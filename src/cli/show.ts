@@ -52,7 +52,7 @@ const VIEWS = {
     if (execution !== undefined && execution.requestId === undefined)
       return { value: execution, text: actionText(execution) };
     const item = await reader.request(id);
-    const parts = [await readRequestText(reader, item), execution && actionResultText(execution)];
+    const parts = [await readRequestText(reader, item), execution && actionResultText(execution, item)];
     return { value: { ...item, ...omitUndefined({ execution }) }, text: parts.filter(Boolean).join('\n\n') };
   },
 };

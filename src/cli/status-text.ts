@@ -1,10 +1,13 @@
 import type { AgentSession } from '../contract/agent/session.ts';
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
+import type { UnusedApprovals } from '../contract/call/unused-approval.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { RunState } from '../contract/run/run.ts';
 import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
+import { explainUnused, UNUSED_REMEDY } from '../policy/call/unused-approval.ts';
 import { describePausedScope } from '../policy/pause.ts';
 import { escapeControls } from '../policy/plain-text.ts';
+import { countText } from '../policy/review/phrases.ts';
 import type { CoverageGap } from './agent/check/coverage.ts';
 import { describeTeam, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
@@ -22,6 +25,7 @@ export interface Activity {
   readonly pauses: readonly PauseView[];
   /** The number of actions whose outcome is unknown. */
   readonly unknowns: number;
+  readonly unusedApprovals: UnusedApprovals;
   /** Why these lists could not be read. */
   readonly error?: string;
 }
@@ -116,7 +120,8 @@ export function statusText(status: ShownStatus): string {
   return formatFields(rows.map(([label, text]) => [label, text && escapeControls(text)]));
 }
 
-function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }: ShownStatus): readonly Row[] {
+function listActivityRows(status: ShownStatus): readonly Row[] {
+  const { server, requests, sessions, runs, pauses, unknowns, unusedApprovals } = status;
   const isStopped = server === 'stopped';
   const running = runs
     .filter(({ isWaiting }) => isWaiting !== true)
@@ -132,6 +137,7 @@ function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }
   return [
     ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
     ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to settle: mandate inbox --unknown`],
+    ...listUnusedRows(unusedApprovals),
     // A stopped Mandate may miss the end of a session, so it cannot know who still works.
     ...listRows(
       isStopped && working.length > 0 ? 'last seen' : 'working',
@@ -140,6 +146,19 @@ function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }
     ),
     ...(isStopped && running.length > 0 ? listRows('waits for Mandate', running, 'mandate runs') : []),
     ...listRows('paused', paused, 'mandate paused'),
+  ];
+}
+
+function listUnusedRows({ count, oldest }: UnusedApprovals): readonly Row[] {
+  if (count === 0) return [];
+  const rows = oldest.slice(0, MAX_LINES).map((each): Row => {
+    const cause = `${each.agent}, ${formatAge(each.since)}, ${explainUnused(each)}`;
+    return ['', `${each.title} (${cause}): mandate show ${shortenId(each.actionId)}`];
+  });
+  return [
+    ['unused approvals', `${countText(count, 'approved call')} did not run. ${UNUSED_REMEDY}`],
+    ...rows,
+    ['', count > rows.length ? `${count - rows.length} more` : undefined],
   ];
 }
 

@@ -36,6 +36,7 @@ import { statusText, type Activity, type ShownStatus } from './status-text.ts';
 // Clients that are killed do not report the end of their session.
 const WORKING_MS = 15 * 60_000;
 const LATEST = 200;
+const NONE_UNUSED = { count: 0, oldest: [] };
 
 export function addStatusCommand(program: Command): void {
   program
@@ -44,7 +45,7 @@ export function addStatusCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nShows whether Mandate runs, its page, your open requests, working agents, pauses, and the\ncoding agents that are under rules in this folder. Starts nothing.\n\nExample:\n  mandate status\n\nExit codes: 0 it works, or is not running on this machine; 1 it has a problem, or does not answer',
+      '\nShows whether Mandate runs, its page, your open requests, unused approvals, working agents,\npauses, and the coding agents that are under rules in this folder. Starts nothing.\n\nExample:\n  mandate status\n\nExit codes: 0 it works, or is not running on this machine; 1 it has a problem, or does not answer',
     )
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
@@ -96,7 +97,7 @@ async function readServer(
 async function readActivity(
   config: Config,
 ): Promise<Activity & { readonly globalStop?: GlobalStop | undefined; readonly gap?: Gap | undefined }> {
-  const none = { requests: [], sessions: [], runs: [], pauses: [], unknowns: 0 };
+  const none = { requests: [], sessions: [], runs: [], pauses: [], unknowns: 0, unusedApprovals: NONE_UNUSED };
   if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
@@ -112,6 +113,8 @@ async function readActivity(
         runs: runs.filter(({ status }) => status === 'running'),
         pauses: await mandate.pauses(),
         unknowns: (await mandate.unknowns()).length,
+        // A server of 0.3.0 or older cannot count them.
+        unusedApprovals: await mandate.unusedApprovals().catch(() => NONE_UNUSED),
         globalStop,
         gap,
       };

@@ -101,6 +101,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
     },
     draft: async (draftId) => call('draft', { draftId }),
     unknowns: async () => [...(await call('unknowns', {}))],
+    unusedApprovals: async () => call('unusedApprovals', {}),
     reconcile: async (draftId, settlement) =>
       call(
         'reconcile',

@@ -22,6 +22,7 @@ import {
 } from './call/call.ts';
 import { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from './call/due.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
+import { UnusedApprovals } from './call/unused-approval.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
 import { FoundId, IdKind } from './found-id.ts';
@@ -293,6 +294,10 @@ export const OPERATIONS = {
   unknowns: defineGet('/unknowns', {
     what: 'list drafts with an unknown outcome',
     answer: z.array(DispatchOutcome).readonly(),
+  }),
+  unusedApprovals: defineGet('/unused-approvals', {
+    what: 'list approved tool calls that no program has run for ten minutes',
+    answer: UnusedApprovals,
   }),
   dispatch: definePost('/drafts', {
     what: 'propose an action and execute it once it is approved',

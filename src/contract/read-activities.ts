@@ -3,6 +3,7 @@ import type { AgentSession, AgentSessionView } from './agent/session.ts';
 import type { AgentView } from './agent/trust.ts';
 import type { InboxRow } from './approval/inbox-row.ts';
 import type { InboxItem } from './approval/request.ts';
+import type { UnusedApprovals } from './call/unused-approval.ts';
 import type { DispatchOutcome } from './dispatch/dispatch.ts';
 import type { LimitView } from './dispatch/limits.ts';
 import type { FoundId, IdQuery } from './found-id.ts';
@@ -78,6 +79,7 @@ export interface ReadActivities {
   readRequest(input: { readonly requestId: string }): Promise<RequestView | null>;
   readIds(query: IdQuery): Promise<readonly FoundId[]>;
   readUnknowns(): Promise<DispatchOutcome[]>;
+  readUnusedApprovals(): Promise<UnusedApprovals>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
   readAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<readonly ListedAgent[]>;

@@ -1,4 +1,5 @@
 import type { InboxItem } from '../contract/approval/request.ts';
+import { isHookCall } from '../contract/dispatch/subject.ts';
 import {
   isForApprovers,
   isDecisionNeeded,
@@ -6,7 +7,9 @@ import {
   type Delivery,
   type Notification,
 } from '../contract/notification.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { Operators } from '../contract/run/order.ts';
+import { getApprovalId } from '../policy/call/call-request.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import { usesLinkedAddresses } from './channel.ts';
@@ -115,4 +118,30 @@ export async function runEndDeliveries(
     if (isReachable) deliveries.push({ notification, channel: name, to, time });
   }
   return deliveries;
+}
+
+/** Returns the deliveries that tell approvers that an action has expired after their approval, wherever they were asked. */
+export async function expiryDeliveries(
+  notification: Notification,
+  time: string,
+  { byName }: Channels,
+  { notifications, requests }: Pick<Store, 'notifications' | 'requests'>,
+): Promise<Delivery[]> {
+  if (notification.class !== 'effect_refused' || notification.details['status'] !== 'expired') return [];
+  const state = (await requests.get(notification.subject))?.state;
+  const approvers = state?.question?.approval.approvals.map(({ by }) => by) ?? [];
+  if (state === undefined || approvers.length === 0 || isHookCall(state.draft?.request.action ?? { kind: '' }))
+    return [];
+  const earlier = await notifications.listStoredAbout(getApprovalId(state));
+  return earlier
+    .filter((each) => isDecisionNeeded(each.notification.class))
+    .flatMap(({ over }) => over)
+    .filter(({ status, channel }) => status === 'sent' && byName.has(channel))
+    .filter(({ to }) => to === undefined || approvers.includes(to))
+    .map(({ channel, to }) => ({
+      notification: { ...notification, to: approvers },
+      channel,
+      time,
+      ...omitUndefined({ to }),
+    }));
 }

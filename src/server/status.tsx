@@ -7,6 +7,7 @@ import { Frame } from './frame/frame.tsx';
 import type { Html } from './frame/icon.tsx';
 import { ResultIcon } from './frame/result.tsx';
 import type { Readiness } from './health.ts';
+import { UnusedApprovalsAlarm } from './overview/unused-approvals.tsx';
 import type { Page, ServerOptions } from './routes.ts';
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
@@ -37,6 +38,8 @@ export function addStatusRoute(
 ): void {
   app.get('/status', async (context) => {
     const [status, { checks }] = await Promise.all([store.readStatus(Date.now()), readReadiness()]);
+    const viewer = context.get('viewer');
+    const unused = await store.unusedApprovals.list(viewer.clock.nowMs);
     const roles = temporal === undefined || checks['temporal'] !== true ? [] : await describeRoles(temporal);
     const { executors, stopped } = status;
     const parts: Part[] = [
@@ -46,7 +49,8 @@ export function addStatusRoute(
       ['Stopped', stopped.join(', ') || 'Nothing', stopped.length === 0],
     ];
     return context.html(
-      <Frame title="Status" place="Status" viewer={context.get('viewer')}>
+      <Frame title="Status" place="Status" viewer={viewer}>
+        <UnusedApprovalsAlarm unused={unused} clock={viewer.clock} />
         <PartsTable parts={parts} />
         <BacklogTable status={status} />
         <p class="hint">

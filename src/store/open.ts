@@ -43,6 +43,7 @@ import { createLaterCalls } from './call/later-calls.ts';
 import { createMcpCalls } from './call/mcp-calls.ts';
 import { createToolCalls } from './call/tool-calls.ts';
 import { createUnknownCalls } from './call/unknown-calls.ts';
+import { createUnusedApprovals } from './call/unused-approvals.ts';
 import { createWatchedCalls } from './call/watched-calls.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
@@ -144,6 +145,7 @@ function createStore(
     callLog: createCallLog(database),
     laterCalls: createLaterCalls(database),
     unknownCalls: createUnknownCalls(database),
+    unusedApprovals: createUnusedApprovals(database, notifications),
     watchedCalls: createWatchedCalls(database),
     tokens: createTokens(database),
     sessions: createLoginSessions(database),

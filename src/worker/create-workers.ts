@@ -240,6 +240,11 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
             createWarningLogger('cannot check limits and pauses; retrying'),
             CHECK_WARNINGS_EVERY_MS,
           ),
+          runInBackground(
+            () => store.unusedApprovals.notifyOfExpired(Date.now()),
+            createWarningLogger('cannot check for expired approvals; retrying'),
+            CHECK_WARNINGS_EVERY_MS,
+          ),
           pruneHourly('rows', store, config, createWarningLogger('cannot prune the database; retrying in an hour')),
           followGithubRuns(client, deps, createWarningLogger('cannot follow the runs of GitHub events; retrying')),
           listenForAnswers({

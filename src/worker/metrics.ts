@@ -66,6 +66,7 @@ export function createStatusGauges(meter: MetricMeter): (status: Status) => void
   };
   const requests = backlog('requests_open', 'Requests that wait for a decision');
   const waiting = backlog('effects_waiting', 'Approved actions that have not started');
+  const unused = backlog('approvals_unused', 'Approved tool calls that no program has run for ten minutes');
   const unknown = backlog('effects_unknown', 'Actions with an unknown outcome');
   const runs = backlog('runs_open', 'Runs that have not ended');
   const undelivered = backlog('notifications_undelivered', 'Notifications with a failed delivery that is retried');
@@ -74,6 +75,7 @@ export function createStatusGauges(meter: MetricMeter): (status: Status) => void
   return (status) => {
     for (const [priority, value] of Object.entries(status.requests)) requests(value, { priority });
     for (const [reason, value] of Object.entries(status.waiting)) waiting(value, { reason });
+    unused(status.unused);
     unknown(status.unknown);
     runs(status.runs);
     undelivered(status.undelivered);

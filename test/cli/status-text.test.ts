@@ -1,22 +1,35 @@
 import { expect, it } from 'vitest';
 import { statusText, type ShownStatus } from '../../src/cli/status-text.ts';
 
-it('calls no agent working while Mandate is not running', () => {
-  const now = new Date().toISOString();
-  const counts = { allowed: 1, denied: 0, asked: 0, approved: 0 };
-  const status: Omit<ShownStatus, 'server'> = {
-    requests: [],
-    sessions: [{ sessionId: 'claude/abc', client: 'claude', folder: '', startedAt: now, lastCallAt: now, ...counts }],
-    runs: [],
-    pauses: [],
-    unknowns: 0,
-    outages: [],
-    rules: { isShadow: false },
-    agents: [],
-    clients: [],
-  };
+const now = new Date().toISOString();
+const counts = { allowed: 1, denied: 0, asked: 0, approved: 0 };
+const status: ShownStatus = {
+  server: 'running',
+  requests: [],
+  sessions: [{ sessionId: 'claude/abc', client: 'claude', folder: '', startedAt: now, lastCallAt: now, ...counts }],
+  runs: [],
+  pauses: [],
+  unknowns: 0,
+  unusedApprovals: { count: 0, oldest: [] },
+  outages: [],
+  rules: { isShadow: false },
+  agents: [],
+  clients: [],
+};
 
-  expect(statusText({ ...status, server: 'running' })).toMatch(/^working +claude/m);
+it('calls no agent working while Mandate is not running', () => {
+  expect(statusText(status)).toMatch(/^working +claude/m);
   expect(statusText({ ...status, server: 'stopped' })).toMatch(/^last seen +claude/m);
   expect(statusText({ ...status, server: 'stopped' })).not.toContain('working');
+});
+
+it('counts unused approvals, with the remedy and the cause of the oldest', () => {
+  const call = { actionId: 'a1', agent: 'shop', title: 'refund 90', since: now, expiresAt: now, isAsked: true };
+  const oldest = [{ ...call, isLater: true, error: 'There is no tool "refund".' }];
+
+  const text = statusText({ ...status, unusedApprovals: { count: 3, oldest } });
+
+  expect(text).toMatch(/^unused approvals +3 approved calls .*runApproved/m);
+  expect(text).toMatch(/refund 90 \(shop, .*There is no tool "refund".*mandate show a1\n +2 more$/m);
+  expect(statusText(status)).not.toContain('unused');
 });

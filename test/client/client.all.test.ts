@@ -52,6 +52,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   standstill: [[], { runs: [] }],
   draft: [['gone'], 'UnknownRequest'],
   unknowns: [[], []],
+  unusedApprovals: [[], { count: 0, oldest: [] }],
   reconcile: [['gone', { outcome: 'happened', by: 'ada' }], 'UnknownRequest'],
 };
 

@@ -47,6 +47,7 @@ tests:
   - interval: 1m
     input_series:
       - { series: mandate_effects_unknown_oldest_seconds, values: 0+60x70 }
+      - { series: mandate_approvals_unused, values: 2x3 0x5 1x10 }
       - { series: 'mandate_requests_open_oldest_seconds{priority="P0"}', values: 0+60x70 }
       - { series: 'mandate_requests_open_oldest_seconds{priority="P1"}', values: 9000+60x70 }
       - { series: mandate_notifications_undelivered_oldest_seconds, values: 0+60x70 }
@@ -61,6 +62,13 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: 'The outcome of an action has been unknown for an hour. Run: mandate inbox --unknown'
+      - { alertname: MandateApprovalsUnused, eval_time: 3m }
+      - alertname: MandateApprovalsUnused
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'Approved tool calls have not run. Have the agent repeat them, or use later and runApproved. Run: mandate status'
       - { alertname: MandateUrgentRequestWaiting, eval_time: 15m }
       - alertname: MandateUrgentRequestWaiting
         eval_time: 16m

@@ -158,6 +158,7 @@ describe('the API for the owner of a token', () => {
     await until('it to be delivered', async () => (await call('draft', draft)).status === 'completed');
     await call('reconcile', draft, { outcome: 'did_not_happen', proof: 'mp1.x' });
     await call('unknowns', {});
+    await call('unusedApprovals', {});
 
     const wanted = aMandate();
     expect(await call('grant', {}, { mandate: wanted, approval: people })).toMatchObject({ status: 'pending' });

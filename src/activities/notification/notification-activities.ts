@@ -22,6 +22,7 @@ import { isOutdated } from '../../notifications/outdated.ts';
 import {
   createRouteDeliveries,
   approverDeliveries,
+  expiryDeliveries,
   runEndDeliveries,
   addRecipients,
   type RecipientDeps,
@@ -97,11 +98,15 @@ async function attemptDueDeliveries(
   // If all channels fail, a notification to operators is also written to the log.
   const needsLog = isAlertUndeliverable(notice) && (isLate || notice.pending.length === 0);
   const over = needsLog ? [...new Set([...route.channels, LOG_CHANNEL])] : route.channels;
-  const left = [
+  const all = [
     ...createRouteDeliveries(raised, over, notice.createdAt, channels),
     ...(await approverDeliveries(raised, over, notice.createdAt, channels, store)),
     ...(route.isDefault ? await runEndDeliveries(raised, over, notice.createdAt, channels, store) : []),
-  ].filter((delivery) => !notice.over.some((each) => hasSameDestination(each, delivery)));
+    ...(await expiryDeliveries(raised, notice.createdAt, channels, store)),
+  ];
+  const left = all
+    .filter((delivery) => all.find((each) => hasSameDestination(each, delivery)) === delivery)
+    .filter((delivery) => !notice.over.some((each) => hasSameDestination(each, delivery)));
   let progress: Pick<StoredNotification, 'over' | 'pending'> = notice;
   let open = left.length;
   let isOver = false;
@@ -158,12 +163,12 @@ async function attemptDueDeliveries(
   };
   for (const channel of free) atWork.set(channel, countNotificationsInProgress(channel) + 1);
   // If one delivery fails, the others still finish.
-  const all = await Promise.allSettled(
+  const attempts = await Promise.allSettled(
     due.filter(({ channel }) => free.has(channel)).map((delivery) => fewAtOnce(runAttempt, delivery)),
   );
   for (const channel of free) atWork.set(channel, countNotificationsInProgress(channel) - 1);
   if (failed.length > 0) await saveProgress([], failed);
-  const broken = all.find((each) => each.status === 'rejected');
+  const broken = attempts.find((each) => each.status === 'rejected');
   if (broken !== undefined) throw broken.reason;
   if (isOver) return;
   const isFull = due.some(({ channel }) => !free.has(channel));

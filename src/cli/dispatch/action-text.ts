@@ -1,8 +1,11 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import { adviseOnUnused, explainUnused } from '../../policy/call/unused-approval.ts';
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
-import { formatMoment, localizeTimes } from '../times.ts';
+import { formatAge, formatMoment, localizeTimes } from '../times.ts';
 import { formatFields } from '../output.ts';
 
 type Rows = readonly (readonly [string, string | undefined])[];
@@ -23,19 +26,29 @@ export function actionText(action: DispatchOutcome): string {
 }
 
 /** Formats what came of a request's action. Returns an empty text if the request already says it. */
-export function actionResultText(action: DispatchOutcome): string {
-  const isDecisionOnly = ['pending', 'rejected', 'expired'].includes(action.status);
+export function actionResultText(action: DispatchOutcome, { status }: Pick<InboxItem, 'status'>): string {
+  const hasExpiredUndecided = action.status === 'expired' && status !== 'approved';
+  const isDecisionOnly = hasExpiredUndecided || ['pending', 'rejected'].includes(action.status);
   return isDecisionOnly ? '' : formatFields(resultRows(action));
 }
 
-function resultRows({ draftId, status, deferred, error, isInterrupted, receipt = {} }: DispatchOutcome): Rows {
+function resultRows({ draftId, status, deferred, error, isInterrupted, unused, receipt = {} }: DispatchOutcome): Rows {
   const { url, ...rest } = receipt;
   const hasLink = typeof url === 'string';
   const reconcile = `mandate reconcile ${escapeControls(draftId)}`;
   return [
     ['result', isInterrupted ? STATUS_LABELS.interrupted.toLowerCase() : actionStatusText(status)],
-    ['waits', deferred && `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`],
-    [status === 'cancelled' || isInterrupted ? 'reason' : 'error', error && escapeControls(error)],
+    [
+      'waits',
+      deferred && !unused
+        ? `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`
+        : undefined,
+    ],
+    [
+      status === 'cancelled' || status === 'expired' || isInterrupted ? 'reason' : 'error',
+      error && escapeControls(error),
+    ],
+    ...(unused === undefined ? [] : unusedRows(unused)),
     [
       'next',
       status === 'needs_reconciliation'
@@ -44,5 +57,13 @@ function resultRows({ draftId, status, deferred, error, isInterrupted, receipt =
     ],
     ['answer', hasLink || Object.keys(rest).length === 0 ? undefined : valuesText(rest)],
     ['link', hasLink ? escapeControls(url) : undefined],
+  ];
+}
+
+function unusedRows(unused: UnusedApproval): Rows {
+  return [
+    ['unused', `for ${formatAge(unused.since)}: ${escapeControls(explainUnused(unused))}`],
+    ['expires', formatMoment(unused.expiresAt)],
+    ['next', adviseOnUnused(unused)],
   ];
 }

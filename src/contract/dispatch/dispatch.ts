@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { Action } from '../action.ts';
+import { UnusedApproval } from '../call/unused-approval.ts';
 import { JsonObject } from '../json.ts';
 import { ActionRule } from '../run/pipeline.ts';
 import { Line, PrincipalId, Title } from '../text.ts';
@@ -105,6 +106,8 @@ export const DispatchOutcome = z.object({
   error: z.string().exactOptional(),
   /** Set if a tool call has ended before its tool started, so that the next equal call can use its approval. */
   isInterrupted: z.literal(true).exactOptional(),
+  /** Set in the status of a single tool call that may run, and that no program has started. */
+  unused: UnusedApproval.exactOptional(),
   /** This field and the following ones are set only for the calls of tools in the list of unknown outcomes. */
   tool: z.string().exactOptional(),
   title: z.string().exactOptional(),

@@ -19,6 +19,7 @@ import {
   type DraftState,
   type Outcome,
 } from './draft-state.ts';
+import { createExpiryNotification, hasExpiredUnused, UNUSED_EXPIRY } from './expiry.ts';
 
 const LIMIT_MESSAGES: Record<LimitAlert, (kind: string) => string> = {
   breaker_opened: (kind) =>
@@ -165,12 +166,12 @@ export class DraftLifecycle {
 
   /** Ends a draft that was not started before it expired. */
   expireDraft(): void {
-    const { deferred, call } = this.draft;
-    if (call !== undefined && deferred === undefined) {
-      const reason = 'The approval expired before the agent made the call again.';
-      // Operators are not notified: agents often move on.
-      this.setStatus('expired', { error: reason });
-      return this.addFact('draft.ended', { status: 'expired', reason });
+    const { deferred } = this.draft;
+    if (hasExpiredUnused(this.draft)) {
+      const notification = createExpiryNotification(this.draft);
+      if (notification !== undefined) this.changes.notices.push(notification);
+      this.setStatus('expired', { error: UNUSED_EXPIRY });
+      return this.addFact('draft.ended', { status: 'expired', reason: UNUSED_EXPIRY });
     }
     if (deferred === undefined || deferred.result === 'nothing_started') {
       return this.endWithoutExecution(

@@ -154,6 +154,7 @@ export function createApiHandlers(options: ServerOptions): ApiHandlers {
     agentSession: ({ path }) => mandate.agentSession(path.sessionId),
 
     unknowns: () => mandate.unknowns(),
+    unusedApprovals: () => mandate.unusedApprovals(),
     async dispatch({ caller, input }) {
       const request = { ...input, requester: requireCallerAsRequester(caller, input) };
       await store.requesters.saveRequester({

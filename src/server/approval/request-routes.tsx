@@ -210,6 +210,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(
       <RequestPage
+        unused={await store.unusedApprovals.find(state, viewer.clock.nowMs)}
         viewer={viewer}
         item={shown}
         rules={await readRequestRules(shown, state, store)}

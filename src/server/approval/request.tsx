@@ -3,12 +3,13 @@ import { mayTakeBack } from '../../activities/order/take-back.ts';
 import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';
+import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { findEdits, isCall } from '../../policy/call/call-request.ts';
+import { findEdits } from '../../policy/call/call-request.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { ActionView } from './action-view.tsx';
 import { OtherCalls, RequestedCall, WhyItAsks } from './agent-call.tsx';
@@ -36,6 +37,7 @@ import { Result } from './result.tsx';
 import type { RequestPlace } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
+import { UnusedApprovalNote } from './unused-note.tsx';
 import { Warnings } from './warnings.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
@@ -55,6 +57,7 @@ export interface RequestProps {
   readonly place: RequestPlace;
   /** The pause that delays the action after its approval. */
   readonly paused?: string | undefined;
+  readonly unused?: UnusedApproval | undefined;
   /** Whether the viewer can allow the rejected action to be proposed again. */
   readonly mayAskAgain: boolean;
   readonly notice?: Html | undefined;
@@ -116,7 +119,7 @@ export function RequestPage(props: RequestProps): Html {
               <p>
                 <Result state={state} />
               </p>
-              <ApprovalExpiry state={state} clock={clock} />
+              <UnusedApprovalNote state={state} unused={props.unused} clock={clock} />
               {mayTakeBack(state, viewer.person) && <TakeBackForm item={item} viewer={viewer} />}
             </div>
           )}
@@ -179,13 +182,6 @@ export function RequestPage(props: RequestProps): Html {
       {takesComments && <ChangesSheet item={item} viewer={viewer} />}
     </Frame>
   );
-}
-
-/** Says how long an agent can still use the approval of its call. */
-function ApprovalExpiry({ state, clock }: { state: RequestState; clock: Clock }): Html {
-  if (!isCall(state) || state.draft.status !== 'approved') return <></>;
-  const expiresAt = clock.formatDateTime(new Date(state.draft.expiresAtMs).toISOString());
-  return <p class="small">The approval expires at {expiresAt}, unless the agent makes the call before.</p>;
 }
 
 function RequestNavigation({

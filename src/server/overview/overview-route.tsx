@@ -22,9 +22,10 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     const { person, clock, counts } = viewer;
     const wanted = context.req.query('period');
     const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
-    const [problems, alarms, waiting, working, activity, suggestions] = await Promise.all([
+    const [problems, alarms, unused, waiting, working, activity, suggestions] = await Promise.all([
       findProblems(options, readReadiness()),
       loadAlarmsExceptGlobalStop(options),
+      store.unusedApprovals.list(clock.nowMs),
       store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
       readActivity(DAYS[shown.query.period] ?? 7, clock),
@@ -37,7 +38,9 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       ...listRunIds(working.rows),
     ]);
     return context.html(
-      <OverviewPage {...{ viewer, problems, alarms, waiting, items, runs, working, shown, activity, suggestions }} />,
+      <OverviewPage
+        {...{ viewer, problems, alarms, unused, waiting, items, runs, working, shown, activity, suggestions }}
+      />,
     );
   });
 

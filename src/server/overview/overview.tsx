@@ -1,6 +1,7 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { UnusedApprovals } from '../../contract/call/unused-approval.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
@@ -17,11 +18,13 @@ import { ActivityCharts, type ActivityFigures } from './activity.tsx';
 import type { ShownProblem } from './problems.ts';
 import type { Suggestion } from './suggest-rules.ts';
 import { Suggestions } from './suggestions.tsx';
+import { UnusedApprovalsAlarm } from './unused-approvals.tsx';
 
 interface OverviewProps {
   readonly viewer: Viewer;
   readonly problems: readonly ShownProblem[];
   readonly alarms: Alarms;
+  readonly unused: UnusedApprovals;
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
   readonly items: ReadonlyMap<string, InboxItem>;
@@ -60,9 +63,9 @@ export function OverviewPage(props: OverviewProps): Html {
   );
 }
 
-function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
+function Health({ viewer, problems, alarms, unused, activity }: OverviewProps): Html {
   const { unknown } = viewer.counts;
-  const isFine = problems.length + countAlarms(alarms) + unknown === 0 && !viewer.isStopped;
+  const isFine = problems.length + countAlarms(alarms) + unknown + unused.count === 0 && !viewer.isStopped;
   return (
     <div class="health" data-live="health">
       {isFine && activity !== undefined && (
@@ -82,6 +85,7 @@ function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
         </p>
       )}
       {!viewer.isOperator && <UnknownOutcomesHint viewer={viewer} />}
+      <UnusedApprovalsAlarm unused={unused} clock={viewer.clock} limit={3} />
       {countAlarms(alarms) > 0 && <AlarmList alarms={alarms} viewer={viewer} />}
     </div>
   );

@@ -40,6 +40,7 @@ export async function saveCall(
     gist: call.gist ?? null,
     editedGist: digestEditedGist(draft) ?? null,
     grantKey: approvesToolForSession(draft) ? toSessionToolKey(sessionId, getTool(draft)) : null,
+    ...(call.isInterrupted && question !== undefined && { keptUntil: new Date(draft.expiresAtMs).toISOString() }),
     // Only the gate writes a running claim, so restoring a lost one never conflicts with another.
     ...(status === 'executing' && call.isSole === true && { soleIdentity: call.editedIdentity ?? identity }),
     ...(isFinalStatus(status) && status !== 'completed' && { soleIdentity: null }),

@@ -1,10 +1,12 @@
-import { sql, type Kysely, type RawBuilder } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { Deferral } from '../../contract/dispatch/dispatch.ts';
 import { Priority } from '../../contract/notification.ts';
 import { pauseKey } from '../../policy/pause.ts';
 import { ALL, HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
+import { listLongUnused } from '../call/unused-approvals.ts';
 import type { Database, DatabaseKind } from '../database/database.ts';
+import { readStateField } from '../database/state-field.ts';
 import type { Tables } from '../database/tables.ts';
 import { createExecutorRegistry } from '../dispatch/executors.ts';
 
@@ -26,6 +28,8 @@ export interface Backlog {
 export interface Status {
   readonly requests: Readonly<Record<Priority, Backlog>>;
   readonly waiting: Readonly<Record<WaitReason, Backlog>>;
+  /** Approved tool calls that no program has run for ten minutes. */
+  readonly unused: Backlog;
   readonly unknown: Backlog;
   readonly runs: Backlog;
   /** Notifications with a failed delivery that is retried. */
@@ -51,7 +55,9 @@ const REASONS: Readonly<Record<Deferral['result'], WaitReason>> = {
 
 /** Reads only open work, so the time does not grow with the history. */
 export async function readStatus(database: Database, nowMs: number): Promise<Status> {
+  const unused = await listLongUnused(database, nowMs);
   const rows = await database.read((db) => countOpenWork(db, database.kind));
+  rows.push({ part: 'unused', label: null, count: unused.length, oldest: unused[0]?.since ?? null });
   const sum = (part: string, matches: (label: string | null) => boolean = () => true): Backlog => {
     const found = rows.filter((row) => row.part === part && matches(row.label));
     const oldestMs = Math.min(nowMs, ...found.map(({ oldest }) => (oldest === null ? nowMs : Date.parse(oldest))));
@@ -63,6 +69,7 @@ export async function readStatus(database: Database, nowMs: number): Promise<Sta
   return {
     requests: mapKeys(Priority.options, (priority) => sum('request', (label) => label === priority)),
     waiting: mapKeys(WAIT_REASONS, (reason) => sum('waiting', (label) => toWaitReason(label) === reason)),
+    unused: sum('unused'),
     unknown: sum('unknown'),
     runs: sum('run'),
     undelivered: sum('notice'),
@@ -72,8 +79,8 @@ export async function readStatus(database: Database, nowMs: number): Promise<Sta
 }
 
 async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Row[]> {
-  const deferral = readState(kind, ['draft', 'deferred', 'result']);
-  const actionKind = readState(kind, ['draft', 'request', 'action', 'kind']);
+  const deferral = readStateField(kind, ['draft', 'deferred', 'result']);
+  const actionKind = readStateField(kind, ['draft', 'request', 'action', 'kind']);
   // Literal conditions, because databases do not use a partial index for parameters.
   const { rows } = await sql<Row>`
     select 'request' as part, priority as label, count(*) as count,
@@ -89,14 +96,6 @@ async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Ro
     union all select 'pause', what, 1, since from pauses where what in (${sql.join(STOP_SCOPES.map(toPauseKey))})
   `.execute(db);
   return rows;
-}
-
-/** Reads a text without escapes from the JSON in the column `state`. */
-function readState(kind: DatabaseKind, path: readonly string[]): RawBuilder<string | null> {
-  // PostgreSQL reads no JSON with an escaped NUL or half a surrogate pair, and agents write both.
-  return kind === 'sqlite'
-    ? sql.raw(`json_extract(state, '$.${path.join('.')}')`)
-    : sql.raw(String.raw`regexp_replace(state, '\\(u....|.)', '?', 'g')::json #>> '{${path.join(',')}}'`);
 }
 
 /** The label is the result of a deferral, or else the kind of the action. */

@@ -1,0 +1,34 @@
+import { isHookCall } from '../../contract/dispatch/subject.ts';
+import type { NewNotification } from '../../contract/notification.ts';
+import { truncate } from '../../contract/text.ts';
+import { UNUSED_REMEDY } from '../call/unused-approval.ts';
+import { draftIdentity, type DraftState } from './draft-state.ts';
+
+export const UNUSED_EXPIRY = 'The approval expired before the agent made the call again.';
+
+/** Returns whether a tool call could have run before it expired. A pause may have lasted until then. */
+export function hasExpiredUnused({ call, deferred, expiresAtMs }: DraftState): boolean {
+  if (call === undefined) return false;
+  return deferred === undefined || (deferred.result !== 'frozen' && deferred.untilMs < expiresAtMs);
+}
+
+/** Returns the notification about a tool call that has expired unused, or undefined if that is no news. */
+export function createExpiryNotification(draft: DraftState): NewNotification | undefined {
+  const { request, call, approvedBy, deferred } = draft;
+  // A coding agent often finds another way while it waits, and its user sees that.
+  if (call === undefined || isHookCall(request.action)) return undefined;
+  // The rules allowed it, and its caller went away at once.
+  if (approvedBy === 'policy' && deferred === undefined) return undefined;
+  const { id, kind, run, agent } = draftIdentity(draft);
+  const title = truncate(call.question.title, 300);
+  const cause = approvedBy === 'policy' ? 'was allowed, but a limit delayed it' : `was approved by ${approvedBy}`;
+  return {
+    class: 'effect_refused',
+    severity: 'medium',
+    run,
+    agent,
+    subject: id,
+    message: `A call of ${agent} has expired without running: ${title}. It ${cause}, and no program ran it afterwards. ${UNUSED_REMEDY} See it with: mandate show ${id}`,
+    details: { kind, status: 'expired', reason: UNUSED_EXPIRY },
+  };
+}
