@@ -49,7 +49,7 @@ export async function checkEdits(
   return issue && `an approver's changes ${JSON.stringify(edits)} are invalid: ${issue.message}.`;
 }
 
-interface Validation {
+export interface Validation {
   readonly value?: unknown;
   readonly issues?: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[];
 }

@@ -1,7 +1,9 @@
 import { copyArguments, toArguments } from './arguments.ts';
 import { invalid } from './errors.ts';
 import { toJson } from './json.ts';
+import { findHints, type Hints } from './later/hints.ts';
 import type { GovernOptions } from './options.ts';
+import { findReturnedError } from './returned-error.ts';
 import { evaluate, field, isObject, typeOf, type Fields } from './values.ts';
 
 export interface Call {
@@ -17,8 +19,10 @@ export interface Call {
   readonly schema?: unknown;
   /** Set if a program writes the call, and no model. It then has no remarks by default. */
   readonly isFromProgram?: boolean;
-  /** Finds an error that a tool returns. It is recorded like a thrown one, and the caller gets it as it is. */
-  readonly findError?: (result: unknown) => Error | undefined;
+  /** Finds an error that a tool returns in a form of its framework. */
+  readonly findError?: ((result: unknown) => Error | undefined) | undefined;
+  /** Set if `runApproved` makes the call. */
+  readonly due?: { readonly id: string; readonly hints: Hints };
   readonly onNote?: (note: string | undefined) => void;
 }
 
@@ -26,6 +30,11 @@ const MAX_CALL_BYTES = 250_000;
 
 export function isAborted({ signal }: Call): boolean {
   return field(signal, 'aborted') === true;
+}
+
+/** Returns the error in a result. It is recorded like a thrown one, and the caller gets the result as it is. */
+export function findError(call: Call, result: unknown): Error | undefined {
+  return call.findError?.(result) ?? findReturnedError(result);
 }
 
 /** Copies the arguments before it waits for anything, because a watched tool may change them. */
@@ -54,7 +63,10 @@ export async function describe(options: GovernOptions, call: Call): Promise<Fiel
   if (typeof session !== 'string' && typeof session !== 'number') {
     throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
   }
-  return { session: String(session), ...copy };
+  const described = { session: String(session), ...copy };
+  if (copy['later'] !== true) return described;
+  const hints = call.due?.hints ?? (await findHints(call, copy['input'] as Fields, copy['alias']));
+  return { ...described, hints, dueId: call.due?.id };
 }
 
 function chooseRemarks(options: GovernOptions, call: Call, key: string | undefined): unknown {

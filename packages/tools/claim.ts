@@ -23,6 +23,8 @@ export interface Claim {
   readonly input: unknown;
   readonly note: string | undefined;
   finish(result: unknown): Promise<Finished>;
+  /** For a result that an equal call could not use, such as a stream. */
+  finishUnstored(): Promise<void>;
   /** Throws, unless `lookUp` finds the effect. `isSilent`: the tool has not said how it ended. */
   fail(error: unknown, isSilent?: boolean): Promise<Finished>;
 }
@@ -90,6 +92,7 @@ async function accept(asking: Asking, answer: RunAnswer): Promise<Claim> {
     input: applyEdits(call.input, edits),
     note: describeEdits(answer),
     finish: (result) => finish(asking, answer, result),
+    finishUnstored: () => report(asking, answer, { outcome: 'happened' }),
     fail: (cause, isSilent = false) => fail(asking, answer, cause, isSilent),
   };
 }

@@ -1,10 +1,10 @@
-import type { Call } from './call.ts';
+import { findError, type Call } from './call.ts';
 import { begin, type Claim, type Finished } from './claim.ts';
+import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
-import { isStream } from './values.ts';
+import { isStream, type Fields } from './values.ts';
 
 export type Execute = (input: unknown, actionId: string) => unknown;
-export const ABANDONED = 'its stream was not read to the end';
 
 export async function runOnce(options: GovernOptions, call: Call, execute: Execute): Promise<Finished> {
   const claim = await begin(options, call);
@@ -19,8 +19,23 @@ export async function runOnce(options: GovernOptions, call: Call, execute: Execu
 }
 
 async function conclude(claim: Claim, call: Call, result: unknown): Promise<Finished> {
-  const error = call.findError?.(result);
-  return error === undefined ? claim.finish(result) : claim.fail(error).catch(() => ({ result, note: undefined }));
+  if (isLazy(result)) return { result: reportAtEnd(claim, result), note: claim.note };
+  const error = findError(call, result);
+  if (error === undefined) return claim.finish(result);
+  return claim.fail(error).catch(() => ({ result, note: undefined }));
+}
+
+/** The reader gets the errors of a lazy result as they are. */
+function reportAtEnd(claim: Claim, result: Fields): unknown {
+  return observe(result, {
+    onEnd: () => claim.finishUnstored(),
+    onError: (cause) => claim.fail(cause).catch(() => undefined),
+    onAbandon: () => abandon(claim),
+  });
+}
+
+async function abandon(claim: Claim): Promise<void> {
+  await claim.fail(new Error(ABANDONED), true).catch(() => undefined);
 }
 
 /** Passes on the parts of a streaming tool. The last part is its result. */
@@ -46,7 +61,7 @@ export async function* streamOnce(options: GovernOptions, call: Call, execute: E
     isAbandoned = false;
     last = (await claim.fail(error)).result;
   } finally {
-    if (isAbandoned) await claim.fail(new Error(ABANDONED), true).catch(() => undefined);
+    if (isAbandoned) await abandon(claim);
   }
   yield last;
 }

@@ -7,7 +7,7 @@ import { adaptMastra } from './hosts/mastra.ts';
 import { adaptOpenAi } from './hosts/openai.ts';
 import { requireValidOptions, warnUnknownOptions, type GovernOptions } from './options.ts';
 import type { Governed, GovernedFunction, LastPart, OptionsFor, Parsed, ToolContext } from './tool-types.ts';
-import { isObject, toText, type AnyFunction, type Fields } from './values.ts';
+import { isObject, isPlainObject, toText, type AnyFunction, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
 /** Governs the options of `tool()` in OpenAI's Agents SDK. */
@@ -42,6 +42,8 @@ export function govern(tool: unknown, given: object = {}): unknown {
   if (options.name !== undefined) throw new TypeError('govern: the option name is for a single tool.');
   if (Array.isArray(tool)) return tool.map((each) => adapt(each, options));
   if (typeof tool['description'] === 'string') return adapt(tool, options);
+  // A Map, a promise, or an object whose class has the methods, would become an empty record.
+  if (!isPlainObject(tool) && Object.keys(tool).length === 0) return adapt(tool, options);
   return Object.fromEntries(Object.entries(tool).map(([key, each]) => [key, adapt(each, options, key)]));
 }
 

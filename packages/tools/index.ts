@@ -6,6 +6,8 @@ export { CallError, NothingHappened, type CallStatus } from './errors.ts';
 export { getActionId, govern } from './govern.ts';
 export { toolApproval } from './hosts/ai-sdk.ts';
 export { pauseHook } from './hosts/claude.ts';
+export { runApproved } from './later/run-approved.ts';
+export type { DueError, LaterOutcome, PassResult, RunApprovedOptions } from './later/types.ts';
 export type { ContextCall, GovernOptions } from './options.ts';
 export { mustWait, runCall, type CallResult, type ModelCall } from './own-host.ts';
 export { flushReports } from './reports.ts';

@@ -34,7 +34,14 @@ export function isObject(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null;
 }
 
-export function field(value: unknown, name: string): unknown {
+/** Also accepts an object of another realm, such as the sandbox of Jest. */
+export function isPlainObject(value: unknown): value is Fields {
+  if (!isObject(value)) return false;
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+export function field(value: unknown, name: string | symbol): unknown {
   return isObject(value) || typeof value === 'function' ? (value as Fields)[name] : undefined;
 }
 

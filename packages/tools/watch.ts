@@ -1,10 +1,10 @@
-import { describe, type Call } from './call.ts';
+import { describe, findError, type Call } from './call.ts';
 import { findContext, type Found } from './context.ts';
 import { hadNoEffect } from './errors.ts';
-import { ABANDONED } from './execute.ts';
+import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
 import { addReport, warnUnrecorded } from './reports.ts';
-import { field, isThenable, sleep, toText, typeOf, type Fields } from './values.ts';
+import { field, isThenable, sleep, toText, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
 // A watched tool runs as it does without Mandate, and its call is reported afterwards.
@@ -43,29 +43,21 @@ function startWatching(options: GovernOptions, call: Call): { found: Promise<Fou
   };
   const endWith = (error: unknown): void =>
     end({ outcome: hadNoEffect(options, error) ? 'failed' : 'unknown', error: toText(error) });
-  const fail = (error: unknown): never => {
+  const onError = (error: unknown): void => {
     // A tool that LangGraph interrupts runs again, and is reported then.
     if (field(error, 'name') !== 'GraphInterrupt') endWith(error);
+  };
+  const fail = (error: unknown): never => {
+    onError(error);
     throw error;
   };
-  async function* passOn(parts: AsyncGenerator): AsyncGenerator {
-    let outcome: Fields | undefined = { outcome: 'unknown', error: ABANDONED };
-    try {
-      const result: unknown = yield* parts;
-      outcome = { outcome: 'happened' };
-      return result;
-    } catch (error) {
-      outcome = undefined;
-      return fail(error);
-    } finally {
-      if (outcome !== undefined) end(outcome);
-    }
-  }
+  const onEnd = (): void => end({ outcome: 'happened' });
+  const onAbandon = (): void => end({ outcome: 'unknown', error: ABANDONED });
   const follow = (result: unknown): unknown => {
     if (isThenable(result)) return Promise.resolve(result).then(follow, fail);
-    if (typeOf(result) === 'AsyncGenerator') return passOn(result as AsyncGenerator);
-    const error = call.findError?.(result);
-    if (error === undefined) end({ outcome: 'happened' });
+    if (isLazy(result)) return observe(result, { onEnd, onError, onAbandon });
+    const error = findError(call, result);
+    if (error === undefined) onEnd();
     else endWith(error);
     return result;
   };

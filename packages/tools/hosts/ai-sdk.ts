@@ -2,11 +2,12 @@ import { isWaiting } from '../ask.ts';
 import type { Call } from '../call.ts';
 import { CallError } from '../errors.ts';
 import { streamOnce } from '../execute.ts';
+import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, isStreaming, typeOf, type Fields } from '../values.ts';
 import { warnOnce } from '../warnings.ts';
 import { watchAsync, watchNow, watchStream } from '../watch.ts';
-import { addNote, findError, textPart } from './results.ts';
+import { addNote, textPart } from './results.ts';
 
 const MAX_CALLS = 1_000;
 
@@ -26,15 +27,16 @@ export async function toolApproval(step: {
 export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown {
   const toCall = (input: unknown, runtime: Fields): Call => {
     const { toolCallId: callId, abortSignal: signal } = runtime;
-    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'], findError };
+    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'] };
   };
+  const runner = makeRunner(tool, name, options);
   if (options.watch === true) {
     // The SDK recognizes a stream only if it is returned at once, as any function that is not async may do.
     const isAsync = typeOf(tool['execute']) === 'AsyncFunction';
     const watch = isStreaming(tool['execute']) ? watchStream : isAsync ? watchAsync : watchNow;
     const watched = (input: unknown, context: Fields = {}): unknown =>
       watch(options, toCall(input, context), (actionId) => invoke(tool, 'execute', input, { ...context, actionId }));
-    return { ...tool, execute: watched };
+    return { ...tool, execute: watched, [RUNNER]: runner };
   }
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
@@ -68,6 +70,7 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   };
   return {
     ...tool,
+    [RUNNER]: runner,
     ...(Boolean(options.pause) && { needsApproval }),
     execute: isStreaming(tool['execute']) ? stream : execute,
     async toModelOutput(given: Fields): Promise<unknown> {
@@ -81,6 +84,18 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
       const result = shown['value'];
       const isContent = shown['type'] === 'content' && Array.isArray(result);
       return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : addNote({ result, note }) };
+    },
+  };
+}
+
+function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
+  return {
+    tool: name,
+    schema: tool['inputSchema'],
+    options,
+    prepare({ callId }, given) {
+      const runtime = { messages: [], ...(given as Fields), toolCallId: callId };
+      return { runtime, execute: (input, actionId) => invoke(tool, 'execute', input, { ...runtime, actionId }) };
     },
   };
 }

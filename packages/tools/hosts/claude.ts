@@ -1,10 +1,12 @@
 import { validate } from '../arguments.ts';
 import { isWaiting } from '../ask.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
+import { findReturnedError } from '../returned-error.ts';
 import { evaluate, field, invoke, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
-import { errorText, findError, textPart } from './results.ts';
+import { errorText, textPart } from './results.ts';
 
 const MUST_WAIT = Symbol('mustWait');
 
@@ -26,8 +28,20 @@ export function pauseHook(tools: readonly { readonly name: string }[]): (event: 
 
 export function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {
   const schema = tool['inputSchema'];
+  const runWith =
+    (extra: unknown): Execute =>
+    (input, actionId) =>
+      invoke(tool, 'handler', input, { ...(extra as Fields), actionId });
+  const runner: Runner = {
+    tool: name,
+    schema,
+    options,
+    findError: (result) => (field(result, 'isError') === true ? toError(result) : undefined),
+    prepare: (_due, runtime = {}) => ({ runtime, execute: runWith(runtime) }),
+  };
   return {
     ...tool,
+    [RUNNER]: runner,
     // A hook sees the arguments before defaults are filled in, and the handler afterwards.
     async [MUST_WAIT](given: unknown, callId: unknown): Promise<boolean> {
       if (options.watch === true || options.later === true) return false;
@@ -36,13 +50,13 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     },
     handler(input: unknown, extra: Fields = {}): Promise<unknown> {
       const callId = field(extra['_meta'], 'claudecode/toolUseId');
-      const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema, findError };
-      const run: Execute = (edited, actionId) => invoke(tool, 'handler', edited, { ...extra, actionId });
+      const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema };
+      const run = runWith(extra);
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const runOrThrow: Execute = async (edited, actionId) => {
         const result = await run(edited, actionId);
         // The model reads the error together with what it means for a second call.
-        if (field(result, 'isError') === true) throw findError(result) ?? new Error('the tool returned an error');
+        if (field(result, 'isError') === true) throw toError(result);
         return result;
       };
       return runOnce(options, call, runOrThrow).then(
@@ -55,4 +69,8 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
       );
     },
   };
+}
+
+function toError(result: unknown): Error {
+  return findReturnedError(result) ?? new Error('the tool returned an error');
 }

@@ -1,32 +1,39 @@
-import { findActivity, throwForActivity } from '../activity.ts';
-import { runOnce, streamOnce } from '../execute.ts';
+import { throwForActivity } from '../activity.ts';
+import { runOnce, streamOnce, type Execute } from '../execute.ts';
+import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import type { CallOptions } from '../tool-types.ts';
-import { evaluate, invoke, isObject, isStreaming, type Fields } from '../values.ts';
+import { evaluate, field, invoke, isObject, isStreaming, type AnyFunction, type Fields } from '../values.ts';
 import { watchAsync, watchStream } from '../watch.ts';
+import { checkFurtherArguments, withhold } from './further-arguments.ts';
 
 export function adaptFunction(tool: Fields, name: string, options: GovernOptions): unknown {
-  if (options.watch === true) return watchFunction(tool, name, options);
-  const run = isStreaming(tool)
-    ? streamOnce
-    : async (...values: Parameters<typeof runOnce>) => (await runOnce(...values).catch(throwForActivity)).result;
-  return (input: unknown, given: CallOptions = {}) => {
-    if (!isObject(given)) throw new TypeError(`${name} is governed, so it takes its arguments in one object.`);
-    const { session, callId, signal }: CallOptions = given;
-    const lost = Object.keys(given).find((each) => !['session', 'callId', 'signal'].includes(each));
-    // A workflow that passes { dryRun: true } must not pay. `context` can read further options.
-    if (lost !== undefined && typeof options.context !== 'function' && findActivity() !== undefined) {
-      const advice = 'To govern an activity, use the MandatePlugin of mandate-tools/temporal.';
-      throw new TypeError(`${name} is governed, so it would not get ${lost} from its second argument. ${advice}`);
-    }
+  const runner: Runner = {
+    tool: name,
+    options,
+    prepare({ session, callId }, runtime = { session, callId }) {
+      const signal = field(runtime, 'signal');
+      return { runtime, execute: (input, actionId) => evaluate(tool, input, { actionId, signal }) };
+    },
+  };
+  const adapt = options.watch === true ? watchFunction : governFunction;
+  return Object.assign(adapt(tool, name, options), { [RUNNER]: runner });
+}
+
+function governFunction(tool: Fields, name: string, options: GovernOptions): AnyFunction {
+  return (input: unknown, ...further: unknown[]) => {
+    const unjudged = checkFurtherArguments(name, options, further);
+    const [runtime = {}] = further;
+    const { session, callId, signal } = runtime as CallOptions;
     const own = { ...options, session: session ?? options.session };
-    return run(own, { tool: name, input, callId, signal, runtime: given, isFromProgram: true }, (edited, actionId) =>
-      evaluate(tool, edited, { actionId, signal }),
-    );
+    const call = { tool: name, input, callId, signal, runtime, isFromProgram: true };
+    const run: Execute = (edited, actionId) => evaluate(tool, edited, withhold(name, { actionId, signal }, unjudged));
+    if (isStreaming(tool)) return streamOnce(own, call, run);
+    return runOnce(own, call, run).then(({ result }) => result, throwForActivity);
   };
 }
 
-function watchFunction(tool: Fields, name: string, options: GovernOptions): unknown {
+function watchFunction(tool: Fields, name: string, options: GovernOptions): AnyFunction {
   const watch = isStreaming(tool) ? watchStream : watchAsync;
   return function watched(this: unknown, input: unknown, given: unknown = {}, ...others: unknown[]) {
     const isOptions = isObject(given) && Object.getPrototypeOf(given) === Object.prototype;

@@ -1,5 +1,6 @@
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import {
   copyWith,
@@ -20,6 +21,7 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
     throw new TypeError(`govern: to pause ${name}, pass LangGraph's function: pause: interrupt.`);
   const refused = new WeakSet<object>();
   return copyWith(tool, {
+    [RUNNER]: makeRunner(tool, name, options),
     async invoke(input: unknown, config?: Fields): Promise<unknown> {
       const message: unknown = await Reflect.apply(tool['invoke'] as AnyFunction, this, [input, config]);
       // LangChain gives each message that it makes of a result the status `success`.
@@ -43,16 +45,11 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
-      const running = runOnce(options, call, async (edited, actionId) => {
-        const result = await run(edited, actionId);
-        if (!isStream(result)) return result;
-        // A generator yields events, and returns its result.
-        for (const events = result[Symbol.asyncIterator](); ;) {
-          const { done, value } = await events.next();
-          if (done === true) return value;
-          if (manager !== undefined) await invoke(manager, 'handleToolEvent', value);
-        }
-      }).then(({ result, note }) => ({ result: reviveOutput(result, field(toolCall, 'id')), note }));
+      const runToEnd: Execute = async (edited, actionId) => readEvents(await run(edited, actionId), manager);
+      const running = runOnce(options, call, runToEnd).then(({ result, note }) => ({
+        result: reviveOutput(result, field(toolCall, 'id')),
+        note,
+      }));
       // A program that calls the tool must not mistake a refusal for a result.
       if (toolCall === undefined) return (await running).result;
       const isPair = tool['responseFormat'] === 'content_and_artifact';
@@ -69,6 +66,35 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       }
     },
   });
+}
+
+function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
+  return {
+    tool: name,
+    schema: tool['schema'],
+    findError: findErrorMessage,
+    options,
+    prepare({ session, callId, input }, given) {
+      const ownThread = options.session === undefined ? { thread_id: session } : {};
+      const configurable: Fields = { ...ownThread, ...(field(given, 'configurable') as Fields) };
+      const toolCall = { type: 'tool_call', id: callId, name: tool['name'], args: input };
+      const runtime = { ...(given as Fields), configurable, toolCall, toolCallId: callId };
+      const execute: Execute = async (edited, actionId) =>
+        readEvents(await invoke(tool, '_call', edited, undefined, { ...runtime, actionId }), undefined);
+      return { runtime, thread: configurable['thread_id'], execute };
+    },
+  };
+}
+
+/** A generator yields events, and returns its result. */
+async function readEvents(result: unknown, manager: Fields | undefined): Promise<unknown> {
+  if (!isStream(result)) return result;
+  const events = result[Symbol.asyncIterator]();
+  for (;;) {
+    const { done, value } = await events.next();
+    if (done === true) return value;
+    if (manager !== undefined) await invoke(manager, 'handleToolEvent', value);
+  }
 }
 
 function findErrorMessage(result: unknown): Error | undefined {

@@ -1,16 +1,18 @@
 import { validate } from '../arguments.ts';
 import { CallError, NothingHappened } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
-import { addNote, findError } from './results.ts';
+import { addNote } from './results.ts';
 
 export function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknown {
   if (tool['suspendSchema'] !== undefined && options.watch !== true) {
     throw new TypeError(`govern: ${name} suspends itself, so it runs more than once. Use the option pause instead.`);
   }
   return copyWith(tool, {
+    [RUNNER]: makeRunner(tool, name, options),
     async execute(given: unknown, context: Fields = {}): Promise<unknown> {
       const host = (context['agent'] ?? context['workflow'] ?? context) as Fields;
       const { toolCallId: callId, resumeData } = host;
@@ -48,9 +50,27 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
   });
 }
 
+function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
+  return {
+    tool: name,
+    schema: tool['inputSchema'],
+    findError: findMastraError,
+    options,
+    prepare({ session, callId }, given) {
+      const ownThread = options.session === undefined ? { threadId: session } : {};
+      const agent: Fields = { messages: [], ...ownThread, ...(field(given, 'agent') as Fields), toolCallId: callId };
+      const runtime = { ...(given as Fields), agent };
+      // Mastra would parse the arguments again, unless the call looks resumed.
+      const execute: Execute = (input, actionId) =>
+        invoke(tool, 'execute', input, { ...runtime, resumeData: {}, actionId });
+      return { runtime, thread: agent['threadId'], execute };
+    },
+  };
+}
+
 /** Mastra returns what fails a schema. Only the input and the request context are checked before the tool runs. */
 function findMastraError(result: unknown): Error | undefined {
-  if (field(result, 'error') !== true || field(result, 'validationErrors') === undefined) return findError(result);
+  if (field(result, 'error') !== true || field(result, 'validationErrors') === undefined) return undefined;
   // The further lines can quote the request context.
   const [message = ''] = toText(result).split('\n');
   const isUnstarted = /^(?:Tool input|Request context) validation failed/.test(message);

@@ -1,6 +1,7 @@
 import { isWaiting } from '../ask.ts';
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
@@ -12,8 +13,13 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
   const needsApproval = async (runtime: unknown, input: unknown, callId: unknown): Promise<boolean> =>
     (await isWaiting(options, { tool: name, alias, input, callId, runtime })) ||
     Boolean(await evaluate(tool['needsApproval'], runtime, input, callId));
+  const runner = makeRunner(tool, name, options);
+  // `tool()` keeps this member as it is, and no provider gets a symbol.
+  const providerData = { ...(tool['providerData'] as Fields), [RUNNER]: runner };
   return {
     ...tool,
+    [RUNNER]: runner,
+    providerData,
     name: tool['name'] ?? name,
     ...(Boolean(options.pause) && options.watch !== true && { needsApproval }),
     async execute(input: unknown, runtime: unknown, details: Fields = {}): Promise<unknown> {
@@ -33,6 +39,19 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
         if (hasFixedShape) throw error;
         return errorText(error);
       }
+    },
+  };
+}
+
+function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
+  return {
+    tool: name,
+    schema: tool['parameters'],
+    options,
+    prepare({ callId, input }, runtime) {
+      const toolCall = { type: 'function_call', callId, name, arguments: JSON.stringify(input) };
+      const execute: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { toolCall, actionId });
+      return { runtime, execute };
     },
   };
 }

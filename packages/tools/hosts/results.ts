@@ -1,13 +1,6 @@
 import type { Finished } from '../claim.ts';
 import { CallError } from '../errors.ts';
-import { field, toText, type Fields } from '../values.ts';
-
-export /** Returns the error in a result of MCP's shape. */
-function findError(result: unknown): Error | undefined {
-  if (field(result, 'isError') !== true || field(result, 'content') === undefined) return undefined;
-  const parts = [field(result, 'content')].flat().map((part) => toText(field(part, 'text') ?? part));
-  return new Error(parts.join('\n'), { cause: result });
-}
+import { field, type Fields } from '../values.ts';
 
 export function addNote({ result, note }: Finished): unknown {
   // LangGraph's commands and messages must stay what they are.
@@ -15,8 +8,8 @@ export function addNote({ result, note }: Finished): unknown {
   return typeof result === 'string' ? `${note}\n\n${result}` : { note, result };
 }
 
-export /** Puts a note before content such as an image, which a wrapping object would turn into JSON for the model. */
-function addNoteToParts(finished: Finished, parts: unknown, isPart: (type: unknown) => boolean): unknown {
+/** Puts a note before content such as an image, which a wrapping object would turn into JSON for the model. */
+export function addNoteToParts(finished: Finished, parts: unknown, isPart: (type: unknown) => boolean): unknown {
   const isContent = Array.isArray(parts) && parts.length > 0 && parts.every((each) => isPart(field(each, 'type')));
   return isContent && finished.note !== undefined ? [textPart(finished.note), ...parts] : addNote(finished);
 }

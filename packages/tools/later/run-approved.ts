@@ -1,0 +1,132 @@
+import type { Finished } from '../claim.ts';
+import { post } from '../connection.ts';
+import { AccessError } from '../errors.ts';
+import { OutageError } from '../outage.ts';
+import { isObject, type Fields } from '../values.ts';
+import { explain, warn, warnOnce } from '../warnings.ts';
+import { runDue, type ApprovedCall, type DueCall } from './run-due.ts';
+import { withTimeLimit } from './time-limit.ts';
+import type { LaterOutcome, PassResult, RunApprovedOptions } from './types.ts';
+
+type LeaseAnswer = ApprovedCall | { status: 'ended'; outcome: LaterOutcome } | { status: 'not_due' };
+
+interface Pass extends PassResult {
+  readonly given: RunApprovedOptions;
+  /** Random. It owns the leases. */
+  readonly poller: string;
+  readonly leaseSeconds: number;
+}
+
+const OPTION_NAMES = ['tools', 'onOutcome', 'runtime', 'leaseSeconds', 'signal', 'url', 'agentKey', 'retrySeconds'];
+const MAX_LEASE_SECONDS = 3_600;
+
+/**
+ * Executes the calls with `later` that have been approved, passes the outcomes of those that have ended to `onOutcome`,
+ * and returns. Several processes can do so at once. Throws only if Mandate is unreachable, too old or refuses the key.
+ */
+export async function runApproved(given: RunApprovedOptions): Promise<PassResult> {
+  checkOptions(given);
+  const { leaseSeconds = 60, signal } = given;
+  const pass: Pass = { given, poller: crypto.randomUUID(), leaseSeconds, delivered: [], errors: [] };
+  try {
+    for await (const due of listDue(given)) {
+      if (signal?.aborted === true) break;
+      await handle(pass, due);
+    }
+  } catch (error) {
+    if (error instanceof OutageError) warn(`approved calls have to wait: ${error.advice}`);
+    throw error;
+  }
+  return { delivered: pass.delivered, errors: pass.errors };
+}
+
+function checkOptions(given: RunApprovedOptions): void {
+  const { tools, onOutcome, runtime, leaseSeconds = 60 } = given;
+  if (typeof tools !== 'function' && !isObject(tools))
+    throw new TypeError('runApproved needs tools: the result of govern, or a function of the session that returns it.');
+  if (typeof onOutcome !== 'function') throw new TypeError('runApproved needs the function onOutcome.');
+  if (runtime !== undefined && typeof runtime !== 'function')
+    throw new TypeError('runApproved: runtime must be a function of the session.');
+  if (!Number.isInteger(leaseSeconds) || leaseSeconds < 1 || leaseSeconds > MAX_LEASE_SECONDS)
+    throw new TypeError(
+      `runApproved: leaseSeconds is ${leaseSeconds}. Pass a whole number from 1 to ${MAX_LEASE_SECONDS}.`,
+    );
+  for (const name of Object.keys(given).filter((each) => !OPTION_NAMES.includes(each)))
+    warnOnce(
+      `the option ${name} of runApproved is unknown and has no effect. The options: ${OPTION_NAMES.join(', ')}.`,
+    );
+}
+
+async function* listDue(given: RunApprovedOptions): AsyncGenerator<DueCall> {
+  let after: unknown;
+  do {
+    const page = await post(given, '/due', { after });
+    yield* page['calls'] as DueCall[];
+    after = page['next'];
+  } while (after !== undefined && given.signal?.aborted !== true);
+}
+
+async function handle(pass: Pass, due: DueCall): Promise<void> {
+  const leased = await lease(pass, due);
+  if (leased.status === 'approved') await execute(pass, leased);
+  if (leased.status === 'ended') await deliver(pass, due, leased.outcome);
+}
+
+async function execute(pass: Pass, due: ApprovedCall): Promise<void> {
+  let finished: Finished | undefined;
+  let error: unknown;
+  try {
+    finished = await runDue(pass.given, due, pass.leaseSeconds);
+  } catch (thrown) {
+    error = thrown;
+  }
+  // Only Mandate knows how the call has ended. For example, a denial and a global stop both throw.
+  const leased = await lease(pass, due);
+  if (leased.status === 'ended') await deliver(pass, due, addResult(leased.outcome, finished));
+  if (leased.status === 'approved')
+    await keepDue(pass, leased, error ?? new Error('it has not ended.'), 'is not executed');
+}
+
+/** Mandate has no result with `store: false`, or if it is no JSON. */
+function addResult(outcome: LaterOutcome, finished: Finished | undefined): LaterOutcome {
+  if (outcome.status !== 'done' || 'result' in outcome || finished === undefined) return outcome;
+  return { ...outcome, result: finished.result };
+}
+
+async function deliver(pass: Pass, due: DueCall, outcome: LaterOutcome): Promise<void> {
+  const { id, actionId } = outcome;
+  try {
+    await withTimeLimit('onOutcome', pass.leaseSeconds, () => pass.given.onOutcome(outcome));
+  } catch (error) {
+    return keepDue(pass, { ...due, actionId }, error, 'has ended, but its outcome is not delivered');
+  }
+  pass.delivered.push(outcome);
+  await send(pass, due, 'release', { delivered: id });
+}
+
+async function keepDue(pass: Pass, due: DueCall, error: unknown, state: string): Promise<void> {
+  const { session, tool, actionId } = due;
+  const reason = explain(error).slice(0, 1_000);
+  pass.errors.push({ session, tool, actionId, error });
+  warnOnce(`${tool} (action ${actionId}, session ${session}) ${state}, and stays due: ${reason}`);
+  await send(pass, due, 'release', { error: reason });
+}
+
+async function lease(pass: Pass, due: DueCall): Promise<LeaseAnswer> {
+  const answer = await send(pass, due, 'lease', { seconds: pass.leaseSeconds });
+  return (answer ?? { status: 'not_due' }) as LeaseAnswer;
+}
+
+/** Returns undefined, and notes the error, if Mandate refuses the request for this one call. */
+async function send(pass: Pass, due: DueCall, step: 'lease' | 'release', body: Fields): Promise<Fields | undefined> {
+  const { dueId, session, tool, actionId } = due;
+  const path = `/due/${encodeURIComponent(dueId)}/${step}`;
+  try {
+    return await post(pass.given, path, { poller: pass.poller, ...body });
+  } catch (error) {
+    if (error instanceof OutageError || error instanceof AccessError) throw error;
+    pass.errors.push({ session, tool, actionId, error });
+    warnOnce(`the ${step} of ${tool} (action ${actionId}, session ${session}) has failed: ${explain(error)}`);
+    return undefined;
+  }
+}

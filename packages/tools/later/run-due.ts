@@ -1,0 +1,68 @@
+import type { Finished } from '../claim.ts';
+import { runOnce, type Execute } from '../execute.ts';
+import { drain } from '../lazy-result.ts';
+import type { GovernOptions } from '../options.ts';
+import { evaluate, type Fields } from '../values.ts';
+import { rebuildInput, type Hints } from './hints.ts';
+import { findRunner, readRunner } from './runner.ts';
+import { TimeLimit, withTimeLimit } from './time-limit.ts';
+import type { RunApprovedOptions } from './types.ts';
+
+export interface DueCall {
+  /** Stays the same if another request replaces that of the call. */
+  readonly dueId: string;
+  readonly actionId: string;
+  readonly session: string;
+  readonly tool: string;
+}
+
+export interface ApprovedCall extends DueCall {
+  readonly status: 'approved';
+  readonly callId: string;
+  /** The model's arguments, without edits. */
+  readonly input: Fields;
+  readonly hints?: Hints;
+}
+
+/** Makes an approved call again, with the rules, the facts and the claim of any other call. */
+export async function runDue(given: RunApprovedOptions, due: ApprovedCall, leaseSeconds: number): Promise<Finished> {
+  const { dueId, session, tool, callId, hints = {} } = due;
+  const tools = await withTimeLimit('tools', leaseSeconds, () => findTools(given, session));
+  const runner = findRunner(tools, tool);
+  const input = await rebuildInput(runner.schema, due.input, hints);
+  const givenRuntime = await withTimeLimit('runtime', leaseSeconds, () => given.runtime?.(session));
+  const { runtime, thread, execute } = runner.prepare({ session, callId, input }, givenRuntime);
+  requireSession(runner.options, session, runtime, thread);
+
+  const { url = given.url, agentKey = given.agentKey, retrySeconds = given.retrySeconds } = runner.options;
+  const access = { url, agentKey, retrySeconds };
+  const options = { ...runner.options, ...access, session, later: true, pause: false, waitSeconds: 0 };
+  const { schema, findError } = runner;
+  const call = { tool, alias: hints.alias, input, callId, runtime, schema, findError, due: { id: dueId, hints } };
+  // After its timeout, the outcome of a tool is unknown anyway. The tool goes on, and a late result still counts.
+  const limit = new TimeLimit(tool, options.timeoutSeconds ?? 60);
+  const run: Execute = async (edited, actionId) => {
+    limit.start();
+    return drain(await execute(edited, actionId));
+  };
+  return limit.apply(() => runOnce(options, call, run));
+}
+
+function findTools({ tools }: RunApprovedOptions, session: string): unknown {
+  // A governed plain function is a tool, and no function of the session.
+  return readRunner(tools) === undefined ? evaluate(tools, session) : tools;
+}
+
+/** A tool that was made for another chat would look up that chat's facts, and act for its customer. */
+function requireSession(options: GovernOptions, session: string, runtime: unknown, thread: unknown): void {
+  const advice = 'Let tools, or runtime, be a function that makes them for the session that it gets.';
+  let own: unknown;
+  try {
+    own = evaluate(options.session, runtime) ?? thread;
+  } catch (cause) {
+    throw new Error('the function session of the tool has failed. Pass runtime to runApproved.', { cause });
+  }
+  if (typeof own !== 'string' && typeof own !== 'number') return;
+  if (String(own) === session) return;
+  throw new Error(`the tool has the session ${JSON.stringify(own)}, which is not that of the call. ${advice}`);
+}
