@@ -12,6 +12,7 @@ import {
   installPlaywrightServer,
   installRealServers,
 } from './mcp/support/real-servers.ts';
+import { COMMONJS_TOOLS } from './package/commonjs.ts';
 import { installNpmPackages } from './support/npm-packages.ts';
 import { installNtfy } from './support/ntfy-notice.ts';
 import { findPrometheus } from './support/prometheus.ts';
@@ -27,6 +28,7 @@ const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
   () => installPythonPackages(PYTHON_FRAMEWORKS),
   () => installPythonPackages(PYTHON_INTEGRATIONS),
   () => installNpmPackages(INTEGRATIONS),
+  () => installNpmPackages(COMMONJS_TOOLS),
   installVerdaccio,
   () => installCodingAgent(CODING_AGENTS.claude),
   installRealServers,

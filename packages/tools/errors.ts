@@ -1,3 +1,4 @@
+import { shareClass } from './copies.ts';
 import type { GovernOptions } from './options.ts';
 import { evaluate, tryTo } from './values.ts';
 
@@ -36,6 +37,9 @@ export class NothingHappened extends Error {
   override readonly name = 'NothingHappened';
 }
 
+shareClass('CallError', CallError);
+shareClass('NothingHappened', NothingHappened);
+
 export function invalid(reason: string): CallError {
   return new CallError('invalid', reason.startsWith('Not executed') ? reason : `Not executed: ${reason}`);
 }
@@ -43,7 +47,7 @@ export function invalid(reason: string): CallError {
 export function hadNoEffect({ nothingHappened }: GovernOptions, error: unknown): boolean {
   // Only `true` counts: a promise, or the error that a class returns when it is called, would permit a repetition.
   if (tryTo(() => evaluate(nothingHappened, error)) === true) return true;
-  // The class may be that of another copy of this code.
+  // The class may be that of an older copy of this code, which has no mark.
   return error instanceof NothingHappened || (error instanceof Error && error.name === 'NothingHappened');
 }
 

@@ -1,4 +1,5 @@
 import { post, RETRY_MS } from './connection.ts';
+import { share } from './copies.ts';
 import type { GovernOptions } from './options.ts';
 import { field, unref, type Fields } from './values.ts';
 import { explain, warnOnce } from './warnings.ts';
@@ -14,17 +15,24 @@ const MAX_REPORTS = 10_000;
 // A program that ends waits this long for a server that stays silent.
 const REPORT_SECONDS = 4;
 const reports: Report[] = [];
+// Each copy of this package has its own reports, and `flushReports` sends those of all.
+const senders = share('reportSenders', new Set<() => Promise<void>>());
 let sending: Promise<void> | undefined;
 let retry: ReturnType<typeof setTimeout> | undefined;
 
 export function addReport(options: GovernOptions, body: Report['body']): void {
   if (reports.length >= MAX_REPORTS) return warnUnrecorded(`${MAX_REPORTS} reports are waiting.`);
   reports.push({ options, body, giveUpAt: Date.now() + (options.retrySeconds ?? 20) * 1_000 });
-  void flushReports();
+  senders.add(startSending);
+  void startSending();
 }
 
 /** Sends the reports of watched calls. Only needed before `process.exit`, or before a serverless function returns. */
-export function flushReports(): Promise<void> {
+export async function flushReports(): Promise<void> {
+  await Promise.all([...senders].map((send) => send()));
+}
+
+function startSending(): Promise<void> {
   return (sending ??= Promise.resolve().then(sendReports));
 }
 
@@ -44,7 +52,7 @@ async function sendReports(): Promise<void> {
     if (!isAway || Date.now() >= giveUpAt) reports.shift();
     if (!isAway) continue;
     clearTimeout(retry);
-    if (reports.length > 0) unref((retry = setTimeout(() => void flushReports(), RETRY_MS)));
+    if (reports.length > 0) unref((retry = setTimeout(() => void startSending(), RETRY_MS)));
     break;
   }
   sending = undefined;

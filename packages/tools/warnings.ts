@@ -1,8 +1,9 @@
+import { share } from './copies.ts';
 import { OutageError } from './outage.ts';
 import { toText } from './values.ts';
 
 const MAX_WARNINGS = 100;
-const warned = new Set<string>();
+const warned = share('warned', new Set<string>());
 
 export function warn(text: string): void {
   // oxlint-disable-next-line no-console

@@ -8,7 +8,7 @@ import { evaluate, field, invoke, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
 import { errorText, textPart } from './results.ts';
 
-const MUST_WAIT = Symbol('mustWait');
+const MUST_WAIT = Symbol.for('mandate-tools.mustWait');
 
 interface Deferral {
   hookSpecificOutput?: { hookEventName: 'PreToolUse'; permissionDecision: 'defer' };

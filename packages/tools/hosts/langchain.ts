@@ -1,3 +1,4 @@
+import { share } from '../copies.ts';
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
@@ -102,7 +103,7 @@ function findErrorMessage(result: unknown): Error | undefined {
   return isError ? new Error(toText(field(result, 'content')), { cause: result }) : undefined;
 }
 
-const taskCounts = new WeakMap<object, Map<string, number>>();
+const taskCounts = share('taskCounts', new WeakMap<object, Map<string, number>>());
 
 /** Returns an id for a call that a node of LangGraph makes itself. It is the same when the node runs again. */
 function numberInTask({ configurable, executionInfo }: Fields, name: string, input: unknown): string | undefined {

@@ -1,6 +1,7 @@
 import { Context } from '@temporalio/activity';
+import { share } from '../copies.ts';
 
-const actionIds = new WeakMap<object, string>();
+const actionIds = share('activityActionIds', new WeakMap<object, string>());
 
 export function setActivityActionId(id: string): void {
   actionIds.set(Context.current(), id);
