@@ -10,6 +10,7 @@ import type { Shop } from './shop.ts';
 // What the plugin does in each language and with each version of the SDK.
 
 const refund = (amount: number, more = {}): unknown[] => ['refund', { amount, ...more }];
+const BUSY = { failure: 'BankBusy', cause: 'The bank is busy.', details: [{ code: 503 }] };
 const saying = (text: string): unknown => expect.stringContaining(text);
 
 /** The codec of the application's third worker. */
@@ -49,6 +50,52 @@ export function checkActivities(shop: Shop): void {
           saying('it is too much'),
         ],
         [],
+      ]);
+    });
+
+    it.for([
+      ['refund', {}],
+      ['refund', { isLocal: true }],
+      ['dynamic', {}],
+    ] as const)('that has thrown fails with that error, and a saga compensates: %s %j', async ([name, options]) => {
+      const handle = await shop.start([[name, { amount: 5, fault: 'busy' }], refund(-5)], { ...options, attempts: 3 });
+
+      expect(await shop.finish(handle)).toMatchObject([
+        [BUSY, -5],
+        ['5', '-5'],
+      ]);
+    });
+
+    it('that has thrown keeps the type of an error that Temporal shortens', async () => {
+      const handle = await shop.start([refund(5, { fault: 'verbose' })], { attempts: 3 });
+
+      expect(await shop.finish(handle)).toMatchObject([[{ failure: 'BankBusy' }], ['5']]);
+    });
+
+    it('that has thrown gets the result if its outcome is settled while it is retried', async () => {
+      const handle = await shop.start([refund(5, { fault: 'busy' })]);
+      await until('a retry', async () => ((await handle.describe()).raw.pendingActivities?.[0]?.attempt ?? 0) > 2);
+      await shop.settle(handle, 5);
+
+      expect(await shop.finish(handle)).toEqual([[5], ['5']]);
+    });
+
+    it('waits for the outcome of an equal call that has thrown', async () => {
+      const handle = await shop.start([refund(5, { fault: 'busy' }), refund(5, { fault: 'busy' })], { attempts: 2 });
+      await shop.polled(handle, 2);
+
+      expect(shop.paidBy(handle)).toEqual(['5']);
+      await handle.terminate();
+    });
+
+    it('that a dynamic activity runs is governed by its name', async () => {
+      const steps = [9_000, 5, 250].map((amount) => ['dynamic', { amount }]);
+      const handle = await shop.start([...steps, ['unnamed', { amount: 9_000 }]]);
+      await shop.approve(handle, { amount: 200 });
+
+      expect(await shop.finish(handle)).toMatchObject([
+        [{ failure: 'Mandate.denied' }, 5, 200, 9_000],
+        ['5', '200', '9000'],
       ]);
     });
 
@@ -113,8 +160,31 @@ export function checkActivities(shop: Shop): void {
       await handle.cancel();
 
       await expect(handle.result()).rejects.toMatchObject({ cause: { name: 'CancelledFailure' } });
-      await until('the withdrawal', async () => (await shop.world.client.request(id)).status === 'cancelled');
+      await shop.withdrawn(id);
       expect([shop.paidBy(handle), await shop.replay(handle)]).toEqual([[], ['replayed']]);
+    });
+
+    it.for(['completes', 'is terminated'])('loses its request if the workflow %s', async (end) => {
+      const handle = await shop.startWorkflow('leaves');
+      const id = await shop.askedBy(handle);
+      await shop.polled(handle, 2);
+      await (end === 'completes' ? handle.signal('leave', 'complete') : handle.terminate());
+
+      await shop.withdrawn(id);
+      expect([shop.paidBy(handle), await shop.replay(handle)]).toEqual([[], ['replayed']]);
+    });
+
+    it('keeps its request if the next run of the workflow waits for it', async () => {
+      const handle = await shop.startWorkflow('leaves');
+      const id = await shop.askedBy(handle);
+      await shop.polled(handle, 2);
+      await handle.signal('leave', 'continue');
+      // The plugin looks at the first run three seconds after its last question.
+      await shop.polled(handle, 6);
+
+      expect(await shop.askedBy(handle)).toBe(id);
+      await shop.approve(handle);
+      expect(await shop.finish(handle)).toEqual([250, ['250']]);
     });
 
     it('is not repeated after a reset', async () => {
@@ -136,11 +206,15 @@ export function checkActivities(shop: Shop): void {
 
     it('is governed behind a payload codec', async () => {
       const client = new Client({ ...shop.client.options, dataConverter: { payloadCodecs: [CODEC] } });
-      const handle = await shop.startWorkflow('calls', [[refund(9_000), refund(250)], {}], '-codec', client);
+      const steps = [refund(9_000), refund(250), refund(5, { fault: 'busy' })];
+      const handle = await shop.startWorkflow('calls', [steps, { attempts: 3 }], '-codec', client);
       await shop.polled(handle, 2);
       await shop.approve(handle, { amount: 200 });
 
-      expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.denied' }, 200], ['200']]);
+      expect(await shop.finish(handle)).toMatchObject([
+        [{ failure: 'Mandate.denied' }, 200, BUSY],
+        ['200', '5'],
+      ]);
     });
 
     it.for([
@@ -183,6 +257,15 @@ export function checkStandaloneActivities(shop: Shop): void {
     const [result] = await Promise.all([execute(approved.workflowId, 250), shop.approve(approved, { amount: 200 })]);
 
     expect([result, shop.paidBy(approved), shop.paidBy(denied)]).toEqual([200, ['200'], []]);
+  });
+
+  it('fails an activity without a workflow with its own error', async () => {
+    const [id, retry] = [randomUUID(), { initialInterval: 100, maximumAttempts: 3 }];
+    const options = { id, taskQueue: shop.taskQueue, startToCloseTimeout: 100_000, retry };
+    const executing = shop.client.activity.execute('refund', { ...options, args: [{ amount: 5, fault: 'busy' }] });
+
+    await expect(executing).rejects.toMatchObject({ cause: { type: 'BankBusy' } });
+    expect(shop.paidBy({ workflowId: id })).toEqual(['5']);
   });
 }
 
@@ -245,8 +328,7 @@ export function checkInterruptions(shop: Shop): void {
     await until('the kill', () => shop.worker.signalCode !== null);
     shop.startWorker();
     await shop.polled(handle, 2);
-    const settle = () => shop.world.report(shop.read(handle.workflowId), { outcome: 'happened', result: 5 });
-    await until('the unknown outcome', async () => (await settle()).status === 'recorded');
+    await shop.settle(handle, 5);
 
     expect(await shop.finish(handle)).toEqual([
       [5, 6],

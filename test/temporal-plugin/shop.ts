@@ -12,13 +12,13 @@ import type { Application } from './application.ts';
 const RULES = `
 approvers: [ana]
 deny:
-  - { tool: [refund, tool, watched], when: input.amount > 1000, because: it is too much }
+  - { tool: [refund, tool, watched, dynamic], when: input.amount > 1000, because: it is too much }
 allow:
-  - { tool: [refund, keyed, tool, transfer], when: input.amount < 100 }
+  - { tool: [refund, keyed, tool, transfer, dynamic], when: input.amount < 100 }
   - { tool: rehearse }
   - { tool: informed, when: context.workflow == "calls" }
 ask:
-  - { tool: [refund, tool, transfer], editable: [amount] }
+  - { tool: [refund, tool, transfer, dynamic], editable: [amount] }
 `;
 
 /** The id of a workflow, or of an activity without one. */
@@ -98,6 +98,16 @@ export class Shop {
   async approve(caller: Caller, edits?: { amount: number }): Promise<void> {
     const id = await this.askedBy(caller);
     await castVote(this.world.client, id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
+  }
+
+  async withdrawn(requestId: string): Promise<void> {
+    await until('the withdrawal', async () => (await this.world.client.request(requestId)).status === 'cancelled');
+  }
+
+  /** Reports that the caller's last action with a fault has happened, as soon as its outcome is unknown. */
+  async settle({ workflowId }: Caller, result: number): Promise<void> {
+    const report = () => this.world.report(this.read(workflowId), { outcome: 'happened', result });
+    await until('the unknown outcome', async () => (await report()).status === 'recorded');
   }
 
   /** Returns the length of the history when the workflow has asked Mandate so often. */

@@ -9,7 +9,9 @@ import { runCall, type ModelCall } from '../own-host.ts';
 import { evaluate, field } from '../values.ts';
 import { setActivityActionId } from './action-id.ts';
 import { readActivityCall, type PluginCall } from './activity-call.ts';
-import type { PluginOptions } from './options.ts';
+import type { OpenRequests } from './open-requests.ts';
+import { DEFAULT_POLL_SECONDS, type PluginOptions } from './options.ts';
+import { findOwnError, rememberOwnError } from './own-error.ts';
 import { FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX, type WaitOrder } from './protocol.ts';
 
 type Activity = (...args: unknown[]) => Promise<unknown>;
@@ -19,19 +21,30 @@ type Options = PluginOptions<never>;
 const ANSWER_SECONDS = 30;
 
 /** Returns the governed activity, and the two with which its workflow waits and withdraws the request. */
-export function governActivity(name: string, activity: Activity, given: Options): Record<string, Activity> {
+export function governActivity(
+  name: string,
+  activity: Activity,
+  given: Options,
+  requests: OpenRequests,
+): Record<string, Activity> {
   // The members of an activity tell the SDK how to decode its arguments.
   const define = (run: (each: PluginCall) => Promise<unknown>): Activity =>
     Object.assign(async (...args: unknown[]) => run(readActivityCall(name, args, given)), activity);
   return {
-    [name]: define((each) => executeActivity(each, activity, given)),
-    [name + WAIT_SUFFIX]: define(pollRequest),
+    [name]: define((each) => executeActivity(each, activity, given, requests)),
+    [name + WAIT_SUFFIX]: define((each) => pollRequest(each, requests)),
     [name + WITHDRAW_SUFFIX]: define(withdrawRequest),
   };
 }
 
-async function executeActivity(activityCall: PluginCall, activity: Activity, given: Options): Promise<unknown> {
-  const { call, options, toArgs } = activityCall;
+async function executeActivity(
+  activityCall: PluginCall,
+  activity: Activity,
+  given: Options,
+  requests: OpenRequests,
+): Promise<unknown> {
+  const { call, callId, options, toArgs } = activityCall;
+  requests.delete(callId);
   const context = Context.current();
   const { startToCloseTimeoutMs, heartbeatTimeoutMs = 0, heartbeatDetails } = context.info;
   // A permission that arrives after the timeout is given back, because the workflow has gone on.
@@ -55,13 +68,24 @@ async function executeActivity(activityCall: PluginCall, activity: Activity, giv
     return given.forModel === true ? addNote(finished) : finished.result;
   } catch (error) {
     // The activity's own error keeps its type, so that retry policies and compensations work as before.
-    if (thrown.length > 0) throw thrown[0];
+    if (thrown.length > 0) throwOwnError(callId, thrown[0]);
     context.cancellationSignal.throwIfAborted();
     if (!(error instanceof CallError)) throw error;
+    const earlier = error.status === 'unknown' ? await findOwnError(context, callId) : undefined;
+    if (earlier !== undefined) {
+      context.log.warn(`Mandate: this retry executes nothing, and repeats the last error. ${error.message}`);
+      throwOwnError(callId, earlier);
+    }
+    if (error.status === 'waiting' && error.actionId !== undefined) requests.add(activityCall, error.actionId);
     return refuseActivity(error, activityCall, given);
   } finally {
     clearInterval(beating);
   }
+}
+
+function throwOwnError(callId: string, error: unknown): never {
+  rememberOwnError(Context.current(), callId, error);
+  throw error;
 }
 
 function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given: Options): unknown {
@@ -69,7 +93,7 @@ function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given
   const { log } = Context.current();
   if (HELD.includes(status)) {
     log[status === 'waiting' ? 'info' : 'warn'](`Mandate: ${message}`);
-    const order: WaitOrder = { callId, maxPollSeconds: given.maxPollSeconds ?? 60 };
+    const order: WaitOrder = { callId, maxPollSeconds: given.maxPollSeconds ?? DEFAULT_POLL_SECONDS };
     // If no workflow waits, the activity's own retry policy does.
     const waiting = { type: WAITING_FAILURE, nonRetryable: canWait, details: [order] };
     throw ApplicationFailure.create({ message, category: 'BENIGN', ...waiting });
@@ -83,13 +107,16 @@ function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given
 }
 
 /** Fails, and so is retried, until the activity can run or has been refused. It claims nothing. */
-async function pollRequest({ call, options }: PluginCall): Promise<void> {
+async function pollRequest(activityCall: PluginCall, requests: OpenRequests): Promise<void> {
+  const { call, callId, options } = activityCall;
+  requests.renew(callId);
   const answer = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS).catch((error: unknown) => {
     if (error instanceof AccessError || field(error, 'status') === 'unreachable') keepWaiting((error as Error).message);
   });
   // The activity itself reports any other error.
   if (answer === undefined) return;
   const { status, id = '', message = '', cause, edits } = answer;
+  if (status === 'waiting' || status === 'ready') requests.add(activityCall, id);
   if (status === 'unknown') {
     const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), id))().catch(() => undefined);
     if (found !== undefined && found !== null) return;

@@ -3,6 +3,8 @@ import type { GovernOptions } from '../options.ts';
 
 type ForTools = 'name' | 'session' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
 
+export const DEFAULT_POLL_SECONDS = 60;
+
 export interface PluginOptions<Input = Record<string, unknown>> extends Omit<GovernOptions<Input>, ForTools> {
   /**
    * The activities to govern. Rules know them by these names. If you pass the functions here and not to the worker, a

@@ -10,7 +10,8 @@ import { field, isObject, toText, tryTo } from '../values.ts';
 import { warn } from '../warnings.ts';
 import { governActivity } from './activities.ts';
 import { rememberHeaders } from './activity-call.ts';
-import type { PluginOptions } from './options.ts';
+import { OpenRequests } from './open-requests.ts';
+import { DEFAULT_POLL_SECONDS, type PluginOptions } from './options.ts';
 import { CALL_HEADER, WAIT_SUFFIX } from './protocol.ts';
 
 const OLDEST_MINOR = 14;
@@ -29,9 +30,10 @@ export class MandatePlugin<Input = Record<string, unknown>> {
   readonly name = 'mandate';
   private readonly options: PluginOptions<never>;
   private readonly isEnforcing: boolean;
+  private readonly requests: OpenRequests;
 
   constructor(options: PluginOptions<Input>) {
-    const { activities, maxPollSeconds = 60 } = { ...options };
+    const { activities, maxPollSeconds = DEFAULT_POLL_SECONDS } = { ...options };
     const type = Array.isArray(activities) ? 'string' : 'function';
     if (!isObject(activities) || Object.values(activities).some((each) => typeof each !== type))
       throw new TypeError("MandatePlugin needs the names of activities, as in ['refund'], or functions: { refund }.");
@@ -39,6 +41,7 @@ export class MandatePlugin<Input = Record<string, unknown>> {
       throw new RangeError(`MandatePlugin: maxPollSeconds is ${maxPollSeconds}, and must be at least 1.`);
     requirePluginSupport();
     this.options = options;
+    this.requests = new OpenRequests(maxPollSeconds);
     this.isEnforcing = options.watch !== true && Object.keys(activities).length > 0;
   }
 
@@ -50,13 +53,14 @@ export class MandatePlugin<Input = Record<string, unknown>> {
     requireInterceptor(worker);
     const activities: Record<string, unknown> = { ...worker.activities, ...(functions as object) };
     for (const name of names) {
-      const activity = activities[name];
+      // The SDK runs `default` for every name that has no activity of its own.
+      const activity = activities[name] ?? activities['default'];
       if (typeof activity !== 'function') {
         const known = Object.keys(activities).join(', ') || 'none';
         throw new TypeError(`MandatePlugin: this worker has no activity ${name}. It has: ${known}.`);
       }
       if (name + WAIT_SUFFIX in activities) throw new TypeError(`MandatePlugin: the activity ${name} is named twice.`);
-      Object.assign(activities, governActivity(name, activity as () => Promise<unknown>, options));
+      Object.assign(activities, governActivity(name, activity as () => Promise<unknown>, options, this.requests));
     }
     const activity = [...new Set([...(worker.interceptors?.activity ?? []), keepHeaders])];
     return { ...worker, activities, interceptors: { ...worker.interceptors, activity } };
@@ -85,7 +89,7 @@ export class MandatePlugin<Input = Record<string, unknown>> {
       await next(worker);
     } finally {
       running.abort();
-      await flushReports();
+      await Promise.all([flushReports(), this.requests.flush()]);
     }
   }
 }

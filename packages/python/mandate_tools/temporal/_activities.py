@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from temporalio import activity
+from temporalio.client import Client
 from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
 from temporalio.worker import ActivityInboundInterceptor, ExecuteActivityInput, Interceptor
 
@@ -27,6 +28,8 @@ from .._hosts.results import add_note
 from .._threads import in_thread
 from .._watch import watch_call_async
 from ._activity_call import ActivityCall, PluginOptions
+from ._open_requests import OpenRequest, OpenRequests
+from ._own_error import find_own_error, remember_own_error
 from ._protocol import FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX
 
 # Mandate may need 15 seconds to open a request.
@@ -48,20 +51,31 @@ def define_helpers(definition: Any) -> list[Callable[..., Any]]:
     return [define(WAIT_SUFFIX), define(WITHDRAW_SUFFIX)]
 
 
+@dataclasses.dataclass(eq=False)
 class GoverningInterceptor(Interceptor):
-    def __init__(self, functions: Mapping[str, Callable[..., Any]], options: PluginOptions) -> None:
-        self.functions, self.options = functions, options
+    # None stands for the worker's dynamic activity.
+    functions: Mapping[str, Callable[..., Any] | None]
+    options: PluginOptions
+    requests: OpenRequests
+    client: Client
 
     def intercept_activity(self, next: ActivityInboundInterceptor) -> ActivityInboundInterceptor:
-        return _Inbound(next, self.functions, self.options)
+        return _Inbound(next, self)
 
 
 class _Inbound(ActivityInboundInterceptor):
-    def __init__(
-        self, next: ActivityInboundInterceptor, functions: Mapping[str, Callable[..., Any]], options: PluginOptions
-    ) -> None:
+    def __init__(self, next: ActivityInboundInterceptor, owner: GoverningInterceptor) -> None:
         super().__init__(next)
-        self.functions, self.options = functions, options
+        self.functions = owner.functions
+        self.options = owner.options
+        self.requests = owner.requests
+        self.first_client = owner.client
+
+    def _get_client(self) -> Client:
+        """The worker's client may have been replaced, but the SDK gives the new one only to async activities."""
+        with contextlib.suppress(RuntimeError):
+            return activity.client()
+        return self.first_client
 
     async def execute_activity(self, input: ExecuteActivityInput) -> Any:
         kind = activity.info().activity_type
@@ -69,13 +83,22 @@ class _Inbound(ActivityInboundInterceptor):
         if name not in self.functions:
             return await self.next.execute_activity(input)
         call = ActivityCall(name, self.functions[name], input.args, input.headers, self.options)
-        if kind != name:
-            return await (_poll_request if kind.endswith(WAIT_SUFFIX) else _withdraw_request)(call)
+        if kind.endswith(WAIT_SUFFIX):
+            self.requests.renew(call.call_id)
+            return await _poll_request(call, lambda request_id: self._add_request(call, request_id))
+        if kind.endswith(WITHDRAW_SUFFIX):
+            return await _withdraw_request(call)
         if call.options.watch:
             return await watch_call_async(call.options, lambda: call.call, lambda: self.next.execute_activity(input))
         return await self._execute(call, input)
 
+    def _add_request(self, call: ActivityCall, request_id: str) -> None:
+        session = Attempt(call.options, call.call).body["session"]
+        request = OpenRequest(request_id, call.call.tool, session, call.options, activity.info())
+        self.requests.add(call.call_id, self._get_client(), request)
+
     async def _execute(self, call: ActivityCall, input: ExecuteActivityInput) -> Any:
+        self.requests.delete(call.call_id)
         guard = asyncio.create_task(_guard_wait(asyncio.current_task()))
         raised: list[Exception] = []
 
@@ -96,7 +119,14 @@ class _Inbound(ActivityInboundInterceptor):
             guard.cancel()
         # The activity's own error keeps its type, so that retry policies and compensations work as before.
         if raised:
+            remember_own_error(call.call_id, raised[0])
             raise raised[0]
+        if refusal.status == "unknown" and (earlier := await find_own_error(self._get_client(), call.call_id)):
+            activity.logger.warning("Mandate: this retry executes nothing, and repeats the last error. %s", refusal)
+            remember_own_error(call.call_id, earlier)
+            raise earlier
+        if refusal.status == "waiting" and refusal.action_id:
+            self._add_request(call, refusal.action_id)
         return _refuse(refusal, call, self.options)
 
 
@@ -144,7 +174,7 @@ async def _ask(call: ActivityCall) -> tuple[Attempt, Answer, BaseException | Non
     return attempt, answer, cause
 
 
-async def _poll_request(call: ActivityCall) -> None:
+async def _poll_request(call: ActivityCall, on_request: Callable[[str], None]) -> None:
     """Fails, and so is retried, until the activity can run or has been refused. It claims nothing."""
     try:
         attempt, answer, cause = await _ask(call)
@@ -156,6 +186,8 @@ async def _poll_request(call: ActivityCall) -> None:
     status = answer["status"]
     if answer["status"] == "unknown" and await _finds_effect(call, attempt.arguments, answer):
         return
+    if answer["status"] == "waiting" or answer["status"] == "ready":
+        on_request(answer["id"])
     lacks_facts = status == "failed" and cause is not None and not call.options.had_no_effect(cause)
     if status in HELD or lacks_facts:
         raise _keep_waiting(answer.get("message", ""))

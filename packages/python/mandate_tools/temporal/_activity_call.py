@@ -14,6 +14,7 @@ from typing import Any
 
 from temporalio import activity
 from temporalio.api.common.v1 import Payload
+from temporalio.common import RawValue
 from temporalio.converter import PayloadConverter
 
 from .._arguments import Arguments, apply_edits, copy_arguments
@@ -36,12 +37,15 @@ class PluginOptions:
 
 
 class ActivityCall:
-    """Rules see the fields of a single object argument, and otherwise the parameters by their names."""
+    """Rules see the fields of a single object argument, and otherwise the parameters by their names.
+
+    `function` is None for a dynamic activity, whose parameters have no names. Rules see those as the list `args`.
+    """
 
     def __init__(
         self,
         name: str,
-        function: Callable[..., Any],
+        function: Callable[..., Any] | None,
         args: Sequence[Any],
         headers: Mapping[str, Payload],
         plugin: PluginOptions,
@@ -54,7 +58,8 @@ class ActivityCall:
             header = PayloadConverter.default.from_payloads([headers[CALL_HEADER]])[0]
         self.call_id: str = header["callId"]
         self.can_wait: bool = header["canWait"]
-        self.bound = inspect.signature(function).bind(*args)
+        self.raw_values: Sequence[RawValue] | None = None if function else args[0]
+        self.bound = inspect.signature(function).bind(*args) if function else _bind_raw_values(args[0])
         self.bound.apply_defaults()
         fields = _read_fields(self.bound.args[0]) if len(self.bound.args) == 1 else None
         self.is_one_object = fields is not None
@@ -74,8 +79,14 @@ class ActivityCall:
     def to_args(self, judged: Arguments) -> list[Any]:
         """Turns the judged input back into the activity's arguments."""
         arguments = {**self.arguments, **judged}
-        if arguments == self.arguments:
-            return list(self.bound.args)
+        is_edited = arguments != self.arguments
+        if self.raw_values is None:
+            return self._rebuild(arguments) if is_edited else list(self.bound.args)
+        if not is_edited:
+            return [self.raw_values]
+        return [[RawValue(each) for each in activity.payload_converter().to_payloads(self._rebuild(arguments))]]
+
+    def _rebuild(self, arguments: Arguments) -> list[Any]:
         if not self.is_one_object:
             edited = copy.copy(self.bound)
             edited.arguments = type(edited.arguments)(arguments)
@@ -87,6 +98,14 @@ class ActivityCall:
             return [apply_edits({"model": original}, {"model": to_json(arguments)})["model"]]
         given = {each.name: arguments[each.name] for each in dataclasses.fields(original) if each.init}
         return [dataclasses.replace(original, **given)]
+
+
+def _bind_raw_values(values: Sequence[RawValue]) -> inspect.BoundArguments:
+    args = activity.payload_converter().from_payloads([each.payload for each in values])
+    bound = inspect.signature(lambda *args: None).bind()
+    # An edit must keep the type of an argument, and JSON has no tuples.
+    bound.arguments["args"] = args
+    return bound
 
 
 def _read_fields(value: Any) -> Arguments | None:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import dataclasses
 import math
 from collections.abc import Awaitable, Callable, Iterable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from temporalio import activity
+from temporalio.client import Client
 from temporalio.plugin import SimplePlugin
 from temporalio.worker import ReplayerConfig, Worker, WorkerConfig
 from temporalio.worker.workflow_sandbox import SandboxedWorkflowRunner
@@ -20,7 +22,7 @@ from .._threads import in_thread, start_thread
 from .._warnings import warn
 from ._activities import GoverningInterceptor, define_helpers
 from ._activity_call import PluginOptions
-from ._protocol import WAIT_SUFFIX
+from ._open_requests import OpenRequests
 from ._workflow import WaitingInterceptor
 
 if TYPE_CHECKING:
@@ -60,8 +62,14 @@ class MandatePlugin(SimplePlugin):
                 raise TypeError(f"MandatePlugin: the option {name} is only for govern.")
         given = list(activities)
         self._names = [each if isinstance(each, str) else _read_definition(each).name for each in given]
+        if None in self._names:
+            raise TypeError(
+                "MandatePlugin: a dynamic activity has no name. Give it to the worker, and list the names "
+                'to govern, such as activities=["refund"].'
+            )
         self._functions = [each for each in given if not isinstance(each, str)]
         self._options = PluginOptions(read_options(options), frozenset(options), for_model, max_poll_seconds)
+        self._requests = OpenRequests(max_poll_seconds)
 
     def configure_worker(self, config: WorkerConfig) -> WorkerConfig:
         """Refuses what would leave an activity ungoverned, or would fail each of its calls."""
@@ -71,16 +79,24 @@ class MandatePlugin(SimplePlugin):
         functions += [each for each in self._functions if each not in functions]
         definitions = {each.name: each for each in map(_read_definition, functions)}
         known = ", ".join(filter(None, definitions)) or "none"
+        interceptors = list(config.get("interceptors") or [])
+        taken = [name for each in interceptors if isinstance(each, GoverningInterceptor) for name in each.functions]
+        governed: dict[str, Callable[..., Any] | None] = {}
         for name in self._names:
-            if name is None or name not in definitions:
-                raise TypeError(f"MandatePlugin: this worker has no activity {name}. It has: {known}.")
-            if name + WAIT_SUFFIX in definitions or self._names.count(name) > 1:
+            if name in taken or name in governed:
                 raise TypeError(f"MandatePlugin: the activity {name} is named twice.")
-            functions += define_helpers(definitions[name])
-        governing = GoverningInterceptor({name: definitions[name].fn for name in self._names}, self._options)
+            if name in definitions:
+                governed[name] = definitions[name].fn
+                functions += define_helpers(definitions[name])
+            elif None in definitions:
+                # The dynamic activity takes every other name, and so also those of the helpers.
+                governed[name] = None
+            else:
+                raise TypeError(f"MandatePlugin: this worker has no activity {name}. It has: {known}.")
+        governing = GoverningInterceptor(governed, self._options, self._requests, cast(Client, config.get("client")))
         config["activities"] = functions
         # As the last one, it judges the arguments that the activity gets.
-        config["interceptors"] = [*(config.get("interceptors") or []), governing]
+        config["interceptors"] = [*interceptors, governing]
         return _configure_workflows(config)
 
     def configure_replayer(self, config: ReplayerConfig) -> ReplayerConfig:
@@ -94,7 +110,7 @@ class MandatePlugin(SimplePlugin):
         try:
             await next(worker)
         finally:
-            await in_thread(flush_reports)
+            await asyncio.gather(in_thread(flush_reports), self._requests.flush())
 
 
 def _configure_workflows(config: _Config) -> _Config:

@@ -1,0 +1,95 @@
+"""Withdraws the request of a workflow that has stopped asking because it has ended.
+
+The workflow cannot do that itself. It runs no code when it is terminated or times out. And if it completed only after a
+withdrawal, it would lose the signals that arrive in between.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import dataclasses
+
+from temporalio import activity
+from temporalio.client import Client
+
+from .._ask import withdraw
+from .._options import Options
+from .._threads import in_thread
+from ._protocol import WAIT_SUFFIX
+
+# The next question of a workflow that still waits needs some time on its way.
+_MARGIN_SECONDS = 2
+_SHUTDOWN_SECONDS = 5
+
+
+@dataclasses.dataclass(frozen=True)
+class OpenRequest:
+    id: str
+    tool: str
+    session: str
+    options: Options
+    info: activity.Info
+
+
+class OpenRequests:
+    """The requests about which the activities of a plugin have asked, by the ids of their calls."""
+
+    def __init__(self, max_poll_seconds: float) -> None:
+        self._delay = max_poll_seconds + _MARGIN_SECONDS
+        self._requests: dict[str, tuple[asyncio.TimerHandle, Client, OpenRequest]] = {}
+        # The event loop keeps only weak references to its tasks.
+        self._checks: set[asyncio.Task[None]] = set()
+
+    def add(self, call_id: str, client: Client, request: OpenRequest) -> None:
+        def start_check() -> None:
+            self.delete(call_id)
+            check = asyncio.create_task(_check(client, request))
+            self._checks.add(check)
+            check.add_done_callback(self._checks.discard)
+
+        self.delete(call_id)
+        timer = asyncio.get_running_loop().call_later(self._delay, start_check)
+        self._requests[call_id] = (timer, client, request)
+
+    def renew(self, call_id: str) -> None:
+        """Notes that the workflow still waits, although Mandate has not answered."""
+        if call_id in self._requests:
+            _, client, request = self._requests[call_id]
+            self.add(call_id, client, request)
+
+    def delete(self, call_id: str) -> None:
+        if call_id in self._requests:
+            timer, _, _ = self._requests.pop(call_id)
+            timer.cancel()
+
+    async def flush(self) -> None:
+        """Checks at once, because the worker stops."""
+
+        async def check_all() -> None:
+            for _, client, request in list(self._requests.values()):
+                await _check(client, request)
+
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(check_all(), _SHUTDOWN_SECONDS)
+
+
+async def _check(client: Client, request: OpenRequest) -> None:
+    # A request that stays open executes nothing.
+    with contextlib.suppress(Exception):
+        if await _is_abandoned(client, request):
+            await in_thread(withdraw, request.options, request.id, request.session, "The workflow has ended.")
+
+
+async def _is_abandoned(client: Client, request: OpenRequest) -> bool:
+    info = request.info
+    if not info.workflow_id:
+        return (await client.get_activity_handle(info.activity_id).describe()).close_time is not None
+    latest = await client.get_workflow_handle(info.workflow_id).describe()
+    if latest.close_time is not None:
+        return True
+    if latest.run_id == info.workflow_run_id:
+        return False
+    # After a reset or a continue-as-new, the next run may wait for the same request.
+    names = [each.activity_type.name for each in latest.raw_description.pending_activities]
+    return request.tool not in names and request.tool + WAIT_SUFFIX not in names
