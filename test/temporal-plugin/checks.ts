@@ -107,6 +107,26 @@ export function checkActivities(shop: Shop): void {
       expect(handles.flatMap((each) => shop.paidBy(each))).toEqual(['5']);
     });
 
+    it.for([
+      ['tool', { reason: 'wet box' }],
+      ['tool', { reason: 'damaged items' }],
+      ['remarked', { order: 'another' }],
+    ] as const)('%s asks a person about a repeat with %j', async ([name, change]) => {
+      const first = { amount: 5, reason: 'wet box' };
+      const handle = await shop.start([first, { ...first, ...change }].map((input) => [name, input]));
+      await shop.askedBy(handle);
+      const paid = shop.paidBy(handle);
+      await shop.approve(handle);
+
+      expect([paid, ...(await shop.finish(handle))]).toEqual([['5'], [5, 5], ['5', '5']]);
+    });
+
+    it.for(['refund', 'toggle'])('%s runs equal and reworded calls without asking', async (name) => {
+      const handle = await shop.start(['May', 'May', 'June'].map((reason) => [name, { amount: 5, reason }]));
+
+      expect(await handle.result()).toEqual([5, 5, 5]);
+    });
+
     it('is judged with facts, and its retry gets the result that a look-up has found', async () => {
       const handle = await shop.start([['informed', { amount: 5, fault: 'lost' }]]);
 

@@ -18,6 +18,8 @@ it.each<[string, Partial<PluginOptions>, Partial<WorkerOptions>, RegExp]>([
   ['no list of activities', { activities: 'refund' as never }, {}, /names of activities/],
   ['an activity that is no function', { activities: { refund: 1 } as never }, {}, /or functions/],
   ['no time between polls', { maxPollSeconds: 0 }, {}, /at least 1/],
+  ['later', { later: true } as object, {}, /workflow itself waits/],
+  ['remarks that are no list', { remarks: 'reason' as never }, {}, /list of argument names/],
   ['no agent key', { agentKey: '' }, {}, /MANDATE_AGENT_KEY/],
   ['a bundle without the plugin', {}, { workflowBundle: { code: '' } }, /bundleWorkflowCode/],
 ])('starts no worker with %s', (_, options, worker, message) => {

@@ -15,7 +15,7 @@ deny:
   - { tool: [refund, tool, watched, dynamic], when: input.amount > 1000, because: it is too much }
 allow:
   - { tool: [refund, keyed, tool, transfer, dynamic], when: input.amount < 100 }
-  - { tool: rehearse }
+  - { tool: [rehearse, toggle, remarked] }
   - { tool: informed, when: context.workflow == "calls" }
 ask:
   - { tool: [refund, tool, transfer, dynamic], editable: [amount] }

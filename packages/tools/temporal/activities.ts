@@ -5,8 +5,10 @@ import { applyEdits } from '../arguments.ts';
 import { askOnce, withdraw } from '../ask.ts';
 import { AccessError, CallError, hadNoEffect } from '../errors.ts';
 import { addNote } from '../hosts/results.ts';
+import { OutageError } from '../outage.ts';
 import { runCall, type ModelCall } from '../own-host.ts';
-import { evaluate, field } from '../values.ts';
+import { evaluate } from '../values.ts';
+import { explain } from '../warnings.ts';
 import { setActivityActionId } from './action-id.ts';
 import { readActivityCall, type PluginCall } from './activity-call.ts';
 import type { OpenRequests } from './open-requests.ts';
@@ -111,7 +113,7 @@ async function pollRequest(activityCall: PluginCall, requests: OpenRequests): Pr
   const { call, callId, options } = activityCall;
   requests.renew(callId);
   const answer = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS).catch((error: unknown) => {
-    if (error instanceof AccessError || field(error, 'status') === 'unreachable') keepWaiting((error as Error).message);
+    if (error instanceof AccessError || error instanceof OutageError) keepWaiting(explain(error));
   });
   // The activity itself reports any other error.
   if (answer === undefined) return;

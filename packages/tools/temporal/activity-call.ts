@@ -25,7 +25,7 @@ export function rememberHeaders(context: Context, headers: Headers): void {
 }
 
 export function readActivityCall(tool: string, args: unknown[], given: PluginOptions<never>): PluginCall {
-  const { activities: _names, forModel: _forModel, maxPollSeconds: _seconds, session, ...shared } = given;
+  const { activities: _names, forModel, maxPollSeconds: _seconds, session, ...shared } = given;
   const context = Context.current();
   const { workflowExecution, activityId, activityRunId, startToCloseTimeoutMs } = context.info;
   const payload = headersOfActivities.get(context)?.[CALL_HEADER];
@@ -38,8 +38,7 @@ export function readActivityCall(tool: string, args: unknown[], given: PluginOpt
   const input = isOneObject ? args[0] : { args };
   const options: GovernOptions = {
     ...(shared as GovernOptions),
-    // The same charge in three months is three actions. A key says that it is one.
-    repeatable: shared.repeatable ?? tryTo(() => findKey(shared as GovernOptions, tool, input)) === undefined,
+    repeatable: shared.repeatable ?? chooseRepeatable(given, tool, input),
     timeoutSeconds:
       shared.timeoutSeconds ?? Math.min(MAX_TIMEOUT_SECONDS, Math.max(10, Math.ceil(startToCloseTimeoutMs / 1_000))),
     // The activity must learn of an outage before its own timeout, to pass the wait on to the workflow.
@@ -51,7 +50,19 @@ export function readActivityCall(tool: string, args: unknown[], given: PluginOpt
     waitSeconds: 0,
   };
   const toArgs = (judged: unknown): unknown[] => (isOneObject ? [judged] : (judged as { args: unknown[] }).args);
-  return { ...header, call: { tool, input, callId: header.callId, runtime: context }, options, toArgs };
+  const call = { tool, input, callId: header.callId, runtime: context, isFromProgram: forModel !== true };
+  return { ...header, call, options, toArgs };
+}
+
+function chooseRepeatable(given: PluginOptions<never>, tool: string, input: unknown): boolean | 'ask' {
+  const hasKey = tryTo(() => findKey(given as GovernOptions, tool, input)) !== undefined;
+  if (hasKey) return false;
+  // A model may repeat itself by mistake. And with `true`, Mandate would not compare remarks.
+  const { forModel, remarks = false } = given;
+  const hasRemarks = typeof remarks === 'boolean' ? remarks : remarks.length > 0;
+  if (forModel === true || hasRemarks) return 'ask';
+  // The same charge in three months is three actions.
+  return true;
 }
 
 /** Temporal's ids can be longer than a session, and can have any character. */

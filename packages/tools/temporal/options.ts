@@ -1,7 +1,7 @@
 import type { Context } from '@temporalio/activity';
 import type { GovernOptions } from '../options.ts';
 
-type ForTools = 'name' | 'session' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
+type ForTools = 'name' | 'session' | 'later' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
 
 export const DEFAULT_POLL_SECONDS = 60;
 
@@ -13,7 +13,10 @@ export interface PluginOptions<Input = Record<string, unknown>> extends Omit<Gov
   readonly activities: readonly string[] | Readonly<Record<string, (...args: never[]) => unknown>>;
   /** Default: the id of the workflow. */
   readonly session?: string | ((activity: Context) => string) | undefined;
-  /** For activities that are the tools of a model: returns a refusal as text instead of failing, and adds notes. */
+  /**
+   * For activities that are the tools of a model: returns a refusal as text instead of failing, adds notes, and asks a
+   * person about an equal or reworded call.
+   */
   readonly forModel?: boolean | undefined;
   /** The longest time between two questions to Mandate while an activity waits. Default: 60. */
   readonly maxPollSeconds?: number | undefined;

@@ -3,11 +3,13 @@ import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ActivityInterceptorsFactory, BundleOptions, Worker, WorkerOptions } from '@temporalio/worker';
-import { post, readAccess, REMEDY } from '../connection.ts';
+import { post, readAccess } from '../connection.ts';
 import { AccessError } from '../errors.ts';
+import { requireValidOptions, type GovernOptions } from '../options.ts';
+import { OutageError } from '../outage.ts';
 import { flushReports } from '../reports.ts';
-import { field, isObject, toText, tryTo } from '../values.ts';
-import { warn } from '../warnings.ts';
+import { field, isObject, tryTo } from '../values.ts';
+import { explain, warn } from '../warnings.ts';
 import { governActivity } from './activities.ts';
 import { rememberHeaders } from './activity-call.ts';
 import { OpenRequests } from './open-requests.ts';
@@ -39,6 +41,9 @@ export class MandatePlugin<Input = Record<string, unknown>> {
       throw new TypeError("MandatePlugin needs the names of activities, as in ['refund'], or functions: { refund }.");
     if (!Number.isFinite(maxPollSeconds) || maxPollSeconds < 1)
       throw new RangeError(`MandatePlugin: maxPollSeconds is ${maxPollSeconds}, and must be at least 1.`);
+    if (field(options, 'later'))
+      throw new TypeError('MandatePlugin: remove the option later. The workflow itself waits, and then runs the call.');
+    requireValidOptions(options as GovernOptions);
     requirePluginSupport();
     this.options = options;
     this.requests = new OpenRequests(maxPollSeconds);
@@ -106,7 +111,7 @@ function requireAccess({ url, agentKey }: PluginOptions<never>): void {
   try {
     readAccess({ url, agentKey });
   } catch (cause) {
-    const reason = toText(cause).replace('Not executed: ', '').replace('Tell the user to set', 'Set');
+    const reason = explain(cause).replace('Tell the user to set', 'Set');
     throw new TypeError(`MandatePlugin: ${reason}`, { cause });
   }
 }
@@ -114,10 +119,8 @@ function requireAccess({ url, agentKey }: PluginOptions<never>): void {
 /** Only warns, because the worker's other activities must go on. Mandate checks the key before the body. */
 async function tryAccess({ url, agentKey }: PluginOptions<never>, signal: AbortSignal): Promise<void> {
   await post({ url, agentKey }, '', {}, { signal }).catch((error: unknown) => {
-    if (error instanceof AccessError)
-      warn(`governed activities will fail: ${error.message.replace('Not executed: ', '')}`);
-    if (field(error, 'status') === 'unreachable')
-      warn(`governed activities will wait, because Mandate does not answer: ${REMEDY}.`);
+    if (error instanceof AccessError) warn(`governed activities will fail: ${explain(error)}`);
+    if (error instanceof OutageError) warn(`governed activities will wait: ${explain(error)}`);
   });
 }
 

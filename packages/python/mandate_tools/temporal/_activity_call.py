@@ -67,7 +67,9 @@ class ActivityCall:
         ignored = plugin.shared.ignore or ()
         judged = {each: value for each, value in self.arguments.items() if each not in ignored}
         session = _to_session(info.workflow_id or info.activity_id)
-        self.call = Call(name, judged, self.call_id, info, thread=session, edit=self._edit)
+        self.call = Call(
+            name, judged, self.call_id, info, thread=session, edit=self._edit, is_from_model=plugin.for_model
+        )
         self.options = _complete_options(plugin, judged, info)
 
     def _edit(self, arguments: Arguments, edits: Arguments) -> Arguments:
@@ -119,14 +121,23 @@ def _read_fields(value: Any) -> Arguments | None:
 def _complete_options(plugin: PluginOptions, arguments: Arguments, info: activity.Info) -> Options:
     timeout = info.start_to_close_timeout.total_seconds() if info.start_to_close_timeout else 0
     defaults: dict[str, Any] = {
-        # The same charge in three months is three actions. A key says that it is one.
-        "repeatable": not _has_key(plugin.shared, arguments),
+        "repeatable": _choose_repeatable(plugin, arguments),
         "timeout_seconds": min(_MAX_TIMEOUT_SECONDS, max(10, math.ceil(timeout))),
         # The activity must learn of an outage before its own timeout, to pass the wait on to the workflow.
         "retry_seconds": min(20, timeout / 2 or 20),
         "wait_seconds": 0,
     }
     return dataclasses.replace(plugin.shared, **{name: defaults[name] for name in defaults.keys() - plugin.given})
+
+
+def _choose_repeatable(plugin: PluginOptions, arguments: Arguments) -> bool | str:
+    if _has_key(plugin.shared, arguments):
+        return False
+    # A model may repeat itself by mistake. And with True, Mandate would not compare remarks.
+    if plugin.for_model or plugin.shared.remarks:
+        return "ask"
+    # The same charge in three months is three actions.
+    return True
 
 
 def _has_key(options: Options, arguments: Arguments) -> bool:

@@ -48,7 +48,8 @@ class MandatePlugin(SimplePlugin):
         Args:
             activities: Names or functions. If the worker gets a function only from here, a worker without the plugin
                 cannot run it.
-            for_model: For activities that are the tools of a model: returns a refusal as text, and adds notes.
+            for_model: For activities that are the tools of a model: returns a refusal as text, adds notes, and asks a
+                person about an equal or reworded call.
             max_poll_seconds: The longest time between two questions to Mandate while an activity waits.
             options: `session` and `context` get the activity's `Info` as the run's context.
         """
@@ -57,6 +58,10 @@ class MandatePlugin(SimplePlugin):
             raise TypeError('MandatePlugin needs a list of activities, such as activities=["refund"].')
         if not 1 <= max_poll_seconds < math.inf:
             raise ValueError(f"MandatePlugin: max_poll_seconds is {max_poll_seconds}, and must be at least 1.")
+        if options.get("later"):
+            raise TypeError(
+                "MandatePlugin: remove the option later. The workflow itself waits, and then runs the call."
+            )
         for name in _FOR_TOOLS:
             if name in options:
                 raise TypeError(f"MandatePlugin: the option {name} is only for govern.")
