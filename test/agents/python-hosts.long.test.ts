@@ -22,6 +22,10 @@ ask: [{ tool: wire, editable: [amount, account, toAccount] }, { tool: hold }]
 allow: [{ tool: '*' }]
 `;
 
+function approveWith(edits: JsonObject): { verdict: 'approve'; edits?: JsonObject } {
+  return { verdict: 'approve', ...(Object.keys(edits).length > 0 && { edits }) };
+}
+
 it("passes the tests of Python's frameworks with the copied file", async () => {
   const [python, world] = await Promise.all([
     installPythonPackages(PYTHON_FRAMEWORKS),
@@ -39,17 +43,19 @@ it("passes the tests of Python's frameworks with the copied file", async () => {
   let isRunning = true;
   void running.finally(() => (isRunning = false));
   const decided = new Set<string>();
-  const approveEdits = async (): Promise<boolean> => {
-    for (const { requestId } of await world.client.inbox({ run: 'session/support/edits' })) {
+  const decide = async (): Promise<boolean> => {
+    for (const { requestId } of await world.client.inbox()) {
       if (decided.has(requestId)) continue;
-      const { action } = await world.client.request(requestId);
-      const edits = JSON.parse(action.payload['wanted'] as string) as JsonObject;
-      await castVote(world.client, requestId, { by: 'ana', verdict: 'approve', edits });
       decided.add(requestId);
+      const wanted = (await world.client.request(requestId)).action.payload['wanted'];
+      if (typeof wanted !== 'string') continue;
+      const edits = JSON.parse(wanted) as JsonObject | null;
+      const decision = edits === null ? ({ verdict: 'reject', reason: 'Too much.' } as const) : approveWith(edits);
+      await castVote(world.client, requestId, { by: 'ana', ...decision });
     }
     return !isRunning;
   };
-  await until('the end of the Python tests', approveEdits, 800);
+  await until('the end of the Python tests', decide, 800);
 
-  expect((await running).stderr).toMatch(/^Ran \d\d tests.*\n\nOK$/m);
+  expect((await running).stderr).toMatch(/^Ran \d+ tests.*\n\nOK$/m);
 });

@@ -8,11 +8,18 @@ import contextlib
 import dataclasses
 import datetime
 import decimal
+import http.server
 import io
+import json
+import os
 import socket
+import ssl
 import threading
 import unittest
+import urllib.error
+import urllib.request
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from mandate_tools import (
@@ -24,6 +31,7 @@ from mandate_tools import (
     govern,
     must_wait,
     must_wait_async,
+    run_approved,
     run_call,
     run_call_async,
 )
@@ -31,6 +39,28 @@ from mandate_tools import (
 
 def governed(**options):
     return govern(**{"session": uuid.uuid4(), "name": "ping", "raises": True, "retry_seconds": 200, **options})
+
+
+class OlderServer(http.server.BaseHTTPRequestHandler):
+    """Refuses new fields and routes in the words of version 0.3.0, and passes anything else on to Mandate."""
+
+    def do_POST(self):
+        data = self.rfile.read(int(self.headers["Content-Length"]))
+        unknown = [f"{name}: unknown field" for name in ("remarks", "later") if name in json.loads(data)]
+        if unknown or self.path.endswith("/due"):
+            code, answer = 400 if unknown else 404, {"error": {"message": "; ".join(unknown)}}
+        else:
+            request = urllib.request.Request(os.environ["MANDATE_URL"] + self.path, data, dict(self.headers))
+            request.remove_header("Host")
+            with urllib.request.urlopen(request) as response:
+                code, answer = 200, json.load(response)
+            answer.pop("waitsFor", None)
+        self.send_response(code)
+        self.end_headers()
+        self.wfile.write(json.dumps(answer).encode())
+
+    def log_message(self, *_):
+        pass
 
 
 class Govern(unittest.TestCase):
@@ -275,6 +305,105 @@ class Govern(unittest.TestCase):
         ping = governed(repeatable="ask", wait_seconds=0)(self.tool)
         ping()
         self.assertEqual(self.error_of(ping).status, "waiting")
+
+    def test_a_reworded_call_asks_only_with_remarks(self):
+        def call_twice(**options):
+            self.runs.clear()
+            ping = governed(raises=False, wait_seconds=0, **options)(lambda reason, why: self.tool())
+            with contextlib.redirect_stderr(io.StringIO()) as printed:
+                ping("wet", "a"), ping("damaged", "a"), ping("wet", "b")
+            return len(self.runs), printed.getvalue().count("remarks") > 0
+
+        self.assertEqual([call_twice(), call_twice(remarks=False)], [(3, True), (3, False)])
+        self.assertEqual([call_twice(remarks=True), call_twice(remarks=["why"])], [(2, False)] * 2)
+
+    def test_an_older_server_takes_all_but_the_new_options(self):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), OlderServer)
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        old = {"url": f"http://127.0.0.1:{server.server_port}", "retry_seconds": 200}
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            run_call(ModelCall("ping", {}), self.tool, session=uuid.uuid4(), **old)
+            self.assertTrue(must_wait(ModelCall("refund", {"amount": 250}), session=uuid.uuid4(), **old))
+        for option in ("remarks", "later"):
+            error = self.error_of(governed(**{option: True}, **old)(self.tool))
+            self.assertIn(f"too old for the option {option}", error.message)
+        self.assertIn("too old", self.error_of(lambda: run_approved([], id, **old)).message)
+        self.assertEqual((printed.getvalue().count("too old"), len(self.runs)), (1, 1))
+
+    def test_options_that_cannot_work_are_refused(self):
+        self.assertRaisesRegex(TypeError, "later and pause", governed, later=True, pause=True)
+        self.assertRaisesRegex(TypeError, "list of names", governed, remarks=[1])
+        self.assertRaisesRegex(TypeError, "cannot use later", run_call, ModelCall("ping", {}), self.tool, later=True)
+        self.assertRaisesRegex(TypeError, "lease_seconds", run_approved, [], id, lease_seconds=0)
+        self.assertRaisesRegex(TypeError, "option lease is unknown", run_approved, [], id, lease=5)
+
+    def test_a_returned_error_counts_only_if_nothing_suggests_an_effect(self):
+        for result in [{"error": "busy"}, {"ok": False, "error": "busy"}, {"success": False, "error": {"code": 1}}]:
+            ping = governed()(lambda: result)  # noqa: B023
+            self.assertEqual((ping(), self.error_of(ping).status), (result, "unknown"))
+        for result in [{"error": ""}, {"id": 7, "error": "no mail was sent"}]:
+            ping = governed()(lambda: result)  # noqa: B023
+            self.assertEqual([ping(), ping()], [result] * 2)
+
+    def test_success_is_recorded_only_after_the_work_has_ended(self):
+        async def coroutine():
+            self.hang_up()
+
+        def generator():
+            yield 1
+            raise ConnectionError
+
+        async def stream():
+            yield 1
+            raise ConnectionError
+
+        async def drain(items):
+            return [each async for each in items]
+
+        def in_pool():
+            return pool.submit(lambda: next(each for each in generator() if each > 1))
+
+        pool = ThreadPoolExecutor(1)
+        self.addCleanup(pool.shutdown)
+        cases = [(coroutine, asyncio.run), (generator, list), (stream, lambda items: asyncio.run(drain(items)))]
+        for start, finish in [*cases, (in_pool, lambda future: future.result())]:
+            ping = governed()(lambda: start())  # noqa: B023
+            self.assertRaises(ConnectionError, finish, ping())
+            self.assertEqual(self.error_of(ping).status, "unknown")
+        ping = governed()(lambda: asyncio.sleep(0, "paid"))
+        self.assertEqual([asyncio.run(ping()), ping()], ["paid"] * 2)
+
+    def test_no_argument_escapes_the_rules(self):
+        book = governed()(lambda flight, cls: self.tool(cls))
+        book("LH1", "economy"), book("LH1", "business")
+        self.assertEqual(self.runs, ["economy", "business"])
+        self.assertIn("two arguments", self.error_of(lambda: governed()(lambda a, /, **more: 1)(9000, a=1)).message)
+
+    def test_a_tool_object_that_looks_like_a_function_is_refused(self):
+        strands = type("DecoratedFunctionTool", (), {"__get__": id, "__call__": lambda _: 1, "__name__": "ping"})()
+        self.assertRaisesRegex(TypeError, "Decorate its function", govern, [strands], session="chat")
+
+    def test_the_contexts_of_adk_and_strands_are_no_arguments(self):
+        adk = type("ReadonlyContext", (), {"__module__": "google.adk.agents", "function_call_id": "a"})
+        strands = type("ToolContext", (), {"__module__": "strands.types", "tool_use": {"toolUseId": "b"}})
+        ping = governed(repeatable=True)(lambda tool_context: self.tool())
+        self.assertEqual([ping(each())["runs"] for each in (adk, adk, strands, strands)], [1, 1, 2, 2])
+
+    def test_the_developer_reads_the_cause_of_an_outage_and_the_model_does_not(self):
+        untrusted = urllib.error.URLError(ssl.SSLCertVerificationError("certificate verify failed"))
+        ping = governed(raises=False, retry_seconds=0)(self.tool)
+        with mock.patch("urllib.request.OpenerDirector.open", side_effect=untrusted), mock.patch("threading.Timer"):  # noqa: SIM117
+            with contextlib.redirect_stderr(io.StringIO()) as printed:
+                told = ping()
+        self.assertRegex(printed.getvalue(), "certificate verify failed.*SSL_CERT_FILE")
+        self.assertNotRegex(told, "(?i)mandate|certificate")
+
+    def test_the_model_reads_that_a_later_call_may_have_replaced_a_result(self):
+        seat = governed(raises=False)(lambda seat: seat)
+        told = [seat(each) for each in ("12A", "12A", "14C", "12A")]
+        self.assertEqual(["replaced" in each for each in told], [False, False, False, True])
 
     def test_watching_changes_nothing(self):
         self.addCleanup(flush_reports)

@@ -8,21 +8,29 @@ from ._action_id import get_action_id
 from ._call import CallResult, ModelCall
 from ._errors import CallError, NothingHappened
 from ._govern import govern
+from ._later_results import DueError, LaterOutcome, PassResult
 from ._options import GovernOptions
 from ._own_host import must_wait, must_wait_async, run_call, run_call_async
 from ._reports import flush_reports
+from ._run_approved import RunApprovedOptions, run_approved, run_approved_async
 
 __all__ = [
     "CallError",
     "CallResult",
+    "DueError",
     "GovernOptions",
+    "LaterOutcome",
     "ModelCall",
     "NothingHappened",
+    "PassResult",
+    "RunApprovedOptions",
     "flush_reports",
     "get_action_id",
     "govern",
     "must_wait",
     "must_wait_async",
+    "run_approved",
+    "run_approved_async",
     "run_call",
     "run_call_async",
 ]

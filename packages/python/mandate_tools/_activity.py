@@ -10,7 +10,7 @@ import inspect
 import sys
 from typing import Any
 
-from ._errors import AccessError, CallError, to_text
+from ._errors import AccessError, CallError, LaterError, to_text
 from ._threads import start_thread
 
 # People can end each of these, whereas a failed workflow stays failed.
@@ -87,6 +87,8 @@ async def _ask_temporal(client: Any, info: Any) -> bool:
 
 def is_final(error: CallError) -> bool:
     """Returns whether Temporal must not retry a refused call. After an expired request, it would ask for ever."""
+    if isinstance(error, LaterError):
+        return True
     cause = error.__cause__
     may_pass = error.is_tool_error or (cause is not None and not getattr(cause, "non_retryable", False))
     return not (error.status == "failed" and may_pass) and error.status not in HELD and type(error) is not AccessError
@@ -101,7 +103,8 @@ def to_activity_error(error: CallError) -> CallError:
     if _find_activity() is None or (own is None and not is_final(error)):
         return error
     base: Any = sys.modules["temporalio.exceptions"].ApplicationError
-    details, fields = (), {"type": type(own).__name__ if own else f"Mandate.{error.status}", "non_retryable": not own}
+    status = "later" if isinstance(error, LaterError) else error.status
+    details, fields = (), {"type": type(own).__name__ if own else f"Mandate.{status}", "non_retryable": not own}
     if isinstance(own, base):
         details = getattr(own, "details")
         fields = {name: getattr(own, name) for name in ("type", "non_retryable", "next_retry_delay")}

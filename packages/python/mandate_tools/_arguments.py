@@ -12,7 +12,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ._json import is_written_as_text, to_json, to_well_formed
+from ._json import is_text_class, to_json, to_well_formed
 
 Arguments = dict[str, Any]
 
@@ -79,9 +79,9 @@ def _convert_like(original: Any, edited: Any) -> Any:
         return kind.model_validate(edited)
     if isinstance(original, (datetime.date, datetime.time)):
         return kind.fromisoformat(edited)
-    if isinstance(original, datetime.timedelta) and (found := re.fullmatch(r"(-?)PT([\d.]+)S", str(edited))):
-        return datetime.timedelta(seconds=float(found[1] + found[2]))
-    if isinstance(original, decimal.Decimal) or is_written_as_text(original):
+    if isinstance(original, datetime.timedelta) and edited is not None:
+        return read_duration(edited)
+    if isinstance(original, decimal.Decimal) or is_text_class(kind):
         return kind(str(edited))
     if isinstance(original, enum.Enum):
         return kind(edited)
@@ -92,6 +92,18 @@ def _convert_like(original: Any, edited: Any) -> Any:
     if kind is type(edited) and to_json(original) == original:
         return edited
     raise TypeError(f"the tool expects a {kind.__name__}")
+
+
+def read_duration(text: object) -> datetime.timedelta:
+    found = re.fullmatch(r"(-?)PT([\d.]+)S", str(text))
+    if found is None:
+        raise TypeError("the tool expects a duration, such as PT300S")
+    return datetime.timedelta(seconds=float(found[1] + found[2]))
+
+
+def has_fixed_default(field: object) -> bool:
+    """Returns False for a field of Pydantic whose default changes, such as a new id or the time."""
+    return getattr(field, "default_factory", None) in (None, list, dict, set, tuple)
 
 
 def get_field_alias(name: str, field: object) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import dataclasses
 import inspect
 import threading
@@ -13,7 +14,9 @@ from typing import Any
 from ._activity import refuse_workflow
 from ._arguments import Arguments, apply_edits, copy_arguments
 from ._connection import Connection, Fields
-from ._errors import SetupError, invalid
+from ._due import DueCall
+from ._errors import SetupError, invalid, to_text
+from ._hints import MAX_HINTS_BYTES, list_differences
 from ._json import encode, to_json
 from ._options import Options, count_required
 from ._task_calls import number_in_task
@@ -62,6 +65,12 @@ class Call(ModelCall):
     """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
     is_from_model: bool = False
     """Whether a model has written the call, and so may repeat it in other words."""
+    restore: Callable[[Any], Any] | None = None
+    """Gives the stored result of an equal call its type."""
+    to_hints: Callable[[], Fields] | None = None
+    """With `later`: returns what the adapter needs to make the call again, and raises if it could not."""
+    due: DueCall | None = None
+    """Set if `run_approved` makes the call."""
 
 
 class Attempt:
@@ -87,7 +96,8 @@ class Attempt:
         if size > _MAX_CALL_BYTES:
             advice = "Make it with shorter arguments."
             raise invalid(f"the call has {size} bytes, and the limit is {_MAX_CALL_BYTES}. {advice}")
-        self.body.update(session=self._find_session(), tool=self.tool, repeatable=options.repeatable)
+        session = self._check_session(call.due) if call.due else self._find_session()
+        self.body.update(session=session, tool=self.tool, repeatable=options.repeatable)
         # A tool that the application has named has no other name in the rules.
         if call.alias and call.alias != self.tool and not options.name:
             self.body["alias"] = call.alias
@@ -97,9 +107,10 @@ class Attempt:
             self.body.update(store=options.store, timeoutSeconds=options.timeout_seconds)
             self.body.update(self._describe_remarks())
         if options.later and not options.watch:
-            self.body["later"] = True
+            self.body.update(self._describe_due(call.due) if call.due else self._describe_hints(), later=True)
         # Some providers put a long signature after the id.
-        self.body["callId"] = (call.call_id or number_in_task(self.tool, self.body["input"]) or self.id)[:200]
+        call_id = call.due.call_id if call.due else call.call_id
+        self.body["callId"] = (call_id or number_in_task(self.tool, self.body["input"]) or self.id)[:200]
 
     def _describe_former(self) -> Fields:
         former = self.call.former
@@ -121,6 +132,35 @@ class Attempt:
         if "key" in self.body or self.options.repeatable is True:
             return {}
         return {"remarks": True} if self.call.is_from_model or self.options.later else {}
+
+    def _describe_hints(self) -> Fields:
+        """Refuses a call now that could not be made after its approval, when the user has been promised that."""
+        problem = f"{self.tool} cannot use later, because run_approved could not make this call again"
+        try:
+            hints = self.call.to_hints() if self.call.to_hints else {}
+        except Exception as error:
+            raise invalid(f"{problem}: {to_text(error)}.", SetupError) from error
+        size = len(encode(hints))
+        if size > MAX_HINTS_BYTES:
+            reason = f"its schema changes too much ({size} bytes, and the limit is {MAX_HINTS_BYTES})"
+            raise invalid(f"{problem}: {reason}. Convert values and fill in defaults inside the tool.", SetupError)
+        return {"hints": hints} if hints else {}
+
+    def _describe_due(self, due: DueCall) -> Fields:
+        if names := list_differences(due.input, self.body["input"]):
+            raise due.explain_change(f"it would get other values for {', '.join(names)}")
+        return {"dueId": due.id}
+
+    def _check_session(self, due: DueCall) -> str:
+        """Refuses a tool of another conversation, whose facts and state would be another customer's."""
+        session = due.session
+        # A function of the application may work only during a run.
+        with contextlib.suppress(Exception):
+            session = self._find_session()
+        if session != due.session:
+            problem = f"this call of {self.tool} belongs to the session {due.session}, and the tool to {session}."
+            raise invalid(f"{problem} Let tools and runtime return those of the session that they get.", SetupError)
+        return session
 
     def _find_session(self) -> str:
         session = self.options.session

@@ -20,6 +20,10 @@ class CallError(Exception):
         return self.message
 
 
+class LaterError(CallError):
+    """A call with `later` waits. `run_approved` executes it, so its caller must not retry."""
+
+
 class SetupError(CallError):
     """The program or its settings are wrong. The message is for the developer, so adapters keep it from the model."""
 

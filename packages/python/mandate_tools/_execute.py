@@ -15,9 +15,10 @@ from ._arguments import Arguments, copy_arguments
 from ._ask import Wait, withdraw
 from ._call import Attempt, Call, CallResult
 from ._connection import to_action_path
-from ._errors import CallError, to_text
+from ._errors import CallError, LaterError, to_text
 from ._json import to_json
 from ._options import Options
+from ._pending import follow, is_pending
 from ._stored import from_stored, to_stored
 from ._threads import in_thread, start_thread
 from ._warnings import warn_once
@@ -32,6 +33,8 @@ def run_once(options: Options, call: Call, execute: Callable[[Arguments], Any]) 
         except BaseException as error:
             execution.fail(error)
         else:
+            if is_pending(result):
+                return execution.follow(result)
             execution.end(result)
     if execution.doubt and options.look_up:
         # A search that fails has found nothing.
@@ -54,6 +57,8 @@ async def run_once_async(options: Options, call: Call, execute: Callable[[Argume
         except BaseException as error:
             await in_thread(execution.fail, error)
         else:
+            if is_pending(result):
+                return execution.follow(result)
             await in_thread(execution.end, result)
     if execution.doubt and options.look_up:
         with contextlib.suppress(Exception):
@@ -90,6 +95,8 @@ class _Execution:
             self._accept_result(answer)
         elif answer["status"] == "unknown":
             self.doubt = CallError("unknown", answer["message"], self.action_id, is_tool_error=True)
+        elif answer["status"] == "waiting" and self.options.later and answer["waitsFor"] != "call":
+            raise LaterError("waiting", answer["message"], self.action_id)
         else:
             message = answer.get("message", "Not executed.")
             raise CallError(answer["status"], message, answer.get("id"), is_tool_error="error" in answer)
@@ -114,7 +121,9 @@ class _Execution:
         if "result" not in answer:
             sentences = [answer.get("message", "This call took effect."), answer.get("note")]
             raise CallError("done", " ".join(filter(None, sentences)), self.action_id)
-        self.result = from_stored(answer["result"], self.attempt.call.call_id)
+        call = self.attempt.call
+        stored = from_stored(answer["result"], call.call_id)
+        self.result = call.restore(stored) if call.restore else stored
         if not answer["isReplay"]:
             self.notes.append(f"This call was already executed at {answer['at']} and was not repeated.")
         if "note" in answer:
@@ -179,6 +188,17 @@ class _Execution:
         else:
             self.result = result
             self._report_error(error)
+
+    def follow(self, work: Any) -> CallResult:
+        """Reports the outcome only when the work has ended. Its errors reach the caller as they are."""
+
+        def on_end(result: Any, error: BaseException | None) -> None:
+            if error is None:
+                self.end(result)
+            else:
+                self._report_error(error)
+
+        return CallResult(follow(work, self.action_id, on_end))
 
     def settle(self, found: Any) -> None:
         if found is not None:

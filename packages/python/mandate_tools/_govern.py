@@ -44,8 +44,8 @@ def govern(tools: Any = ..., /, **options: Unpack[GovernOptions]) -> Any:
 
     def adapt(tool: Any, is_listed: bool = False) -> Any:
         try:
-            found = _to_framework_tool(tool) if is_listed and inspect.isroutine(tool) else tool
-            if inspect.isroutine(found) and "session" not in options:
+            found = _to_framework_tool(tool) if is_listed and _is_function(tool) else tool
+            if _is_function(found) and "session" not in options:
                 raise TypeError("govern: a function needs the option session, the id of the conversation or job.")
             return _adapt_tool(found, settings)
         except TypeError as error:
@@ -67,12 +67,18 @@ def _adapt_tool(tool: Any, options: Options) -> Any:
     for kind in type(tool).__mro__:
         if adapter := _ADAPTERS.get((kind.__module__.partition(".")[0], kind.__name__)):
             return adapter(tool, options)
-    if not inspect.isroutine(tool):
+    if not _is_function(tool):
         problem = f"a {type(tool).__name__} is neither a function nor a tool of a supported framework"
         raise TypeError(f"govern: {problem}. Decorate its function, below the framework's decorator.")
     if inspect.isgeneratorfunction(tool) or inspect.isasyncgenfunction(tool):
         raise TypeError("govern needs a function that returns its result, and this is a generator.")
     return adapt_function(tool, options)
+
+
+def _is_function(tool: Any) -> bool:
+    """A tool of Strands passes for a routine, but its agent would drop the plain function that governs it."""
+    is_tool_object = any("Tool" in kind.__name__ for kind in type(tool).__mro__)
+    return inspect.isroutine(tool) and not is_tool_object
 
 
 def _to_framework_tool(function: Any) -> Any:

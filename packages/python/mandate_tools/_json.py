@@ -29,7 +29,7 @@ def to_json(value: Any, name: str = "") -> Any:
     if isinstance(value, datetime.timedelta):
         seconds = f"{abs(value).total_seconds():f}".rstrip("0").rstrip(".")
         return f"{'-' if value.days < 0 else ''}PT{seconds}S"
-    if is_written_as_text(value):
+    if is_text_class(type(value)):
         return str(value)
     if isinstance(value, (list, tuple)):
         return [to_json(each, name) for each in value]
@@ -46,11 +46,11 @@ def to_json(value: Any, name: str = "") -> Any:
     raise TypeError(f"{name} has {value if isinstance(value, float) else 'a ' + type(value).__name__}")
 
 
-def is_written_as_text(value: object) -> bool:
-    """Returns whether `str` gives the whole value, and its class reads that text again."""
-    modules = {kind.__module__ for kind in type(value).__mro__}
-    is_url = hasattr(value, "unicode_string") and any(each.startswith("pydantic") for each in modules)
-    return is_url or "ipaddress" in modules or isinstance(value, (uuid.UUID, pathlib.PurePath))
+def is_text_class(kind: type) -> bool:
+    """Returns whether `str` gives the whole value of such an object, and the class reads that text again."""
+    modules = {each.__module__ for each in kind.__mro__}
+    is_url = hasattr(kind, "unicode_string") and any(each.startswith("pydantic") for each in modules)
+    return is_url or "ipaddress" in modules or issubclass(kind, (uuid.UUID, pathlib.PurePath))
 
 
 def encode(body: object) -> bytes:

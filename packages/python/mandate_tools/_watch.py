@@ -13,6 +13,7 @@ from ._call import Attempt, Call
 from ._context import LookUp
 from ._errors import to_text
 from ._options import Options
+from ._pending import follow, is_pending
 from ._reports import report_queue, warn_unrecorded
 
 # Facts that are at hand are read before the tool changes them. A slower look-up runs beside the tool.
@@ -57,11 +58,17 @@ class _Watch:
         return self
 
     def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        if is_pending(self.result):
+            self.result = follow(self.result, self.action_id, self._report)
+        else:
+            self._report(self.result, error)
+
+    def _report(self, result: Any, error: BaseException | None) -> None:
         if self.look_up is None or type(error).__name__ in _PAUSES:
             return
         attempt, outcome = self.look_up.attempt, {"outcome": "happened"}
         if error is None and attempt.call.find_error:
-            error = attempt.call.find_error(self.result)
+            error = attempt.call.find_error(result)
         if error is not None:
             had_no_effect = attempt.options.had_no_effect(error)
             outcome = {"outcome": "failed" if had_no_effect else "unknown", "error": to_text(error)}

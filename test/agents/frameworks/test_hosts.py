@@ -1,16 +1,24 @@
-"""Started by python-hosts.long.test.ts. Its Mandate approves each `wire` with the edits in the argument `wanted`."""
+"""Started by python-hosts.long.test.ts.
+
+Its Mandate approves each `wire` with the edits in the argument `wanted`, and rejects it if that is `null`.
+"""
 
 import asyncio
 import contextlib
+import dataclasses
 import datetime
+import decimal
+import enum
 import io
 import json
 import socket
+import sys
 import threading
+import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from typing import Annotated
+from typing import Annotated, Optional
 from unittest import mock
 
 import agents
@@ -22,13 +30,13 @@ from langchain_core.messages import AIMessage, ToolMessage
 from langchain_core.tools import BaseTool, InjectedToolArg, ToolException, tool
 from langchain_core.tools import Tool as SimpleTool
 from langgraph.graph import MessagesState, StateGraph
-from langgraph.prebuilt import ToolNode
+from langgraph.prebuilt import ToolNode, ToolRuntime
 from openai.types.responses import ResponseFunctionToolCall
 from pydantic import AfterValidator, BaseModel, Field, HttpUrl, SecretStr
 from pydantic_ai.messages import ModelResponse, TextPart, ToolCallPart
 from pydantic_ai.models.function import FunctionModel
 
-from mandate_tools import CallError, NothingHappened, flush_reports, govern
+from mandate_tools import CallError, NothingHappened, flush_reports, govern, run_approved, run_approved_async
 
 PATIENT = {"retry_seconds": 200}
 
@@ -39,6 +47,8 @@ def new_id():
 
 class LangChain:
     """Each host makes a tool of a function, and returns what the model reads after one call of it."""
+
+    Context = ToolRuntime
 
     @staticmethod
     def make(function, name=None):
@@ -56,6 +66,8 @@ class LangChain:
 
 
 class OpenAi:
+    Context = agents.RunContextWrapper
+
     @staticmethod
     def make(function, name=None):
         return agents.function_tool(function, name_override=name, strict_mode=False)
@@ -80,6 +92,8 @@ class OpenAi:
 
 
 class Pydantic:
+    Context = pydantic_ai.RunContext
+
     @staticmethod
     def make(function, name=None):
         return pydantic_ai.Tool(function, name=name)
@@ -108,6 +122,21 @@ class Account(BaseModel):
     reference: str = Field(default_factory=new_id)
 
 
+class Patch(BaseModel):
+    city: Optional[str] = None
+    street: Optional[str] = None
+
+
+class Speed(enum.Enum):
+    FAST = "fast"
+
+
+@dataclasses.dataclass
+class Line:
+    total: decimal.Decimal
+    days: list[datetime.date]
+
+
 class Case(unittest.IsolatedAsyncioTestCase):
     def setUp(self):
         self.runs, self.session = [], new_id()
@@ -121,6 +150,19 @@ class Case(unittest.IsolatedAsyncioTestCase):
     def pay(self, *values):
         self.runs.append(values)
         return "paid"
+
+    async def next_pass(self, tools, on_outcome=id, **options):
+        """Returns the result of the first pass that finds a due call."""
+        while True:
+            result = await run_approved_async(tools, on_outcome, **PATIENT, **options)
+            if result.delivered or result.errors:
+                return result
+            await asyncio.sleep(0.05)
+
+    async def next_error(self, tools, **options):
+        with contextlib.redirect_stderr(io.StringIO()):
+            [failure] = (await self.next_pass(tools, **options)).errors
+        return str(failure.error)
 
 
 class EachHost:
@@ -220,7 +262,7 @@ class EachHost:
         def refund():
             return self.pay()
 
-        self.assertIn("Not executed", await self.host.call(self.make(refund, agent_key="mdk_wrong"), {}))
+        self.assertIn("not set up", await self.host.call(self.make(refund, agent_key="mdk_wrong"), {}))
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             absent = self.make(refund, url=f"http://127.0.0.1:{closed.getsockname()[1]}", retry_seconds=0)
@@ -251,6 +293,53 @@ class EachHost:
         await self.host.call(self.make(refund), {})
         self.assertEqual((self.runs, waiting.done()), ([("refund",)], False))
         waiting.cancel()
+
+    async def test_a_later_call_runs_with_the_approved_values_or_stays_due(self):
+        def build(rate=100, **options):
+            Cents = Annotated[int, AfterValidator(lambda euros: euros * rate)]
+
+            def wire(run: self.host.Context, cents: Cents, day: datetime.date, patch: Patch, wanted: str):
+                return self.pay(self.host.get_user(run), cents, day, patch.model_dump(exclude_unset=True))
+
+            return self.make(wire, later=True, **options)
+
+        given = {"cents": 5, "day": "2020-01-02", "patch": {"city": "Ulm"}, "wanted": "{}"}
+        self.assertIn("Not executed yet", await self.host.call(build(), given, "ana"))
+        runtime = {"runtime": lambda _: "ana"}
+        self.assertIn("needs the run's context", await self.next_error(build()))
+        self.assertIn("other values for cents", await self.next_error(build(rate=10), **runtime))
+        self.assertIn("belongs to the session", await self.next_error(build(session="other"), **runtime))
+        self.assertEqual(self.runs, [])
+
+        [outcome] = (await self.next_pass([build()], **runtime)).delivered
+        self.assertEqual((outcome.status, outcome.session, outcome.result), ("done", self.session, "paid"))
+        self.assertEqual(self.runs, [("ana", 500, datetime.date(2020, 1, 2), {"city": "Ulm"})])
+
+    async def test_a_later_call_of_a_decorated_function_gets_its_context_and_an_edit(self):
+        @govern(session=self.session, later=True, **PATIENT)
+        async def wire(run: self.host.Context, amount: int, wanted: str):
+            return self.pay(self.host.get_user(run), amount)
+
+        made = self.host.make(wire)
+        await self.host.call(made, {"amount": 9, "wanted": '{"amount": 5}'}, "ana")
+        await self.next_pass(made, runtime=lambda _: "ana")
+        self.assertEqual(self.runs, [("ana", 5)])
+
+    async def test_a_reworded_call_of_a_decorated_function_with_a_context_asks(self):
+        @govern(session=self.session, wait_seconds=0, **PATIENT)
+        def refund(run: self.host.Context, reason: str):
+            return self.pay(reason)
+
+        told = [await self.host.call(self.host.make(refund), {"reason": each}) for each in ("wet box", "damaged")]
+        self.assertEqual((self.runs, "Not executed yet" in told[1]), ([("wet box",)], True))
+
+    async def test_an_error_member_is_an_error(self):
+        def refund():
+            return self.pay() and {"error": "The bank is busy."}
+
+        bare = await self.host.call(self.host.make(refund), {})
+        first, second = [await self.host.call(self.make(refund), {}) for _ in range(2)]
+        self.assertEqual((first, "not known whether" in second, len(self.runs)), (bare, True, 2))
 
     def test_a_tool_cannot_be_governed_twice(self):
         def refund():
@@ -352,6 +441,12 @@ class InLangChain(EachHost, Case):
                 await self.host.call(made, {name: value})
         self.assertEqual(self.runs, [("a",), ("b",)] * 2)
 
+    def test_later_refuses_an_injected_argument_at_the_first_call(self):
+        def refund(token: Annotated[str, InjectedToolArg]):
+            return self.pay()
+
+        self.assertRaisesRegex(CallError, "token is injected", self.make(refund, later=True).invoke, {"token": "a"})
+
     def test_an_unsupported_version_is_refused(self):
         with mock.patch.object(BaseTool, "_to_args_and_kwargs", property()):
             self.assertRaisesRegex(TypeError, "not supported.*langchain-core", self.make, new_id)
@@ -424,6 +519,23 @@ class InOpenAi(EachHost, Case):
         first, second = [await call(failure_error_function=lambda *_: "Sorry.") for _ in range(2)]
         self.assertEqual((first, "not known whether" in second, "hunter2" in second), ("Sorry.", True, False))
 
+    async def test_a_pause_inside_an_agent_that_is_a_tool_asks_under_the_tools_name(self):
+        def tidy():
+            return self.pay()
+
+        outer = agents.tool_context.ToolContext(None, tool_name="sub", tool_call_id="a", tool_arguments="{}")
+        self.assertTrue(await self.make(tidy, "hold", pause=True).needs_approval(outer, {}, "b"))
+
+    async def test_the_decorator_finds_the_handler_of_a_tool_that_does_not_name_its_function(self):
+        @agents.function_tool(failure_error_function=lambda *_: "Sorry.")
+        @govern(session=self.session, **PATIENT)
+        def refund():
+            raise ValueError("password hunter2 refused")
+
+        # Version 0.10 has no such member.
+        with mock.patch.object(agents.FunctionTool, "__wrapped__", None):
+            self.assertEqual(await self.host.call(refund, {}), "Sorry.")
+
     def test_a_missing_session_and_an_unsupported_version_are_refused(self):
         self.assertRaisesRegex(TypeError, "needs the option session", self.make, new_id, session=None)
         made = self.host.make(new_id)
@@ -450,6 +562,20 @@ class InPydanticAi(EachHost, Case):
 
         renamed = pydantic_ai.FunctionToolset(self.govern([self.host.make(tidy)])).renamed({"erase": "tidy"})
         self.assertIn("it is forbidden", await self.host.call(renamed, {}))
+
+    async def test_later_needs_the_toolset_that_gives_a_tool_its_name(self):
+        def send(wanted: str):
+            return self.pay()
+
+        inner = pydantic_ai.FunctionToolset([self.make(send, later=True)]).renamed({"wire": "send"})
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            await self.host.call(inner, {"wanted": "{}"})
+        self.assertIn("Govern the outermost toolset", printed.getvalue())
+
+        outer = self.govern(pydantic_ai.FunctionToolset([send]).renamed({"wire": "send"}), later=True)
+        await self.host.call(outer, {"wanted": "{}"})
+        await self.next_pass([self.govern(pydantic_ai.FunctionToolset([])), outer])
+        self.assertEqual(len(self.runs), 1)
 
     async def test_an_alias_of_a_parameter_can_be_edited(self):
         def wire(to_account: Annotated[str, Field(alias="toAccount")], wanted: str):
@@ -504,6 +630,102 @@ class InClaude(Case):
 
     def test_a_pause_is_refused(self):
         self.assertRaisesRegex(TypeError, "cannot pause", self.make, {}, pause=True)
+
+    async def test_a_later_call_is_checked_against_the_schema_and_runs(self):
+        async def handler(arguments):
+            return {"content": [{"type": "text", "text": self.pay(arguments["amount"])}]}
+
+        def build(kind):
+            return self.govern(claude_agent_sdk.tool("wire", "A tool.", {"amount": kind})(handler), later=True)
+
+        await build(int).handler({"amount": 5, "wanted": "{}"})
+        self.assertIn("no longer fit", await self.next_error(build(str)))
+        await self.next_pass(build(int))
+        self.assertEqual(self.runs, [(5,)])
+
+
+class PlainFunctions(Case):
+    def call_later(self, function, *args, **options):
+        governed = self.govern(function, later=True, name="wire", raises=True, **options)
+        with self.assertRaises(CallError) as raised:
+            governed(*args)
+        self.assertEqual(raised.exception.status, "waiting")
+        return governed
+
+    def test_a_blocking_pass_gives_a_method_its_types_in_the_callers_thread(self):
+        pay = self.pay
+
+        class Bank:
+            @govern(session=self.session, later=True, store=False, **PATIENT)
+            def wire(self, lines: list[Line], speed: Optional[Speed], account: Account, *ids: uuid.UUID, wanted):
+                return pay(self, lines, speed, account, ids, threading.current_thread())
+
+        bank, account, order = Bank(), Account(holderName="A"), uuid.uuid4()
+        lines = [Line(decimal.Decimal("1.5"), [datetime.date(2020, 1, 2)])]
+        bank.wire(lines, Speed.FAST, account, order, wanted="{}")
+        outcomes = []
+        while not run_approved({"wire": bank.wire}, outcomes.append, **PATIENT).delivered:
+            time.sleep(0.05)
+        self.assertEqual(self.runs, [(bank, lines, Speed.FAST, account, (order,), threading.current_thread())])
+        self.assertEqual([each.result for each in outcomes], ["paid"])
+
+    def test_a_value_that_could_not_get_its_type_back_is_refused_at_once(self):
+        wire = self.govern(lambda day: self.pay(), name="wire", later=True, raises=True)
+        self.assertRaisesRegex(CallError, "day would not get its types back", wire, datetime.date(2020, 1, 2))
+
+    async def test_a_call_stays_due_until_its_tool_runs_and_its_outcome_is_taken(self):
+        def wire(wanted):
+            return self.pay()
+
+        def refuse(_):
+            raise OSError("the database is away")
+
+        governed = self.call_later(wire, "{}")
+        self.assertIn("not governed", await self.next_error(wire))
+        self.assertIn("only watched", await self.next_error(self.govern(wire, watch=True)))
+        self.assertIn("no tool wire. It has: send", await self.next_error(self.govern(wire, name="send")))
+        self.assertIn("requires iban", await self.next_error(self.govern(lambda wanted, iban: 1, name="wire")))
+        self.assertIn("several tools", await self.next_error([governed, self.govern(lambda wanted: 1, name="wire")]))
+        with self.assertRaises(CallError):
+            await run_approved_async(governed, id, agent_key="mdk_wrong")
+        stop = threading.Event()
+        stop.set()
+        await run_approved_async(governed, id, signal=stop)
+        self.assertEqual(self.runs, [])
+
+        self.assertIn("database is away", await self.next_error(lambda _: governed, on_outcome=refuse))
+        [outcome] = (await self.next_pass([])).delivered
+        self.assertEqual((outcome.result, len(self.runs)), ("paid", 1))
+
+    async def test_one_call_blocks_no_other_and_each_end_is_delivered(self):
+        def wire(amount, wanted):
+            raise OSError("socket hang up")
+
+        self.call_later(wire, 1, "{}", session="lost")
+        self.call_later(wire, 2, "null")
+        tools = {self.session: self.call_later(wire, 3, "{}")}
+        outcomes = []
+        with contextlib.redirect_stderr(io.StringIO()):
+            while len(outcomes) < 2:
+                await self.next_pass(tools.__getitem__, outcomes.append)
+        self.assertEqual({each.input["amount"]: each.status for each in outcomes}, {2: "rejected", 3: "unknown"})
+        found = self.govern(lambda amount, wanted: asyncio.sleep(0, "paid"), name="wire", session="lost")
+        self.assertEqual([each.result for each in (await self.next_pass(found)).delivered], ["paid"])
+
+    def test_a_repeat_has_the_declared_type_if_a_server_of_mcp_may_check_it(self):
+        def refund() -> Account:
+            return self.pay() and Account(holderName="A")
+
+        def count() -> dict[str, int]:
+            return {"paid": 1}
+
+        def tell() -> str:
+            return "paid"
+
+        self.assertIn("mcp.server", sys.modules)
+        for function in (refund, count):
+            self.assertEqual(self.govern(function)(), self.govern(function)())
+        self.assertIn("already executed", [self.govern(tell)() for _ in range(2)][1])
 
 
 unittest.main()

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import dataclasses
+from importlib import import_module
 from typing import Any
 
 from .._arguments import Arguments
-from .._call import Call
+from .._call import Call, CallResult
+from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
 from .._execute import run_once_async
+from .._hints import plan_rebuild
 from .._options import Options
 from .._watch import watch_call_async
 from .parsed import find_former_call
@@ -18,16 +21,25 @@ from .support import require_members, require_session, require_undecorated
 
 def adapt_claude(tool: Any, options: Options) -> Any:
     require_members(tool, "name handler", "claude-agent-sdk 0.2")
+    if options.later:
+        require_members(import_module("claude_agent_sdk"), "_build_input_schema", "claude-agent-sdk 0.2")
     require_session(tool.name, options)
     require_undecorated(tool.name, tool.handler)
     if options.pause and not options.watch:
         raise TypeError(f"govern: {tool.name} cannot pause in the Claude Agent SDK. Without pause, its calls wait.")
 
-    def describe(arguments: Arguments) -> Call:
+    def describe(arguments: Arguments, due: DueCall | None = None) -> Call:
         alias = getattr(tool.handler, "__name__", None)
         former = find_former_call(tool.handler, options, (arguments,), {})
         return Call(
-            tool.name, arguments, alias=alias, former=former, find_error=find_returned_error, is_from_model=True
+            tool.name,
+            arguments,
+            alias=alias,
+            former=former,
+            find_error=find_returned_error,
+            is_from_model=True,
+            to_hints=lambda: plan_rebuild(arguments, arguments, dict),
+            due=due,
         )
 
     async def handler(arguments: Arguments) -> Any:
@@ -42,4 +54,14 @@ def adapt_claude(tool: Any, options: Options) -> Any:
             raise raised
         return {"content": [to_text_part(explain_refusal(refusal))], "is_error": True}
 
+    async def run_due(due: DueCall, due_options: Options) -> CallResult:
+        return await run_once_async(due_options, describe(due.parse(check_schema), due), tool.handler)
+
+    def check_schema(arguments: Arguments) -> Arguments:
+        """The SDK's server checks the arguments of a model's call, and a due call does not pass through it."""
+        schema = import_module("claude_agent_sdk")._build_input_schema(tool)
+        import_module("jsonschema").validate(arguments, schema)
+        return arguments
+
+    setattr(handler, RUNNER, Runner(tool, options, run_async=run_due))
     return dataclasses.replace(tool, handler=handler)

@@ -2,24 +2,27 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import dataclasses
 import functools
-from collections.abc import Callable
+import inspect
+from collections.abc import Callable, Generator
 from contextvars import ContextVar
 from importlib import import_module
 from types import SimpleNamespace
 from typing import Any
 
-from .._arguments import Arguments, get_field_alias
+from .._arguments import Arguments, get_field_alias, has_fixed_default
 from .._call import Call, CallResult
+from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
 from .._execute import run_once, run_once_async
 from .._options import Options
 from .._watch import watch_call, watch_call_async
-from .function import is_run_context
-from .parsed import Parsed, find_former_call, get_judged, has_fixed_default, to_host_call
-from .results import add_note, explain_refusal, find_own_error, find_returned_error
+from .parsed import Parsed, find_former_call, get_judged, to_host_call
+from .results import add_note, explain_refusal, find_own_error
+from .run_context import build_context, is_run_context
 from .support import require_members, require_undecorated
 
 # The model's arguments and its id of the call, which LangChain passes to `run` and not to `_run`.
@@ -30,6 +33,8 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
     """Returns a copy that asks inside `_run`, so that the tool's validation, callbacks and handlers surround it."""
     require_members(tool, "tool_call_schema _to_args_and_kwargs _injected_args_keys", "langchain-core 1.9")
     require_undecorated(tool.name, _get_function(tool))
+    if options.later:
+        require_members(import_module("langchain_core.tools.base"), "_get_runnable_config_param", "langchain-core 1.9")
     if options.pause is True and not options.watch:
         options = dataclasses.replace(options, pause=import_module("langgraph.types").interrupt)
     kind: Any = type(tool)
@@ -63,7 +68,7 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
 
     @functools.wraps(kind._run if kind._arun is tools.BaseTool._arun else kind._arun)
     async def _arun(self: Any, *args: Any, **kwargs: Any) -> Any:
-        call = _LangChainCall(self, options, args, kwargs)
+        call = _LangChainCall(self, options, args, kwargs, is_async=True)
         if options.watch:
             return await watch_call_async(options, call.describe, lambda: tool._arun(*args, **kwargs))
         try:
@@ -72,6 +77,16 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
             refusal = error
         return call.refuse(refusal)
 
+    def run_due(due: DueCall, due_options: Options) -> CallResult:
+        with _enter_due_call(tool, tool._run, due, due_options) as call:
+            return run_once(due_options, call.describe(due), call.bind(tool._run))
+
+    async def run_due_async(due: DueCall, due_options: Options) -> CallResult:
+        with _enter_due_call(tool, inspect.unwrap(_arun), due, due_options) as call:
+            return await run_once_async(due_options, call.describe(due), call.bind(tool._arun))
+
+    # A subclass can define `_run` only to raise, so each call is made again in the way in which it was made first.
+    setattr(_run, RUNNER, Runner(tool, options, run_due, run_due_async))
     methods = {"__module__": __name__, "run": run, "arun": arun, "_run": _run, "_arun": _arun}
     # These two would move the whole call of a plain `def` to a thread, whose wait no cancellation ends.
     if kind.ainvoke in (tools.StructuredTool.ainvoke, tools.Tool.ainvoke):
@@ -81,8 +96,40 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
     return governed
 
 
+@contextlib.contextmanager
+def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> Generator[_LangChainCall, None, None]:
+    """Prepares what `run` and a graph would: the arguments of `method`, and the config that `get_config` returns."""
+    runtime_names = due.hints.get("runtimes", [])
+    has_runtime = bool(runtime_names) or is_run_context(due.runtime)
+    runtime = build_context("langgraph", due) if has_runtime else SimpleNamespace(config={}, context=due.runtime)
+    graph_runtime = SimpleNamespace(context=runtime.context, store=getattr(runtime, "store", None))
+    settings = {"thread_id": due.session, "__pregel_runtime": graph_runtime, **runtime.config.get("configurable", {})}
+    config = {**runtime.config, "configurable": settings}
+
+    def parse(sent: Arguments) -> tuple[Any, tuple[Any, ...], Arguments]:
+        raw = next(iter(sent.values())) if "isText" in due.hints else {**sent, **dict.fromkeys(runtime_names, runtime)}
+        return raw, *tool._to_args_and_kwargs(raw, due.call_id)
+
+    raw, args, kwargs = due.parse(parse)
+    if config_name := import_module("langchain_core.tools.base")._get_runnable_config_param(method):
+        kwargs[config_name] = config
+    if "run_manager" in inspect.signature(method).parameters:
+        kwargs["run_manager"] = None
+    current_config = import_module("langchain_core.runnables.config").var_child_runnable_config
+    call_token = _tool_call.set((raw, due.call_id))
+    config_token = current_config.set(config)
+    try:
+        yield _LangChainCall(tool, options, args, kwargs)
+    finally:
+        current_config.reset(config_token)
+        _tool_call.reset(call_token)
+
+
 class _LangChainCall:
-    def __init__(self, tool: Any, options: Options, args: tuple[Any, ...], kwargs: Arguments) -> None:
+    def __init__(
+        self, tool: Any, options: Options, args: tuple[Any, ...], kwargs: Arguments, is_async: bool = False
+    ) -> None:
+        self.is_async = is_async
         self.tool, self.options, self.args, self.kwargs = tool, options, args, kwargs
         self.raw, self.call_id = _tool_call.get((kwargs, None))
         self.is_pair = tool.response_format == "content_and_artifact"
@@ -116,14 +163,14 @@ class _LangChainCall:
             shown = aliases.get(name, name)
             if name not in self.injected and (shown in raw or has_fixed_default(self.fields.get(name))):
                 values[shown] = value
-        return Parsed(raw, values, (args, kwargs), aliases)
+        return Parsed(raw, values, (args, kwargs), aliases, self.injected)
 
     def _parse(self, raw: Arguments) -> Parsed:
         given = next(iter(raw.values())) if isinstance(self.raw, str) else dict(raw)
         args, kwargs = self.tool._to_args_and_kwargs(given, self.call_id)
         return self._to_parsed(raw, args, {**self.kwargs, **kwargs})
 
-    def describe(self) -> Call:
+    def describe(self, due: DueCall | None = None) -> Call:
         config = import_module("langchain_core.runnables").ensure_config()
         settings = config.get("configurable", {})
         context = getattr(settings.get("__pregel_runtime"), "context", None)
@@ -133,13 +180,30 @@ class _LangChainCall:
             self.tool.name,
             self.first,
             self._parse,
+            lambda: self._describe_run(context),
             call_id=self.call_id,
             runtime=SimpleNamespace(config=config, context=context, tool_call_id=self.call_id),
             thread=settings.get("thread_id"),
             alias=getattr(function, "__name__", None),
             former=find_former_call(function, self.options, self.args, own, self.injected),
-            find_error=find_returned_error,
+            due=due,
         )
+
+    def _describe_run(self, context: object) -> Arguments:
+        filled = {name: value for name, value in self.first.raw.items() if name in self.injected}
+        runtimes = [name for name, value in filled.items() if is_run_context(value)]
+        for name, value in filled.items():
+            is_call_id = isinstance(value, str) and value == self.call_id
+            if name not in runtimes and not is_call_id:
+                raise ValueError(f"{name} is injected. Let the tool read it from a ToolRuntime")
+        hints = {
+            "runtimes": runtimes,
+            # Any tool can read the context, with `get_runtime`.
+            "needsRuntime": context is not None,
+            "isText": isinstance(self.raw, str),
+            "isAsync": self.is_async,
+        }
+        return {name: value for name, value in hints.items() if value}
 
     def bind(self, method: Callable[..., Any]) -> Callable[[Arguments], Any]:
         def execute(arguments: Arguments) -> Any:

@@ -7,11 +7,13 @@ import copy
 import functools
 import inspect
 import json
+from collections.abc import Awaitable, Callable
 from importlib import import_module
 from typing import Any
 
 from .._arguments import Arguments, get_field_alias
-from .._call import Call
+from .._call import Call, CallResult
+from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
 from .._execute import run_once_async
 from .._options import Options
@@ -19,6 +21,7 @@ from .._own_host import is_waiting_async
 from .._watch import watch_call_async
 from .parsed import Parsed, find_former_call, get_judged, read_fields, to_host_call
 from .results import add_note, explain_refusal, find_own_error
+from .run_context import build_context, to_runtime_hints
 from .support import require_members, require_session, require_undecorated
 
 _OPENAI_AGENTS = "openai-agents 0.28"
@@ -33,13 +36,14 @@ def adapt_openai(tool: Any, options: Options) -> Any:
     has_handler = type(handler).__name__ == "_FailureHandlingFunctionToolInvoker"
     if has_handler:
         require_members(handler, "_invoke_tool_impl", _OPENAI_AGENTS)
-    adapter = _OpenAiTool(tool, handler._invoke_tool_impl if has_handler else handler, options)
+    adapter = _OpenAiTool(tool, governed, handler._invoke_tool_impl if has_handler else handler, options)
 
     # The SDK reads the signature and the attributes of this function.
     @functools.wraps(adapter.invoke)
     async def invoke(ctx: Any, text: str) -> Any:
         return await adapter.run(ctx, text)
 
+    setattr(invoke, RUNNER, Runner(tool, options, run_async=adapter.run_due))
     if has_handler:
         governed.on_invoke_tool = copy.copy(handler)
         governed.on_invoke_tool._invoke_tool_impl = invoke
@@ -53,7 +57,8 @@ def adapt_openai(tool: Any, options: Options) -> Any:
 
 
 class _OpenAiTool:
-    def __init__(self, tool: Any, invoke: Any, options: Options) -> None:
+    def __init__(self, tool: Any, governed: Any, invoke: Any, options: Options) -> None:
+        self.governed = governed
         self.tool, self.invoke, self.options = tool, invoke, options
         # Only the closure that `function_tool` has made knows the function and its schema.
         is_from_function = getattr(invoke, "__qualname__", "").startswith("function_tool.")
@@ -73,15 +78,16 @@ class _OpenAiTool:
         aliases = {name: get_field_alias(name, field) for name, field in model.model_fields.items()}
         return Parsed(raw, read_fields(parsed), parsed, aliases)
 
-    def describe(self, ctx: Any, first: Parsed, call_id: str | None) -> Call:
+    def describe(self, name: str, ctx: Any, first: Parsed, call_id: str | None, due: DueCall | None = None) -> Call:
         former = None
         if self.schema is not None:
             args, kwargs = self.schema.to_call_args(first.given)
             args = (ctx, *args) if self.schema.takes_context else tuple(args)
             former = find_former_call(self.function, self.options, args, kwargs)
         alias = getattr(self.function, "__name__", None)
-        name = getattr(ctx, "tool_name", self.tool.name)
-        return to_host_call(name, first, self.parse, call_id=call_id, runtime=ctx, alias=alias, former=former)
+        takes_context = self.schema is None or self.schema.takes_context
+        known = {"call_id": call_id, "runtime": ctx, "alias": alias, "former": former, "due": due}
+        return to_host_call(name, first, self.parse, lambda: to_runtime_hints(ctx) if takes_context else {}, **known)
 
     def read(self, text: str) -> Parsed:
         try:
@@ -94,24 +100,18 @@ class _OpenAiTool:
         raise import_module("agents").ModelBehaviorError(f"Invalid JSON input for tool {self.tool.name}")
 
     async def run(self, ctx: Any, text: str) -> Any:
+        name = getattr(ctx, "tool_name", self.governed.name)
         call_id = getattr(ctx, "tool_call_id", None)
         if self.options.watch:
             return await watch_call_async(
-                self.options, lambda: self.describe(ctx, self.read(text), call_id), lambda: self.invoke(ctx, text)
+                self.options, lambda: self.describe(name, ctx, self.read(text), call_id), lambda: self.invoke(ctx, text)
             )
         first = self.read(text)
-
-        async def execute(arguments: Arguments) -> Any:
-            judged = get_judged(arguments, first)
-            if judged is first:
-                return await self.invoke(ctx, text)
-            # The SDK may have parsed the model's arguments already.
-            ctx._function_tool_arguments = None
-            return await self.invoke(ctx, json.dumps(judged.raw))
-
         has_fixed_shape = getattr(self.tool, "output_json_schema", None) is not None
         try:
-            finished = await run_once_async(self.options, self.describe(ctx, first, call_id), execute)
+            finished = await run_once_async(
+                self.options, self.describe(name, ctx, first, call_id), self.bind(ctx, first, text)
+            )
             return finished.result if has_fixed_shape else add_note(finished.result, finished.note)
         except CallError as error:
             refusal = error
@@ -122,11 +122,29 @@ class _OpenAiTool:
             ctx._function_tool_default_failure_handled = True
         return explain_refusal(refusal)
 
+    async def run_due(self, due: DueCall, options: Options) -> CallResult:
+        ctx = build_context("agents", due)
+        first = due.parse(self.parse)
+        call = self.describe(due.tool, ctx, first, due.call_id, due)
+        return await run_once_async(options, call, self.bind(ctx, first, json.dumps(first.raw)))
+
+    def bind(self, ctx: Any, first: Parsed, text: str) -> Callable[[Arguments], Awaitable[Any]]:
+        async def execute(arguments: Arguments) -> Any:
+            judged = get_judged(arguments, first)
+            if judged is first:
+                return await self.invoke(ctx, text)
+            # The SDK may have parsed the model's arguments already.
+            ctx._function_tool_arguments = None
+            return await self.invoke(ctx, json.dumps(judged.raw))
+
+        return execute
+
     async def needs_approval(self, ctx: Any, raw: Arguments, call_id: str) -> bool:
         call = None
         # Invalid arguments are refused when the call is run.
         with contextlib.suppress(ValueError):
-            call = self.describe(ctx, self.parse(raw), call_id)
+            # Inside an agent that runs as a tool, ctx has the name of that outer tool.
+            call = self.describe(self.governed.name, ctx, self.parse(raw), call_id)
         if call and await is_waiting_async(self.options, call):
             return True
         own: Any = self.tool.needs_approval

@@ -9,11 +9,14 @@ import inspect
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from .._arguments import Arguments, get_field_alias
+from .._arguments import Arguments, get_field_alias, has_fixed_default
 from .._call import Call, ModelCall
+from .._errors import CallError
+from .._hints import plan_rebuild
 from .._json import to_json
 from .._options import Options
-from .function import BoundCall
+from .bound_call import BoundCall
+from .results import find_returned_error
 
 
 @dataclasses.dataclass(frozen=True)
@@ -28,6 +31,8 @@ class Parsed:
     """What the framework needs to run the tool with them."""
     aliases: Mapping[str, str] = dataclasses.field(default_factory=dict)
     """The model's name of each parameter."""
+    injected: frozenset[str] = frozenset()
+    """The names in `raw` that the framework has filled in."""
 
 
 class _Edited(dict[str, Any]):
@@ -39,7 +44,18 @@ def get_judged(arguments: Arguments, first: Parsed) -> Parsed:
     return arguments.parsed if isinstance(arguments, _Edited) else first
 
 
-def to_host_call(name: str, first: Parsed, parse: Callable[[Arguments], Parsed], **more: Any) -> Call:
+def to_host_call(
+    name: str, first: Parsed, parse: Callable[[Arguments], Parsed], describe_run: Callable[[], Arguments], **more: Any
+) -> Call:
+    """`describe_run` returns the hints from which the adapter makes the run's context again, for `later`."""
+
+    def to_hints() -> Arguments:
+        run_hints = describe_run()
+        filled = {each: value for each, value in first.raw.items() if each in first.injected}
+        sent = {each: value for each, value in first.raw.items() if each not in first.injected}
+        hints = plan_rebuild(_to_input(first), sent, lambda raw: _to_input(parse({**raw, **filled})), _to_model_json)
+        return {**hints, **run_hints}
+
     def edit(_: Arguments, edits: Arguments) -> Arguments:
         # A request from the time of a decorator has the names of the function's parameters.
         edits = {each if each in first.values else first.aliases.get(each, each): edits[each] for each in edits}
@@ -56,7 +72,16 @@ def to_host_call(name: str, first: Parsed, parse: Callable[[Arguments], Parsed],
         edited.parsed = parsed
         return edited
 
-    return Call(name, _to_input(first), edit=edit, to_json=_to_model_json, is_from_model=True, **more)
+    return Call(
+        name,
+        _to_input(first),
+        edit=edit,
+        to_json=_to_model_json,
+        find_error=find_returned_error,
+        is_from_model=True,
+        to_hints=to_hints,
+        **more,
+    )
 
 
 def _to_input(parsed: Parsed) -> Arguments:
@@ -72,18 +97,16 @@ def _to_input(parsed: Parsed) -> Arguments:
 
 
 def read_fields(model: Any) -> Arguments:
-    """Returns the fields of a model of Pydantic under the names that the language model uses."""
+    """Returns the fields of a model of Pydantic under the names that the language model uses.
+
+    A default such as a new id or the time would make each repeat a new action, so it is left out.
+    """
     fields = {
         get_field_alias(name, field): getattr(model, name)
         for name, field in type(model).model_fields.items()
         if name in model.model_fields_set or has_fixed_default(field)
     }
     return {**(model.model_extra or {}), **fields}
-
-
-def has_fixed_default(field: object) -> bool:
-    """A default such as a new id or the time would make each repeat a new action, so it is left out of the call."""
-    return getattr(field, "default_factory", None) in (None, list, dict, set, tuple)
 
 
 def _to_model_json(value: Any) -> Any:
@@ -104,6 +127,6 @@ def find_former_call(
     # Injected values can be secrets, so they are sent only if the application says which ones it has left out.
     ignore = injected if options.ignore is None else options.ignore
     missing = dict.fromkeys(injected & inspect.signature(function).parameters.keys())
-    with contextlib.suppress(TypeError):
+    with contextlib.suppress(TypeError, CallError):
         return BoundCall(function, ignore, args, {**missing, **kwargs}).call
     return None

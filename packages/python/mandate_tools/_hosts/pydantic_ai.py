@@ -11,13 +11,15 @@ from types import SimpleNamespace
 from typing import Any
 
 from .._arguments import Arguments
-from .._call import Call
+from .._call import Call, CallResult
+from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
 from .._execute import run_once_async
 from .._options import Options
 from .._watch import watch_call_async
 from .parsed import Parsed, find_former_call, get_judged, read_fields, to_host_call
 from .results import add_note, explain_refusal, find_own_error
+from .run_context import build_context, to_runtime_hints
 from .support import require_members, require_session, require_undecorated
 
 _PYDANTIC_AI = "pydantic-ai 2.82"
@@ -32,6 +34,12 @@ def adapt_pydantic_tool(tool: Any, options: Options) -> Any:
         governed = _PydanticCall(tool.name, args, ctx, options, self, self.validator, self.json_schema)
         return await governed.run(lambda judged: type(schema).call(self, judged, ctx))
 
+    async def run_due(due: DueCall, due_options: Options) -> CallResult:
+        ctx = _build_pydantic_context(due)
+        governed = _PydanticCall(due.tool, {}, ctx, due_options, schema, schema.validator, schema.json_schema)
+        return await governed.run_due(due, lambda judged: schema.call(judged, ctx))
+
+    setattr(call, RUNNER, Runner(tool, options, run_async=run_due))
     governed = copy.copy(tool)
     governed.function_schema = copy.copy(schema)
     # Unlike an attribute, a subclass survives `dataclasses.replace`.
@@ -45,18 +53,37 @@ def adapt_pydantic_toolset(toolset: Any, options: Options) -> Any:
     options = _prepare_options("the toolset", options)
 
     async def call_tool(self: Any, name: str, tool_args: Arguments, ctx: Any, tool: Any) -> Any:
-        source = tool
-        while hasattr(source, "source_tool"):
-            source = source.source_tool
-        # A tool of an MCP server has no function.
-        schema = getattr(getattr(source, "call_func", None), "__self__", None)
-        require_undecorated(name, getattr(schema, "function", None))
-        json_schema = tool.tool_def.parameters_json_schema
-        governed = _PydanticCall(name, tool_args, ctx, options, schema, tool.args_validator, json_schema)
+        governed = _to_toolset_call(name, tool_args, ctx, tool, options)
         return await governed.run(lambda judged: self.wrapped.call_tool(name, judged, ctx, tool))
 
+    async def run_due(due: DueCall, due_options: Options) -> CallResult | None:
+        ctx = _build_pydantic_context(due)
+        # These are the steps of a run, in which a toolset connects to its server or builds its tools.
+        async with await toolset.for_run(ctx) as entered:
+            current = await entered.for_run_step(ctx)
+            tool = (await current.get_tools(ctx)).get(due.tool)
+            if tool is None:
+                return None
+            governed = _to_toolset_call(due.tool, {}, ctx, tool, due_options)
+            return await governed.run_due(due, lambda judged: current.call_tool(due.tool, judged, ctx, tool))
+
+    setattr(call_tool, RUNNER, Runner(toolset, options, run_async=run_due, is_toolset=True))
     wrapper = import_module("pydantic_ai.toolsets").WrapperToolset
     return type(wrapper)("GovernedToolset", (wrapper,), {"call_tool": call_tool, "__module__": __name__})(toolset)
+
+
+def _to_toolset_call(name: str, args: Arguments, ctx: Any, tool: Any, options: Options) -> _PydanticCall:
+    source = tool
+    while hasattr(source, "source_tool"):
+        source = source.source_tool
+    # A tool of an MCP server has no function.
+    schema = getattr(getattr(source, "call_func", None), "__self__", None)
+    require_undecorated(name, getattr(schema, "function", None))
+    return _PydanticCall(name, args, ctx, options, schema, tool.args_validator, tool.tool_def.parameters_json_schema)
+
+
+def _build_pydantic_context(due: DueCall) -> Any:
+    return dataclasses.replace(build_context("pydantic_ai", due), tool_call_approved="isApproved" in due.hints)
 
 
 def _prepare_options(name: str, options: Options) -> Options:
@@ -113,14 +140,30 @@ class _PydanticCall:
         return SimpleNamespace(tool_name=self.name, args_as_dict=lambda: self.args)
 
     def _describe(self) -> tuple[Call, Parsed]:
-        made, schema, former = self._find_model_call(), self.function_schema, None
+        made = self._find_model_call()
         first = self._to_parsed(made.args_as_dict(), self.args)
-        if function := getattr(schema, "function", None):
-            args, kwargs = schema._call_args(self.args, self.ctx)
+        return self._to_call(made.tool_name, first), first
+
+    def _to_call(self, name: str, first: Parsed, due: DueCall | None = None) -> Call:
+        former = None
+        if function := getattr(self.function_schema, "function", None):
+            args, kwargs = self.function_schema._call_args(first.given, self.ctx)
             former = find_former_call(function, self.options, tuple(args), kwargs)
         alias = getattr(function, "__name__", self.name)
-        known = {"call_id": self.ctx.tool_call_id, "runtime": self.ctx, "alias": alias, "former": former}
-        return to_host_call(made.tool_name, first, self._parse, **known), first
+        known = {"call_id": self.ctx.tool_call_id, "runtime": self.ctx, "alias": alias, "former": former, "due": due}
+        return to_host_call(name, first, self._parse, lambda: self._describe_run(name), **known)
+
+    def _describe_run(self, name: str) -> Arguments:
+        if name != self.name and self.options.name is None:
+            raise ValueError(f"a toolset has renamed it from {self.name}. Govern the outermost toolset")
+        hints = to_runtime_hints(self.ctx) if getattr(self.function_schema, "takes_ctx", True) else {}
+        # The application's own approval of the call still holds.
+        return {**hints, "isApproved": True} if self.ctx.tool_call_approved else hints
+
+    async def run_due(self, due: DueCall, invoke: Callable[[Arguments], Awaitable[Any]]) -> CallResult:
+        first = due.parse(self._parse)
+        call = self._to_call(due.tool, first, due)
+        return await run_once_async(self.options, call, lambda judged: invoke(get_judged(judged, first).given))
 
     async def run(self, invoke: Callable[[Arguments], Awaitable[Any]]) -> Any:
         if self.options.watch:

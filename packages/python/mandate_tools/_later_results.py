@@ -1,0 +1,63 @@
+"""What `run_approved` tells the application."""
+
+from __future__ import annotations
+
+import dataclasses
+from typing import Any, Literal
+
+
+@dataclasses.dataclass(frozen=True)
+class LaterOutcome:
+    """How a call with `later` has ended. After `unknown`, its settlement follows as `done` or `failed`."""
+
+    id: str
+    """The same if this outcome is delivered again."""
+    status: Literal["done", "rejected", "expired", "denied", "failed", "unknown"]
+    action_id: str
+    session: str
+    tool: str
+    call_id: str
+    """The framework's id of the call that had to wait."""
+    message: str
+    """Names the call and says how it ended, for the conversation. It never quotes an error of the tool."""
+    input: dict[str, Any] | None = None
+    """The model's arguments, unless retention has removed them."""
+    edits: dict[str, Any] | None = None
+    """The arguments that approvers have changed."""
+    result: Any = None
+    """With `done`. A stored result has passed through JSON."""
+    error: str | None = None
+    """With `failed` and `unknown`: the error of the execution."""
+
+
+@dataclasses.dataclass(frozen=True)
+class DueError:
+    """A call that could not be run, or whose outcome could not be delivered. It stays due."""
+
+    session: str
+    tool: str
+    action_id: str
+    error: Exception
+
+
+@dataclasses.dataclass(frozen=True)
+class PassResult:
+    delivered: list[LaterOutcome]
+    errors: list[DueError]
+
+
+def read_outcome(fields: dict[str, Any], own_result: Any) -> LaterOutcome:
+    """`own_result` stands in for a result that Mandate has not stored."""
+    return LaterOutcome(
+        id=fields["id"],
+        status=fields["status"],
+        action_id=fields["actionId"],
+        session=fields["session"],
+        tool=fields["tool"],
+        call_id=fields["callId"],
+        message=fields["message"],
+        input=fields.get("input"),
+        edits=fields.get("edits"),
+        result=fields.get("result", own_result if fields["status"] == "done" else None),
+        error=fields.get("error"),
+    )

@@ -1,0 +1,213 @@
+"""Executes the calls with `later` that people have approved, and tells the application how each call has ended."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import dataclasses
+import inspect
+import uuid
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Any, Protocol, TypedDict
+
+from ._activity import refuse_workflow
+from ._call import CallResult
+from ._connection import Connection, Fields, to_action_path
+from ._due import DueCall, Runner
+from ._errors import CallError, SetupError, invalid, to_reason, to_text
+from ._find_runner import explain_missing, find_runners, is_tool_factory
+from ._later_results import DueError, LaterOutcome, PassResult, read_outcome
+from ._options import Options
+from ._pending import finish_work, is_pending
+from ._threads import in_thread
+from ._warnings import warn_once
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack  # pyright: ignore[reportMissingModuleSource]
+
+# Mandate's limit is 1,000, and it counts an emoji twice.
+_MAX_ERROR_LENGTH = 500
+
+
+class _Signal(Protocol):
+    def is_set(self) -> bool: ...
+
+
+class RunApprovedOptions(TypedDict, total=False):
+    runtime: Callable[[str], Any] | None
+    """Returns the run's context for a session: the framework's object, or your own that the framework would wrap."""
+    lease_seconds: int
+    """How long other passes leave a call alone that this one has taken. Default: 60."""
+    signal: _Signal | None
+    """An `Event` of threading or asyncio. Once it is set, the pass starts no further call."""
+    retry_seconds: float
+    """How long to keep trying if Mandate does not answer. Default: 20."""
+    url: str | None
+    """Default: MANDATE_URL."""
+    agent_key: str | None
+    """Default: MANDATE_AGENT_KEY."""
+
+
+def run_approved(
+    tools: Any, on_outcome: Callable[[LaterOutcome], Any], **options: Unpack[RunApprovedOptions]
+) -> PassResult:
+    """Makes one pass over the due calls: executes the approved ones, and passes each end to `on_outcome`.
+
+    `tools` is a governed tool, a list or dictionary of them, or a function of the session that returns them. A call
+    that cannot be handled stays due, and is in the result's `errors`. Raises CallError only if Mandate cannot be asked.
+    """
+    with contextlib.closing(_BlockingPass(tools, on_outcome, options)) as blocking:
+        steps = blocking.run()
+        try:
+            # No step of this pass suspends, so plain functions run in the caller's thread, outside any event loop.
+            steps.send(None)
+        except StopIteration as end:
+            return end.value
+    raise AssertionError("A blocking pass was suspended.")
+
+
+async def run_approved_async(
+    tools: Any, on_outcome: Callable[[LaterOutcome], Any], **options: Unpack[RunApprovedOptions]
+) -> PassResult:
+    """Does what `run_approved` does, without blocking the event loop. A tool that is not async runs in a thread."""
+    return await _Pass(tools, on_outcome, options).run()
+
+
+class _Pass:
+    def __init__(self, tools: Any, on_outcome: Callable[[LaterOutcome], Any], options: RunApprovedOptions) -> None:
+        refuse_workflow()
+        _require_valid_pass(on_outcome, options)
+        self.tools = tools
+        self.on_outcome = on_outcome
+        self.options = options
+        access: Fields = {name: each for name, each in options.items() if name in ("url", "agent_key", "retry_seconds")}
+        self.connection = Connection(Options(**access))
+        self.poller = uuid.uuid4().hex
+        self.result = PassResult([], [])
+
+    async def block(self, work: Callable[..., Any], *args: Any) -> Any:
+        return await in_thread(work, *args)
+
+    async def resolve(self, value: Any) -> Any:
+        return await value if inspect.isawaitable(value) else value
+
+    async def run(self) -> PassResult:
+        query: Fields = {}
+        while not self._is_stopped():
+            page = await self.block(self.connection.post, "/due", query)
+            for listed in page["calls"]:
+                if not self._is_stopped():
+                    await self._handle(listed)
+            if "next" not in page:
+                break
+            query = {"after": page["next"]}
+        return self.result
+
+    def _is_stopped(self) -> bool:
+        signal = self.options.get("signal")
+        return signal is not None and signal.is_set()
+
+    async def _handle(self, listed: Fields) -> None:
+        lease = await self._lease(listed)
+        own_result = None
+        failure: Exception | None = None
+        if lease["status"] == "approved":
+            try:
+                own_result = await self._execute(lease)
+            except Exception as error:
+                failure = error
+            # Only Mandate knows how the call has ended.
+            lease = await self._lease(listed)
+        if lease["status"] == "approved":
+            await self._keep_due(lease, failure or CallError("failed", "Not executed: the call is still due."))
+        elif lease["status"] == "ended":
+            await self._deliver(listed, read_outcome(lease["outcome"], own_result))
+
+    async def _execute(self, lease: Fields) -> Any:
+        session, name = lease["session"], lease["tool"]
+        due = DueCall(lease["dueId"], session, name, lease["callId"], lease["input"], lease.get("hints", {}))
+        tools = await self.resolve(self.tools(session)) if is_tool_factory(self.tools, name) else self.tools
+        runners = find_runners(tools, name)
+        find_runtime = self.options.get("runtime")
+        runtime = await self.resolve(find_runtime(session)) if find_runtime and runners else None
+        if runners and runtime is None and due.hints.get("needsRuntime"):
+            raise invalid(f"{name} needs the run's context. Pass runtime to run_approved, and return it.", SetupError)
+        for runner, receiver in runners:
+            finished = await self._run_tool(runner, dataclasses.replace(due, runtime=runtime, receiver=receiver))
+            if finished is not None:
+                result = finished.result
+                return await self.resolve(finish_work(result)) if is_pending(result) else result
+        raise explain_missing(tools, name)
+
+    async def _run_tool(self, runner: Runner, due: DueCall) -> CallResult | None:
+        # A call that must wait again is listed again, so it need not hold up the others.
+        options = dataclasses.replace(runner.options, later=True, pause=None, wait_seconds=0, withdraw_on_abort=False)
+        if runner.run_async and (runner.run is None or "isAsync" in due.hints):
+            return await self.resolve(runner.run_async(due, options))
+        assert runner.run is not None
+        return await self.block(runner.run, due, options)
+
+    async def _deliver(self, listed: Fields, outcome: LaterOutcome) -> None:
+        try:
+            await self.resolve(self.on_outcome(outcome))
+        except Exception as error:
+            await self._keep_due({**listed, "actionId": outcome.action_id}, error)
+            return
+        self.result.delivered.append(outcome)
+        await self._post(listed, "release", {"delivered": outcome.id})
+
+    async def _keep_due(self, call: Fields, error: Exception) -> None:
+        reason = to_reason(error) if isinstance(error, CallError) else f"{type(error).__name__}: {to_text(error)}"
+        self.result.errors.append(DueError(call["session"], call["tool"], call["actionId"], error))
+        warn_once(f"{call['tool']} (action {call['actionId']}) stays due: {reason}")
+        await self._post(call, "release", {"error": reason[:_MAX_ERROR_LENGTH]})
+
+    async def _lease(self, call: Fields) -> Fields:
+        return await self._post(call, "lease", {"seconds": self.options.get("lease_seconds", 60)})
+
+    async def _post(self, call: Fields, operation: str, fields: Fields) -> Fields:
+        path = "/due" + to_action_path(call["dueId"], operation)
+        return await self.block(self.connection.post, path, {"poller": self.poller, **fields})
+
+
+class _BlockingPass(_Pass):
+    """Starts an event loop only for async functions, and only one, because their clients may be bound to it."""
+
+    loop: asyncio.AbstractEventLoop | None = None
+
+    async def block(self, work: Callable[..., Any], *args: Any) -> Any:
+        return work(*args)
+
+    async def resolve(self, value: Any) -> Any:
+        return self._wait_for(value) if inspect.isawaitable(value) else value
+
+    def _wait_for(self, work: Awaitable[Any]) -> Any:
+        if _is_in_event_loop():
+            getattr(work, "close", bool)()
+            raise TypeError("run_approved cannot wait for async code inside an event loop. Use run_approved_async.")
+        self.loop = self.loop or asyncio.new_event_loop()
+        return self.loop.run_until_complete(work)
+
+    def close(self) -> None:
+        if self.loop:
+            self.loop.close()
+
+
+def _is_in_event_loop() -> bool:
+    with contextlib.suppress(RuntimeError):
+        return asyncio.get_running_loop().is_running()
+    return False
+
+
+def _require_valid_pass(on_outcome: object, options: RunApprovedOptions) -> None:
+    names = RunApprovedOptions.__annotations__
+    for name in options:
+        if name not in names:
+            raise TypeError(f"run_approved: the option {name} is unknown. The options: {', '.join(names)}.")
+    if not callable(on_outcome):
+        raise TypeError("run_approved: on_outcome must be a function that takes an outcome.")
+    if options.get("runtime") is not None and not callable(options.get("runtime")):
+        raise TypeError("run_approved: runtime must be a function that takes the session.")
+    seconds: object = options.get("lease_seconds", 60)
+    if type(seconds) is not int or not 1 <= seconds <= 3_600:
+        raise TypeError(f"run_approved: lease_seconds is {seconds!r}, and must be a whole number from 1 to 3600.")
