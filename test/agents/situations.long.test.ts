@@ -15,7 +15,9 @@ import { startModel } from './support/model.ts';
 const RULES = `
 approvers: [ana]
 deny: [{ tool: pay_out, because: it is forbidden }, { tool: refund, when: input.amount > 1000, because: it is too much }]
-ask: [{ tool: refund, when: input.amount > 100, editable: [amount] }]
+ask:
+  - { tool: refund, when: has(context.flight), show: { Flight: context.flight } }
+  - { tool: refund, when: input.amount > 100, editable: [amount] }
 allow: [{ tool: '*' }]
 `;
 
@@ -25,18 +27,36 @@ const SITUATIONS = {
   repeat: { times: 2 },
   parts: { tool: 'returns parts', times: 2 },
   returnedError: { tool: 'returns an error', times: 2 },
+  errorObject: { tool: 'returns { error }', times: 2 },
   thrownError: { tool: 'throws', times: 2 },
   hiddenError: { tool: 'throws', application: 'hides errors', times: 2 },
   denial: { amount: 9_000 },
   renamed: { application: 'renames the tool' },
   ownApproval: { application: 'has its own approval', amount: 250 },
+  plainFunction: { application: 'governs the function' },
   abortedTool: { tool: 'hangs' },
   hostsApproval: { application: 'asks for approval itself' },
   approval: { amount: 250, person: 'approves' },
   edit: { amount: 250, person: 'edits' },
   pause: { amount: 250, person: 'edits', pause: true },
   cancellation: { amount: 250, person: 'cancels' },
+  reworded: { rewords: true, times: 2 },
+  later: { amount: 250, later: true },
+  'later with transforms': { later: true, transforms: true },
+  'changed facts': { amount: 250, later: true, flights: ['LH 1', 'LH 2'] },
 } satisfies Record<string, Situation>;
+
+/** The situations that only some hosts can play. */
+const ONLY_IN: Readonly<Record<string, (host: string) => boolean>> = {
+  // Other hosts would wait for a person.
+  ownApproval: (host) => host === 'ai7',
+  plainFunction: (host) => TYPESCRIPT_HOSTS.includes(host),
+  errorObject: (host) => TYPESCRIPT_HOSTS.includes(host) && host !== 'claude',
+  reworded: (host) => TYPESCRIPT_HOSTS.includes(host),
+  later: (host) => TYPESCRIPT_HOSTS.includes(host),
+  'later with transforms': (host) => TYPESCRIPT_HOSTS.includes(host),
+  'changed facts': (host) => TYPESCRIPT_HOSTS.includes(host),
+};
 
 interface Situation {
   readonly tool?: string;
@@ -45,6 +65,11 @@ interface Situation {
   readonly times?: number;
   readonly person?: string;
   readonly pause?: boolean;
+  /** A person approves after the program has ended, and a new process calls `runApproved`. */
+  readonly later?: boolean;
+  readonly flights?: readonly string[];
+  readonly rewords?: boolean;
+  readonly transforms?: boolean;
 }
 
 interface Ending {
@@ -56,6 +81,8 @@ interface Ending {
   readonly status?: string;
   readonly paused?: true;
   readonly cancelled?: true;
+  /** With `later`: what the tool and `onOutcome` got in the second process, and how many requests are open then. */
+  readonly afterwards?: { inputs: unknown[]; outcomes: unknown[]; openRequests: number };
 }
 
 type Endings = Record<keyof typeof SITUATIONS, Ending>;
@@ -97,45 +124,76 @@ async function commandOf(host: string): Promise<[string, string]> {
   return [project.command('ai7')?.[0] ?? '', join(project.folder, 'situations.mjs')];
 }
 
+async function runProgram<Each>(given: {
+  host: string;
+  situations: Planned[];
+  isPoller?: true;
+}): Promise<{ endings: Each[]; warnings: string }> {
+  const [program, script] = await commandOf(given.host);
+  const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, MASTRA_TELEMETRY_DISABLED: '1' };
+  const { stdout, stderr } = await execa(program, [script, JSON.stringify(given)], { env, cwd: project.folder });
+  return { endings: JSON.parse(stdout.split('\n').at(-1) ?? '') as Each[], warnings: stderr };
+}
+
+/** Approves the calls with `later`, and runs them in a new process. Returns what has happened in each session. */
+async function runLater(given: { host: string }, situations: Planned[]): Promise<Map<unknown, object>> {
+  const afterwards = new Map<unknown, object>();
+  if (situations.length === 0) return afterwards;
+  await Promise.all(situations.map(decide));
+  const { endings } = await runProgram<object>({ ...given, situations, isPoller: true });
+  for (const [at, { session }] of situations.entries()) {
+    const open = await world.client.inbox({ run: `session/support/${session}` });
+    afterwards.set(session, { ...endings[at], openRequests: open.length });
+  }
+  return afterwards;
+}
+
 /** Runs each situation with Mandate, and without it unless it needs a person, in one process. */
 async function runAll(host: string): Promise<{ bare: Endings; governed: Endings; warnings: string }> {
-  // Other hosts would wait for a person in this situation.
-  const rows = Object.entries<Situation>(SITUATIONS).filter(([name]) => name !== 'ownApproval' || host === 'ai7');
+  const rows = Object.entries<Situation>(SITUATIONS).filter(([name]) => ONLY_IN[name]?.(host) ?? true);
   const situations = [
-    ...rows.filter(([, { person }]) => person === undefined).map(([name, each]) => ({ ...each, name })),
+    ...rows
+      .filter(([, { person, later }]) => person === undefined && later !== true)
+      .map(([name, each]) => ({ ...each, name })),
     ...rows.map(([name, each]) => ({ ...each, name, session: randomUUID() })),
   ].map((each, index): Planned & { name: string } => ({ ...each, prompt: `situation-${index}` }));
   const indexIn = (text = ''): number => Number(/situation-(\d+)/.exec(text)?.[1]);
   const told: string[][] = [];
   const decisions = new Map<Planned, Promise<void>>();
   const model = await startModel((replies, request) => {
-    const situation = situations[indexIn(request)] ?? { prompt: '' };
-    const { amount = 5, times = 1, person, pause }: Planned = situation;
+    const situation: Planned = situations[indexIn(request)] ?? { prompt: '' };
+    const { amount = 5, times = 1, person, pause } = situation;
     told[indexIn(request)] = [...model.results()];
     if (person !== undefined && person !== 'cancels' && pause !== true && !decisions.has(situation))
       decisions.set(situation, decide(situation));
     const tool = /"((?:mcp__shop__)?(?:pay_out|refund))"/.exec(request)?.[1] ?? '';
-    return replies < times ? { id: `call_${randomUUID()}`, tool, input: { amount } } : { text: 'Done.' };
+    const input = {
+      amount,
+      ...(situation.rewords === true && { reason: ['wet box', 'damaged items'][replies] }),
+      ...(situation.transforms === true && { day: '2020-01-02' }),
+    };
+    return replies < times ? { id: `call_${randomUUID()}`, tool, input } : { text: 'Done.' };
   });
   const controlUrl = await startServer(({ url = '' }, response) => {
     const handle = EVENTS[url.split('?')[0] ?? ''];
     void handle?.(situations[indexIn(url)] ?? { prompt: '' }).finally(() => response.end());
   });
-  const [program, script] = await commandOf(host);
-  const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, MASTRA_TELEMETRY_DISABLED: '1' };
-  const given = JSON.stringify({ host, url: model.url, controlUrl, situations });
-  const { stdout, stderr } = await execa(program, [script, given], { env, cwd: project.folder }).finally(() =>
-    model.close(),
-  );
+  const given = { host, url: model.url, controlUrl };
+  const { endings, warnings } = await runProgram<Ending>({ ...given, situations }).finally(() => model.close());
   await Promise.all(decisions.values());
-  const endings = JSON.parse(stdout.split('\n').at(-1) ?? '') as Ending[];
+  const afterwards = await runLater(
+    given,
+    situations.filter(({ later }) => later === true),
+  );
   const collect = (isGoverned: boolean): Endings =>
     Object.fromEntries(
       situations.flatMap(({ name, session }, at) =>
-        (session !== undefined) === isGoverned ? [[name, { ...endings[at], told: told[at] }]] : [],
+        (session !== undefined) === isGoverned
+          ? [[name, { ...endings[at], told: told[at], afterwards: afterwards.get(session) }]]
+          : [],
       ),
     ) as Endings;
-  return { bare: collect(false), governed: collect(true), warnings: stderr };
+  return { bare: collect(false), governed: collect(true), warnings };
 }
 
 const saying = (text: string): unknown => expect.stringContaining(text);
@@ -159,6 +217,12 @@ it.each(HOSTS)('%s ends an allowed call as it does without Mandate', async (host
 
   expect(bare.result).toMatchObject({ inputs: ONCE, told: [saying('refunded')] });
   expect(governed.result).toEqual(bare.result);
+});
+
+it.each(TYPESCRIPT_HOSTS)("%s can call a governed plain function with the framework's context", async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(governed.plainFunction).toEqual(bare.result);
 });
 
 it.each(HOSTS)('%s answers a repeat with the result and a note', async (host) => {
@@ -279,4 +343,50 @@ it.each(HOSTS)('%s executes nothing if a person approves after the run was cance
   const { governed } = await endingsOf(host);
 
   expect(governed.cancellation).toEqual({ inputs: [], told: [], cancelled: true, ...ignoreLastRequest(host) });
+});
+
+it.each(HOSTS.filter(ONLY_IN['errorObject']!))('%s passes { error } on, and records it as an error', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+  const told = [bare.errorObject.told[0], saying('not known whether')];
+
+  expect(governed.errorObject).toMatchObject({ inputs: ONCE, told });
+});
+
+it.each(TYPESCRIPT_HOSTS)('%s asks a person about a call that differs only in its reason', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(bare.reworded.inputs).toHaveLength(2);
+  expect(governed.reworded).toMatchObject({
+    inputs: [bare.reworded.inputs[0]],
+    told: [bare.reworded.told[0], saying('Not executed yet')],
+  });
+});
+
+it.each(TYPESCRIPT_HOSTS)(
+  '%s runs a call with later once, in a new process, and delivers its outcome',
+  async (host) => {
+    const { later } = (await endingsOf(host)).governed;
+
+    expect(later).toMatchObject({ inputs: [], told: [saying('runs by itself')] });
+    expect(later.afterwards).toEqual({
+      inputs: [{ amount: 250, currency: 'EUR' }],
+      outcomes: [{ status: 'done', message: saying('refund') }],
+      openRequests: 0,
+    });
+  },
+);
+
+it.each(TYPESCRIPT_HOSTS)(
+  '%s gives a later call the types of its schema, and applies no transform twice',
+  async (host) => {
+    const { afterwards } = (await endingsOf(host)).governed['later with transforms'];
+
+    expect(afterwards?.inputs).toEqual([{ amount: 500, day: '2020-01-02T00:00:00.000Z', isDate: true }]);
+  },
+);
+
+it.each(TYPESCRIPT_HOSTS)('%s asks again if a fact has changed that the approver saw', async (host) => {
+  const { afterwards } = (await endingsOf(host)).governed['changed facts'];
+
+  expect(afterwards).toEqual({ inputs: [], outcomes: [], openRequests: 1 });
 });

@@ -1,16 +1,24 @@
 // Runs a list of situations in one framework, and prints how each has ended. The test's model calls the tool.
 import { once } from 'node:events';
-import { govern, pauseHook, toolApproval, type GovernOptions } from 'mandate/tools';
+import { govern, pauseHook, runApproved, toolApproval, type GovernOptions } from 'mandate/tools';
 import { z } from 'zod';
 
 interface Situation {
   readonly prompt: string;
   /** Missing for a run without Mandate. */
   readonly session?: string;
-  readonly tool?: 'throws' | 'returns an error' | 'returns parts' | 'hangs';
-  readonly application?: 'hides errors' | 'renames the tool' | 'has its own approval' | 'asks for approval itself';
+  readonly tool?: 'throws' | 'returns an error' | 'returns { error }' | 'returns parts' | 'hangs';
+  readonly application?:
+    'hides errors' | 'renames the tool' | 'has its own approval' | 'asks for approval itself' | 'governs the function';
   readonly person?: 'approves' | 'edits' | 'cancels';
   readonly pause?: boolean;
+  readonly later?: boolean;
+  /** The fact `flight` in the first process, and in the one that calls `runApproved`. */
+  readonly flights?: readonly [string, string];
+  /** The model explains each call with another `reason`. */
+  readonly rewords?: boolean;
+  /** The schema turns euros into cents, and a text into a date. */
+  readonly transforms?: boolean;
 }
 
 interface Run extends Situation {
@@ -26,31 +34,53 @@ interface Given {
   readonly url: string;
   readonly controlUrl: string;
   readonly situations: Situation[];
+  /** Set in the second process, which only calls `runApproved`. A host then returns its tools. */
+  readonly isPoller?: boolean;
 }
 
 const given = JSON.parse(process.argv[2] ?? '') as Given;
 const provider = { name: 'scripted', baseURL: `${given.url}/v1`, apiKey: 'made-up' };
 const Refund = z.object({ amount: z.number(), currency: z.string().default('EUR') });
+const Explained = Refund.extend({ reason: z.string() });
+// OpenAI's SDK refuses `transform`, because no JSON schema describes its output.
+const convert = (schema: z.ZodType, change: (value: never) => unknown) =>
+  given.host === 'openai' ? schema.overwrite(change as never) : schema.transform(change as never);
+const Transformed = z.object({
+  amount: convert(z.number(), (euros: number) => euros * 100),
+  day: convert(z.string(), (day: string) => new Date(day)),
+});
+const schemaOf = ({ rewords, transforms }: Run) =>
+  (rewords === true ? Explained : transforms === true ? Transformed : Refund) as typeof Refund;
 const description = 'Refunds an order.';
 const parts = [{ type: 'text' as const, text: 'refunded' }];
 const mcpError = { isError: true, content: [{ type: 'text' as const, text: 'card declined' }] };
 
 async function pay<Failure>(input: object, run: Run, failure: Failure): Promise<Failure | string | typeof parts> {
   const { tool, inputs, aborting } = run;
-  inputs.push(input);
+  inputs.push('day' in input ? { ...input, isDate: input.day instanceof Date } : input);
   if (tool === 'hangs') {
     setImmediate(() => aborting.abort());
     await once(aborting.signal, 'abort');
     aborting.signal.throwIfAborted();
   }
   if (tool === 'throws') throw new Error('password hunter2 refused');
+  if (tool === 'returns { error }') return { error: 'The bank is busy.' } as Failure;
   return tool === 'returns an error' ? failure : tool === 'returns parts' ? parts : 'refunded';
 }
 
-function wrap<Tool>(tool: Tool, { session, pause }: Run, more: GovernOptions = {}): Tool {
-  return session === undefined
-    ? tool
-    : (govern(tool as never, { session, retrySeconds: 200, pause, ...more } as never) as Tool);
+/** Governs a plain function, which then gets the framework's context as a further argument. */
+function wrapFunction<Input, Result>(execute: (input: Input) => Promise<Result>, { session, application }: Run) {
+  if (session === undefined || application !== 'governs the function') return execute;
+  return govern(execute, { session, name: 'refund', retrySeconds: 200 }) as typeof execute;
+}
+
+function wrap<Tool>(tool: Tool, run: Run, more: GovernOptions = {}): Tool {
+  const { session, application, pause, later, flights, rewords } = run;
+  if (session === undefined || application === 'governs the function') return tool;
+  const context = flights && { flight: flights[given.isPoller === true ? 1 : 0] };
+  const waitSeconds = rewords === true ? 0 : undefined;
+  const options = { session, retrySeconds: 200, pause, later, context, waitSeconds, ...more };
+  return govern(tool as never, options as never) as Tool;
 }
 
 /** Returns the messages with which the AI SDK resumes, if it has paused. */
@@ -67,8 +97,8 @@ const HOSTS = {
   async ai7(run: Run): Promise<unknown> {
     const { generateText, isStepCount, tool } = await import('ai');
     const { createOpenAICompatible } = await import('@ai-sdk/openai-compatible');
-    const execute = async (input: object) => pay(input, run, mcpError);
-    const refund = tool({ inputSchema: Refund, needsApproval: asksItself(run), execute });
+    const execute = wrapFunction(async (input: object) => pay(input, run, mcpError), run);
+    const refund = tool({ inputSchema: schemaOf(run), needsApproval: asksItself(run), execute });
     const isOwn = run.application === 'has its own approval';
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
@@ -77,6 +107,7 @@ const HOSTS = {
       stopWhen: isStepCount(4),
       abortSignal: run.aborting.signal,
     };
+    if (given.isPoller === true) return settings.tools;
     const messages = [{ role: 'user' as const, content: run.prompt }];
     const first = await generateText({ ...settings, messages });
     const approvals = toApprovals(first.content);
@@ -88,14 +119,15 @@ const HOSTS = {
   async ai6(run: Run): Promise<unknown> {
     const { generateText, stepCountIs, tool } = await import('ai6');
     const { createOpenAICompatible } = await import('ai6-openai-compatible');
-    const execute = async (input: object) => pay(input, run, mcpError);
-    const refund = tool({ inputSchema: Refund, needsApproval: asksItself(run), execute });
+    const execute = wrapFunction(async (input: object) => pay(input, run, mcpError), run);
+    const refund = tool({ inputSchema: schemaOf(run), needsApproval: asksItself(run), execute });
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
       tools: wrap({ refund }, run),
       stopWhen: stepCountIs(4),
       abortSignal: run.aborting.signal,
     };
+    if (given.isPoller === true) return settings.tools;
     const messages = [{ role: 'user' as const, content: run.prompt }];
     const first = await generateText({ ...settings, messages });
     const approvals = toApprovals(first.content);
@@ -109,12 +141,13 @@ const HOSTS = {
     const refund = {
       name: run.application === 'renames the tool' ? 'pay-out' : 'refund',
       description,
-      parameters: Refund,
+      parameters: schemaOf(run),
       needsApproval: asksItself(run),
-      execute: async (input: z.output<typeof Refund>) => pay(input, run, mcpError),
+      execute: wrapFunction(async (input: z.output<typeof Refund>) => pay(input, run, mcpError), run),
       ...(run.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
     };
     const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, run))] });
+    if (given.isPoller === true) return agent.tools;
     const modelProvider = new OpenAIProvider({ ...provider, useResponses: false });
     const runner = new Runner({ modelProvider, tracingDisabled: true });
     const { interruptions, state } = await runner.run(agent, run.prompt, { signal: run.aborting.signal });
@@ -129,8 +162,12 @@ const HOSTS = {
     const { Command, interrupt, MemorySaver } = await import('@langchain/langgraph');
     const { ChatOpenAI } = await import('@langchain/openai');
     const toError = (content: string, id = '') => new ToolMessage({ content, status: 'error', tool_call_id: id });
-    const about = { name: 'refund', description, schema: Refund };
-    const refund = tool((input, config) => pay(input, run, toError('card declined', config.toolCall?.id)), about);
+    const about = { name: 'refund', description, schema: schemaOf(run) };
+    const execute = (input: object, config?: { toolCall?: { id?: string } }) =>
+      pay(input, run, toError('card declined', config?.toolCall?.id));
+    const refund = tool(wrapFunction(execute, run), about);
+    const tools = [wrap(refund, run, { pause: run.pause === true && interrupt })];
+    if (given.isPoller === true) return tools;
     const hiding = createMiddleware({
       name: 'hiding',
       wrapToolCall: (request, next) =>
@@ -139,7 +176,7 @@ const HOSTS = {
     const asking = humanInTheLoopMiddleware({ interruptOn: { refund: true } });
     const agent = createAgent({
       model: new ChatOpenAI({ model: 'scripted', apiKey: provider.apiKey, configuration: provider }),
-      tools: [wrap(refund, run, { pause: run.pause === true && interrupt })],
+      tools,
       middleware: run.application === 'hides errors' ? [hiding] : asksItself(run) ? [asking] : [],
       checkpointer: new MemorySaver(),
     });
@@ -161,11 +198,12 @@ const HOSTS = {
     const refund = createTool({
       id: 'refund',
       description,
-      inputSchema: Refund,
+      inputSchema: schemaOf(run),
       requireApproval: asksItself(run),
-      execute: async (input) => pay(input, run, mcpError),
+      execute: wrapFunction(async (input: object) => pay(input, run, mcpError), run),
     });
     const tools = { [run.application === 'renames the tool' ? 'pay_out' : 'refund']: wrap(refund, run) };
+    if (given.isPoller === true) return tools;
     const model = createOpenAICompatible(provider)('scripted');
     const agents = { a: new Agent({ id: 'a', name: 'a', instructions: 'Refund.', model, tools }) };
     const agent = new Mastra({ agents, logger: false, storage: new InMemoryStore() }).getAgent('a');
@@ -184,7 +222,11 @@ const HOSTS = {
       const result = await pay(input, run, mcpError);
       return typeof result === 'string' || Array.isArray(result) ? { content: parts } : result;
     };
-    const tools = wrap([tool('refund', description, Refund.shape, handle, { alwaysLoad: true })], run);
+    const tools = wrap(
+      [tool('refund', description, schemaOf(run).shape, wrapFunction(handle, run), { alwaysLoad: true })],
+      run,
+    );
+    if (given.isPoller === true) return tools;
     const env = {
       PATH: process.env['PATH'],
       HOME: process.cwd(),
@@ -240,6 +282,27 @@ async function play(situation: Situation): Promise<object> {
   return ending;
 }
 
+/** Makes two passes, of which the second must find nothing. */
+async function poll(): Promise<object[]> {
+  const runs = given.situations.map((each) => ({
+    ...each,
+    aborting: new AbortController(),
+    inputs: [],
+    outcomes: [] as object[],
+    paused: () => Promise.resolve(),
+  }));
+  const runOf = (session: string) => runs.find((each) => each.session === session)!;
+  for (const _ of [1, 2]) {
+    await runApproved({
+      tools: (session) => HOSTS[given.host](runOf(session)) as Promise<object>,
+      onOutcome: ({ session, status, message }) => runOf(session).outcomes.push({ status, message }),
+      retrySeconds: 200,
+    });
+  }
+  return runs.map(({ inputs, outcomes }) => ({ inputs, outcomes }));
+}
+
 const endings = [];
-for (const situation of given.situations) endings.push(await play(situation));
+if (given.isPoller === true) endings.push(...(await poll()));
+else for (const situation of given.situations) endings.push(await play(situation));
 process.stdout.write(`\n${JSON.stringify(endings)}\n`);
