@@ -1,15 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toTimelineEvents } from '../../src/server/record/timeline-event.ts';
-import { govern, NothingHappened, type GovernOptions } from '../../packages/tools/index.ts';
+import { govern, NothingHappened, runCall, type GovernOptions } from '../../packages/tools/index.ts';
 import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';
+import { SELF_SIGNED } from '../support/self-signed.ts';
 import { until } from '../support/until.ts';
 import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
 
@@ -46,6 +50,16 @@ describe('equal calls', () => {
     for (const callId of ['a', 'a', 'b'.repeat(3_000), undefined]) await call({}, { callId });
 
     expect(spy).toHaveBeenCalledTimes(3);
+  });
+
+  it('tells the model and the developer that a later call may have replaced the result', async () => {
+    const [warnings, options] = [catchWarnings(), access()];
+    const notes = [];
+    for (const seat of ['12A', '14C', '12A'])
+      notes.push((await runCall({ tool: 'ping', input: { seat } }, () => seat, options)).note);
+
+    expect(notes).toEqual([undefined, undefined, expect.stringMatching(/already executed.*may have replaced/)]);
+    expect(warnings).toEqual([expect.stringContaining('repeatable')]);
   });
 
   it('joins calls with one key across sessions, and refuses other arguments', async () => {
@@ -256,6 +270,49 @@ describe('errors of the tool', () => {
     expect(await call({})).toBe('ok');
   });
 
+  it.each([
+    [{ error: 'The bank is busy.' }, 'unknown'],
+    [{ ok: false, error: { code: 503 }, retry: true }, 'unknown'],
+    [{ success: false, error: 'busy' }, 'unknown'],
+    [{ isError: true, content: 'busy' }, 'unknown'],
+    [{ id: 'r-1', error: 'The receipt was not sent.' }, 'result'],
+    [{ error: '' }, 'result'],
+    [{ error: null }, 'result'],
+    [{ error: [] }, 'result'],
+  ])('returns %j unchanged, and answers a retry with: %s', async (result, retried) => {
+    const { call, spy } = aTool('ping', {}, () => result);
+
+    expect(await call({})).toBe(result);
+    expect(
+      await call({}).then(
+        () => 'result',
+        ({ status }: { status: string }) => status,
+      ),
+    ).toBe(retried);
+    expect(spy).toHaveBeenCalledOnce();
+  });
+
+  it.each<[string, (parts: Generator<string>) => Iterable<string> | AsyncIterable<string>]>([
+    ['a generator', (parts) => parts],
+    ['an async iterable', (parts) => ({ [Symbol.asyncIterator]: () => Readable.from(parts).iterator() })],
+    ['a stream of Node', (parts) => Readable.from(parts)],
+    ['a web stream', (parts) => ReadableStream.from(parts)],
+  ])('records the outcome of a function that returns %s only at its end', async (_, wrap) => {
+    function* pay({ fails }: Input): Generator<string> {
+      yield 'paying';
+      if (fails === true) hangUp();
+    }
+    const { call, spy } = aTool('ping', {}, (input) => wrap(pay(input)));
+    const readAll = async (parts: unknown): Promise<unknown> => Readable.from(parts as Iterable<string>).toArray();
+    const unread = await call({});
+
+    expect(await world.client.draft(spy.mock.calls[0]?.[1].actionId ?? '')).toMatchObject({ status: 'executing' });
+    expect(await readAll(unread)).toEqual(['paying']);
+    expect(await errorOf(call({}))).toMatchObject({ status: 'done' });
+    await expect(call({ fails: true }).then(readAll)).rejects.toThrow('socket hang up');
+    expect(await errorOf(call({ fails: true }))).toMatchObject({ status: 'unknown' });
+  });
+
   it('stores the last part of a stream, and does not know the outcome of one that is abandoned', async () => {
     const count = govern(async function* ping(input: Input) {
       yield* [1, 2].map((part) => part * Number(input['n']));
@@ -321,6 +378,34 @@ describe('the arguments', () => {
 
     expect([await call(input), await call(input)]).toEqual([half, '\uFFFD']);
     expect(spy.mock.calls.map(([got]) => got)).toEqual([{ text: '😀\uFFFD', '\uFFFD': String.raw`\ud83d` }]);
+  });
+});
+
+describe('further arguments of a plain function', () => {
+  type AnyCall = (...values: unknown[]) => Promise<unknown>;
+
+  it.each([[{ dryRun: true }], [{ session: 'one', dryRun: true }], [{}, true], [['A-2']], [new Date(0)], [5]])(
+    'refuses %j',
+    (...further) => {
+      const { call } = aTool('ping');
+
+      expect(() => (call as AnyCall)({}, ...further)).toThrow(/ping is governed/);
+    },
+  );
+
+  it('lets context read them, and fails a function that reads them itself', async () => {
+    const context = vi.fn<(input: Input, call: { runtime: unknown }) => Input>(() => ({}));
+    const pay = vi.fn<() => string>(() => 'paid');
+    const { call } = aTool(
+      'ping',
+      { context },
+      (_, { dryRun }: Input | { dryRun?: never; actionId: string }) => dryRun ?? pay(),
+    );
+
+    expect((await errorOf((call as AnyCall)({ n: 1 }, { dryRun: true }))).message).toContain('would not get dryRun');
+    expect(pay).not.toHaveBeenCalled();
+    expect(await (call as AnyCall)({ n: 2 }, { user: 'mia' })).toBe('paid');
+    expect(context.mock.lastCall?.[1].runtime).toEqual({ user: 'mia' });
   });
 });
 
@@ -402,7 +487,21 @@ describe('bad input', () => {
     expect(spy).not.toHaveBeenCalled();
   });
 
+  it('tells the developer about an untrusted certificate, and the model nothing that a customer cannot do', async () => {
+    const warnings = catchWarnings();
+    const server = createHttpsServer(SELF_SIGNED);
+    await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => server.close().closeAllConnections());
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const error = await errorOf(aTool('ping', { url, retrySeconds: 0 }).call({}));
+
+    expect(error).toMatchObject({ status: 'unreachable', message: expect.not.stringMatching(/mandate/i) });
+    expect(warnings).toEqual([expect.stringMatching(/self.signed certificate.*NODE_EXTRA_CA_CERTS/)]);
+  });
+
   it.each([
+    [new Map([['refund', () => 1]]), /is neither/],
+    [Promise.resolve({}), /is neither/],
     [{ ask: { description: 'Asks the user.', inputSchema: {} } }, /ask is neither/],
     [{ inputSchema: {}, execute: () => 1 }, /no name/],
     [{ refund: { inputSchema: {}, execute: () => 1 } }, /needs the option session/],

@@ -50,7 +50,7 @@ export async function rebuildInput(schema: unknown, stored: Fields, hints: Hints
   const reparsed = await reparse(schema, json);
   if (!fits(reparsed, json, hints)) {
     const problem = reparsed.problem === undefined ? '' : ` (${reparsed.problem})`;
-    const advice = 'Pass a tool with the earlier schema to runApproved, or cancel the request.';
+    const advice = 'Pass a tool with the earlier schema to runApproved, or let the approval expire.';
     throw new Error(`the schema of the tool has changed since the call was made${problem}. ${advice}`);
   }
   return hints.isParsed === true ? reparsed.value : reviveDates(json, hints.dates ?? []);

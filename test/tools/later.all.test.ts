@@ -1,0 +1,300 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { z } from 'zod';
+import { govern, mustWait, runApproved, runCall, type RunApprovedOptions } from '../../packages/tools/index.ts';
+import { createActivityEnvironment } from '../support/activity-environment.ts';
+import { issueAgentKey } from '../support/agent-key.ts';
+import { CallWorld } from '../support/call-world.ts';
+import { castVote } from '../support/cast-vote.ts';
+import { until } from '../support/until.ts';
+import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
+
+const RULES = `
+approvers: [ana]
+deny: [{ tool: '*', when: has(context.isBanned) }]
+allow: [{ tool: ping }]
+ask: [{ tool: refund, editable: [amount] }]
+`;
+
+let world: CallWorld;
+let access: { url: string; agentKey: string; retrySeconds: number };
+let warnings: string[];
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: RULES });
+});
+// Each test has an agent of its own, and so sees only its own due calls.
+beforeEach(async () => {
+  const agentKey = await issueAgentKey(world.mandate.store, `agent-${randomUUID().slice(0, 8)}`);
+  access = { url: world.url, agentKey, retrySeconds: 200 };
+  warnings = catchWarnings();
+});
+afterAll(() => world.stop());
+
+const { approve } = createToolHelpers(() => world);
+const optionsOf = (session = 'chat') => ({ ...access, session, later: true, name: 'refund' });
+const aSpy = () => vi.fn<(input: Input, context?: unknown) => unknown>(() => 'refunded');
+
+/** Returns the id of the request of a call that must wait. */
+async function idOf(call: unknown): Promise<string> {
+  const { status, actionId = '' } = await errorOf(call as Promise<unknown>);
+  expect(status).toBe('waiting');
+  return actionId;
+}
+
+function runPass(tools: RunApprovedOptions['tools'], more: Partial<RunApprovedOptions> = {}) {
+  return runApproved({ ...access, tools, onOutcome: () => undefined, ...more });
+}
+
+/** Returns a governed tool of the AI SDK's shape, and a function that calls it as the SDK does. */
+function aSchemaTool(inputSchema: z.ZodType<Input>, execute = aSpy()) {
+  const tool = govern({ inputSchema, execute }, optionsOf());
+  return { tool, execute, call: (input: Input) => tool.execute(inputSchema.parse(input), { toolCallId: 'call-1' }) };
+}
+
+describe('runApproved', () => {
+  it('runs an approved call once with its edits and fresh facts, although three pollers compete', async () => {
+    const [spy, context] = [aSpy(), vi.fn<() => object>(() => ({}))];
+    const refund = govern((input: Input, call) => spy(input, call), { ...optionsOf(), context, store: false });
+    const actionId = await idOf(refund({ amount: 250, day: new Date(0) }, { callId: 'call-1' }));
+    expect(await runPass(refund)).toEqual({ delivered: [], errors: [] });
+    await approve(actionId, { edits: { amount: 200 } });
+    context.mockClear();
+    const passes = await Promise.all([runPass(refund), runPass([refund]), runPass(async () => ({ refund }))]);
+
+    expect(spy.mock.calls).toEqual([[{ amount: 200, day: new Date(0) }, { actionId }]]);
+    expect(context).toHaveBeenCalled();
+    expect(passes.flatMap(({ errors }) => errors)).toEqual([]);
+    expect(passes.flatMap(({ delivered }) => delivered)).toMatchObject([
+      { status: 'done', actionId, session: 'chat', callId: 'call-1', edits: { amount: 200 }, result: 'refunded' },
+    ]);
+  });
+
+  it('delivers a rejection without the tool, and again with the same id after onOutcome has thrown', async () => {
+    const id = await idOf(govern(aSpy(), optionsOf())({ amount: 250 }));
+    await castVote(world.client, id, { by: 'ana', verdict: 'reject', reason: 'It has arrived.' });
+    await until('the rejection', async () => (await world.client.draft(id)).status === 'rejected');
+    const onOutcome = vi.fn<RunApprovedOptions['onOutcome']>().mockRejectedValueOnce(new Error('no such chat'));
+
+    expect(await runPass({}, { onOutcome })).toMatchObject({ delivered: [], errors: [{ actionId: id }] });
+    const { delivered } = await runPass({}, { onOutcome });
+    expect(delivered).toMatchObject([{ status: 'rejected', message: expect.stringContaining('It has arrived.') }]);
+    expect(onOutcome.mock.calls).toEqual([delivered, delivered]);
+    expect((await runPass({})).delivered).toEqual([]);
+  });
+
+  it('keeps a call due while its tool is unfit, says why once, and runs the others', async () => {
+    const spy = aSpy();
+    const toolOf = (session: string, more = {}) => govern(spy, { ...optionsOf(session), ...more });
+    const unfit: Record<string, [(session: string) => unknown, RegExp]> = {
+      renamed: [(session) => toolOf(session, { name: 'pay' }), /no governed tool named refund.*: pay\./],
+      ungoverned: [() => ({ refund: spy }), /no governed tool/],
+      watched: [(session) => toolOf(session, { watch: true }), /only watched/],
+      twice: [(session) => [toolOf(session), toolOf(session)], /several/],
+      foreign: [() => toolOf('other'), /session "other"/],
+      'without runtime': [
+        (session) => toolOf(session, { session: ({ chat }: Input) => (chat as Input)['id'] }),
+        /Pass runtime/,
+      ],
+      'without facts': [(session) => toolOf(session, { context: () => Promise.reject(new Error('down')) }), /facts/],
+      hanging: [() => new Promise(() => undefined), /tools has not returned/],
+    };
+    const sessions = [...Object.keys(unfit), 'fit'];
+    await Promise.all(sessions.map(async (session) => approve(await idOf(toolOf(session)({ amount: 250 })))));
+    const tools = (session: string) => (unfit[session]?.[0] ?? toolOf)(session) as object;
+    const { delivered, errors } = await runPass(tools, { leaseSeconds: 1 });
+
+    expect(delivered).toMatchObject([{ session: 'fit', status: 'done' }]);
+    expect(Object.fromEntries(errors.map(({ session, error }) => [session, String(error)]))).toEqual(
+      Object.fromEntries(Object.entries(unfit).map(([session, [, text]]) => [session, expect.stringMatching(text)])),
+    );
+    expect(spy).toHaveBeenCalledOnce();
+    await runPass((session) => (session === 'renamed' ? tools(session) : toolOf(session)));
+    expect(spy).toHaveBeenCalledTimes(sessions.length - 1);
+    expect(warnings.filter((line) => line.includes('session renamed'))).toHaveLength(1);
+  });
+
+  it('delivers a denial by fresh facts, and the unknown outcome of a tool that throws or hangs', async () => {
+    const runs: Record<string, () => unknown> = {
+      denied: () => 'refunded',
+      throws: () => Promise.reject(new Error('socket hang up')),
+      hangs: () => new Promise(() => undefined),
+    };
+    let isLater = false;
+    const toolOf = (session: string) =>
+      govern(runs[session]!, {
+        ...optionsOf(session),
+        timeoutSeconds: session === 'hangs' ? 1 : 600,
+        context: () => (isLater && session === 'denied' ? { isBanned: true } : {}),
+      });
+    await Promise.all(Object.keys(runs).map(async (session) => approve(await idOf(toolOf(session)()))));
+    isLater = true;
+    const statuses: Input = {};
+    await until('the outcomes', async () => {
+      await runPass(toolOf, { onOutcome: ({ session, status }) => (statuses[session] = status) });
+      return Object.keys(statuses).length === 3;
+    });
+
+    expect(statuses).toEqual({ denied: 'denied', throws: 'unknown', hangs: 'unknown' });
+  });
+
+  it("reads a stream to its end, and runs an adapter's call with the session's runtime", async () => {
+    const options = { ...access, later: true, session: ({ chat }: { chat: string }) => chat };
+    const call = { tool: 'refund', input: { amount: 250 }, runtime: { chat: 'chat' } };
+    await approve(await idOf(runCall(call, aSpy(), options)));
+    const tools = govern(async function* refund() {
+      yield* ['paying', 'paid'];
+    }, options);
+
+    expect(await runPass(tools, { signal: AbortSignal.abort() })).toEqual({ delivered: [], errors: [] });
+    expect((await runPass(tools, { runtime: (chat) => ({ chat }) })).delivered).toMatchObject([{ result: 'paid' }]);
+  });
+
+  it('throws, and runs nothing, after the key is revoked', async () => {
+    const spy = aSpy();
+    const refund = govern(spy, optionsOf());
+    await approve(await idOf(refund({ amount: 250 })));
+    const changer = { by: 'ana', time: new Date().toISOString() };
+    await world.mandate.store.tokens.revokeWithSessions(access.agentKey.split('_')[1] ?? '', changer);
+
+    expect((await errorOf(runPass(refund))).message).toContain('revoked');
+    expect(spy).not.toHaveBeenCalled();
+  });
+
+  it.each([{ tools: undefined }, { onOutcome: undefined }, { runtime: {} }, { leaseSeconds: 0 }])(
+    'refuses the options %o',
+    async (options) => {
+      await expect(runPass({}, options as object)).rejects.toThrow(Object.keys(options)[0]);
+    },
+  );
+});
+
+describe('the arguments of a later call', () => {
+  const cents = z.number().transform((euros) => euros * 100);
+
+  it('are parsed again only if that restores them', async () => {
+    const { tool, call, execute } = aSchemaTool(z.object({ link: z.string().transform((text) => new URL(text)) }));
+    await approve(await idOf(call({ link: 'https://shop.example/a' })));
+    await runPass(tool);
+
+    expect(execute.mock.calls[0]?.[0]).toStrictEqual({ link: new URL('https://shop.example/a') });
+  });
+
+  it('are refused at once if they could never be restored', async () => {
+    const { call } = aSchemaTool(z.object({ amount: cents, link: z.string().transform((text) => new URL(text)) }));
+
+    expect(await errorOf(call({ amount: 5, link: 'https://shop.example/a' }) as Promise<unknown>)).toMatchObject({
+      status: 'invalid',
+      message: expect.stringContaining('cannot use later'),
+    });
+  });
+
+  it('do not reach a tool whose schema has changed their meaning, but one with a new optional argument', async () => {
+    const { call, execute } = aSchemaTool(z.object({ amount: cents, order: z.string() }));
+    await approve(await idOf(call({ amount: 5, order: 'A-1' })));
+    const changed = [
+      z.object({ amount: z.number(), order: z.string() }),
+      z.object({ amount: cents, order: z.number() }),
+      z.object({ amount: cents }),
+      z.object({ amount: cents, order: z.string(), account: z.string() }),
+      z.object({ amount: cents, order: z.string(), isFinal: z.boolean().default(true) }),
+    ];
+    for (const schema of changed) {
+      const { errors } = await runPass(aSchemaTool(schema, execute).tool);
+      expect(errors.map(({ error }) => String(error))).toEqual([
+        expect.stringContaining('schema of the tool has changed'),
+      ]);
+    }
+    expect(execute).not.toHaveBeenCalled();
+
+    await runPass(
+      aSchemaTool(z.object({ order: z.string(), amount: cents, tag: z.string().optional() }), execute).tool,
+    );
+    expect(execute.mock.calls.map(([input]) => input)).toEqual([{ amount: 500, order: 'A-1' }]);
+  });
+
+  it('are checked against a JSON schema too', async () => {
+    const execute = aSpy();
+    const toolOf = (type: string) =>
+      govern({ parameters: { type: 'object', properties: { amount: { type } } }, execute }, optionsOf());
+    const told = String(await toolOf('number').execute({ amount: 250 }));
+    await approve(/request ([\w-]+)/.exec(told)?.[1] ?? '');
+
+    expect(String((await runPass(toolOf('string'))).errors[0]?.error)).toContain('amount: must be string');
+    expect((await runPass(toolOf('number'))).delivered).toMatchObject([{ status: 'done' }]);
+  });
+});
+
+it('refuses later with pause', async () => {
+  expect(() => govern(aSpy(), { ...optionsOf(), pause: true })).toThrow('later and pause');
+  await expect(mustWait({ tool: 'refund', input: {} }, optionsOf())).rejects.toThrow('later and pause');
+});
+
+it('keeps Temporal from retrying an activity whose call runs later', async () => {
+  const refund = govern(aSpy(), optionsOf());
+
+  await expect(createActivityEnvironment().run(async () => refund({ amount: 250 }))).rejects.toMatchObject({
+    status: 'waiting',
+    type: 'Mandate.later',
+    nonRetryable: true,
+  });
+});
+
+describe('remarks', () => {
+  it.each([
+    [{}, 2, 1],
+    [{ remarks: false }, 2, 0],
+    [{ remarks: true }, 1, 0],
+    [{ remarks: ['reason'] }, 1, 0],
+    [{ later: true }, 1, 0],
+    [{ later: true, repeatable: true }, 2, 0],
+  ])('with %j, a plain function runs %d of two rewordings, and warns %d times', async (options, runs, warned) => {
+    const spy = aSpy();
+    const ping = govern(spy, { ...access, session: 'chat', name: 'ping', waitSeconds: 0, ...options });
+    for (const reason of ['wet box', 'damaged items']) await ping({ reason }).catch(() => undefined);
+
+    expect([spy.mock.calls.length, warnings.length]).toEqual([runs, warned]);
+  });
+});
+
+describe('a server of version 0.3.0', () => {
+  /** Refuses what that version does not know, in its words, and passes the rest on. */
+  async function startOlderServer(): Promise<string> {
+    return startServer((request, response) => {
+      void (async () => {
+        const path = (request.url ?? '').replace('/api', '');
+        const body = JSON.parse(Buffer.concat(await request.toArray()).toString()) as Input;
+        const faults = ['remarks', 'later', 'hints']
+          .filter((name) => name in body)
+          .map((name) => ({ path: name, message: 'unknown field; remove the field or correct its name' }));
+        const refuse = (code: number) =>
+          response.writeHead(code).end(JSON.stringify({ error: { message: 'no', faults } }));
+        if (path === '/calls/due') return refuse(404);
+        if (faults.length > 0) return refuse(400);
+        const answer = await world.post(path, body, { key: access.agentKey });
+        const { waitsFor: _, ...older } = (await answer.json()) as Input;
+        return response.writeHead(answer.status).end(JSON.stringify(older));
+      })();
+    });
+  }
+
+  it("runs a model's calls without remarks, warns once, and still says where to decide", async () => {
+    const options = { ...access, url: await startOlderServer(), session: 'chat' };
+
+    expect(await runCall({ tool: 'ping', input: {} }, aSpy(), options)).toMatchObject({ result: 'refunded' });
+    const running = runCall({ tool: 'refund', input: {} }, aSpy(), options);
+    await approve(await until('the address', () => /mandate approve (\S+)/.exec(warnings.join('\n'))?.[1]));
+    expect(await running).toMatchObject({ result: 'refunded' });
+    expect(warnings).toEqual([expect.stringContaining('too old'), expect.stringContaining('waits for a person')]);
+  });
+
+  it('is too old for the options later and remarks, and for runApproved', async () => {
+    const [url, spy] = [await startOlderServer(), aSpy()];
+    const call = (options: object) => govern(spy, { ...access, url, session: 'chat', name: 'ping', ...options })({});
+
+    expect((await errorOf(call({ later: true }))).message).toContain('too old for the option later');
+    expect((await errorOf(call({ remarks: true }))).message).toContain('too old for the option remarks');
+    expect((await errorOf(runPass({}, { url }))).message).toContain('too old for runApproved');
+    expect(spy).not.toHaveBeenCalled();
+    expect(await call({ remarks: false })).toBe('refunded');
+  });
+});
