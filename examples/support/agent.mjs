@@ -1,32 +1,14 @@
 // A support chat. Its stand-in for a model cancels each order that the customer names.
-import { govern } from 'mandate/tools';
-import { cancel, findOrder, Refusal } from './shop.mjs';
+import { toolsOf, userOf } from './tools.mjs';
 
-const user = { id: 'mia' };
-const options = {
-  session: `chat-${Date.now()}`,
-  watch: process.argv.includes('--watch-only'),
-  context: async (input) => ({ user, order: await findOrder(input.order) }),
-  nothingHappened: (error) => error instanceof Refusal,
-};
-const now = govern(cancel, { ...options, waitSeconds: 0 });
-const later = govern(cancel, { ...options, waitSeconds: Infinity });
+const chatId = `chat-${Date.now()}`;
+const { cancel } = toolsOf(chatId);
 
-const say = (text) => console.log(`agent: ${text}`);
-const apologize = (error) => say(`Sorry. ${error.message}`);
-
-async function answer(input) {
-  try {
-    say(await now(input));
-  } catch (error) {
-    if (error.status !== 'waiting') return apologize(error);
-    say('A colleague will check this.');
-    // The same call joins the request, and the chat goes on meanwhile.
-    later(input).then(say, apologize);
-  }
+function reply(error) {
+  return error.status === 'waiting' ? 'A colleague will check this.' : `Sorry. ${error.message}`;
 }
 
 for (const order of ['A-1', 'B-1', 'A-2', 'A-3', 'A-4']) {
-  console.log(`${user.id}: Please cancel ${order}.`);
-  await answer({ order });
+  console.log(`${userOf(chatId).id}: Please cancel ${order}.`);
+  console.log(`agent: ${await cancel({ order }).catch(reply)}`);
 }

@@ -10,6 +10,7 @@ const FILES: Readonly<Record<string, string>> = {
   'mandate.rules.yaml': 'examples/playground/mandate.rules.yaml',
   'scripted-agent.mjs': 'examples/demo/scripted-agent.mjs',
   'refund-agent.mjs': 'examples/tools/agent.mjs',
+  'refund-chat.mjs': 'examples/tools/chat.mjs',
   'mandate-tools.mjs': 'dist/tools.js',
   'bank-agent.mjs': 'examples/mcp/agent.mjs',
   'bank.mjs': 'examples/mcp/bank.mjs',

@@ -18,32 +18,31 @@ beforeAll(async () => {
 });
 afterAll(() => world.stop());
 
-const start = (...args: string[]) =>
-  execa(process.execPath, [`${EXAMPLE}agent.mjs`, ...args], {
+const start = (program: string, ...args: string[]) =>
+  execa(process.execPath, [`${EXAMPLE}${program}`, ...args], {
     env: { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key },
   });
 const listCancelled = (output: string): string[] | null => output.match(/(?<=the shop cancels )\S+/g);
 
 it('cancels what the shop accepts while it is watched', async () => {
-  const { stdout } = await start('--watch-only');
+  const { stdout } = await start('agent.mjs', '--watch-only');
 
   expect(listCancelled(stdout)).toEqual(['A-1', 'B-1', 'A-2', 'A-3']);
   expect(stdout).toContain('Sorry. Order A-4 is being packed.');
 });
 
-it("enforces the guide's rules, goes on chatting, and acts after the approval", async () => {
+it("enforces the guide's rules, ends the chat, and acts in a new process after the approval", async () => {
   const [line = ''] = /^- \{ tool: cancel.*$/m.exec(GUIDE) ?? [];
   world.writeRules(RULES.replace('allow:', `  ${line}\nallow:`));
-  const running = start();
-  let printed = '';
-  running.stdout.on('data', (part: Buffer) => (printed += part.toString()));
-  const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
-  await until('the last answer', () => printed.includes('being packed'));
-  expect(printed).toContain('A colleague will check this.');
-  expect(listCancelled(printed)).toEqual(['A-1']);
-  await castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
-  const { stdout } = await running;
+  const chat = await start('agent.mjs');
+  expect(chat.stdout).toMatch(/not the customer's order.*has shipped.*A colleague will check this.*being packed/s);
+  expect(listCancelled(chat.stdout)).toEqual(['A-1']);
 
-  expect(listCancelled(stdout)).toEqual(['A-1', 'A-3']);
-  expect(stdout).toMatch(/not the customer's order.*has shipped.*agent: Order A-3 is cancelled\.$/s);
+  const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
+  await castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
+  await until('the approval', async () => (await world.client.draft(requestId)).status === 'approved');
+  const { stdout } = await start('run-approved.mjs');
+
+  expect(listCancelled(stdout)).toEqual(['A-3']);
+  expect(GUIDE).toContain(/^to chat-\d+: (.+)$/m.exec(stdout)?.[1]);
 });
