@@ -9,19 +9,13 @@ import type { CallDeps } from '../../src/calls/deps.ts';
 import { createFrameworkEntrance } from '../../src/calls/entrances/framework.ts';
 import { createHookEntrance } from '../../src/calls/entrances/hook.ts';
 import { createServerToolEntrance } from '../../src/calls/entrances/mcp.ts';
-import { readSituation } from '../../src/calls/situation.ts';
-import { createCalls, remember, takeStep } from '../../src/calls/gate.ts';
-import { nextCallStep, type CallStep } from '../../src/calls/next.ts';
-import { START, type Progress } from '../../src/calls/progress.ts';
-import { reportOutcome } from '../../src/calls/report.ts';
+import { createCalls } from '../../src/calls/gate.ts';
 import { raiseRuling, type Ruling } from '../../src/calls/ruling.ts';
-import { Wait } from '../../src/calls/wait.ts';
 import { withdrawOwnRequest } from '../../src/calls/withdraw.ts';
-import { startWorkflow } from '../../src/calls/workflow.ts';
 import { answerTeamCall } from '../../src/cli/agent/team-hook.ts';
 import { createMandate } from '../../src/client.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
-import { ToolCall, type CallAnswer, type ToolCallInput } from '../../src/contract/call/call.ts';
+import { ToolCall, type ToolCallInput } from '../../src/contract/call/call.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
@@ -29,14 +23,14 @@ import { decideCall } from '../../src/judge/hook/decide.ts';
 import { satisfies } from '../../src/judge/terms.ts';
 import type { LoadedRules } from '../../src/judge/rule-set.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
-import type { RequestState } from '../../src/policy/approval/request-state.ts';
-import { getArguments, type CallRequest } from '../../src/policy/call/call-request.ts';
+import { getArguments } from '../../src/policy/call/call-request.ts';
 import { adoptDecision } from '../../src/server/agent-calls/team-call.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
+import { Caller } from './caller.ts';
 
 const ENTRANCES = ['framework', 'mcp', 'mcp with applied rules', 'hook', 'team hook'] as const;
 type EntranceName = (typeof ENTRANCES)[number];
@@ -145,69 +139,6 @@ function createEntrance(name: EntranceName, agent: string, given: ToolCall, load
 /** Returns how much a ruling lets run: nothing, with people, within a budget, or everything. */
 function rate({ verdict, budget }: Ruling): number {
   return verdict === 'allow' ? (budget === undefined ? 3 : 2) : verdict === 'ask' ? 1 : 0;
-}
-
-/** A caller that takes one step at a time, so that others can act between its facts and its step. */
-class Caller {
-  answer: CallAnswer['status'] | undefined;
-  id = '';
-  /** The approvers' edits in the last answer. */
-  edits: JsonObject | undefined;
-  /** The last request for which the caller has waited. */
-  asked: CallRequest | undefined;
-  readonly call: Call;
-  private readonly deps: CallDeps;
-  private progress: Progress = START;
-  private step: CallStep | undefined;
-
-  constructor(call: Call, its: CallDeps) {
-    this.call = call;
-    this.deps = its;
-  }
-
-  async advance(nowMs = Date.now()): Promise<void> {
-    const { call, step, deps: its } = this;
-    this.answer = undefined;
-    this.step =
-      step === undefined ? nextCallStep(call, await readSituation(call, this.progress, its), nowMs) : undefined;
-    if (step === undefined) return;
-    if (step.do === 'wait' && step.action.state.draft.status === 'pending') this.asked = step.action.state;
-    const result =
-      step.do === 'wait' ? { status: 'waiting' as const } : await takeStep(step, call, new Wait(call, its), its);
-    if (result === 'changed' || !('status' in result)) this.progress = remember(this.progress, step, result);
-    else
-      Object.assign(this, {
-        answer: result.status,
-        id: 'id' in result ? result.id : '',
-        edits: 'edits' in result ? result.edits : undefined,
-        progress: START,
-      });
-  }
-
-  async finish(): Promise<CallAnswer['status']> {
-    while (this.answer === undefined) await this.advance();
-    return this.answer;
-  }
-
-  /** Lets a worker open the caller's request, and approves it. Returns whether the vote has counted. */
-  async approve(by: string, edits?: JsonObject): Promise<boolean> {
-    if (this.asked === undefined) return false;
-    const { requestId } = this.asked;
-    const isPending = async (): Promise<boolean> => (await read())?.draft?.status === 'pending';
-    const read = async (): Promise<RequestState | undefined> => (await deps.store.requests.get(requestId))?.state;
-    if (!(await isPending())) return false;
-    await startWorkflow(deps.client, this.asked);
-    await until('the question', async () => (await read())?.question);
-    const decision = { by, verdict: 'approve', ...(edits && { edits }) } as const;
-    const { outcome } = await createMandate(deps.client).decide(requestId, decision);
-    if (outcome === 'accepted') await until('the approval', async () => !(await isPending()));
-    return outcome === 'accepted';
-  }
-
-  async report(outcome: 'happened' | 'failed' | 'unknown'): Promise<void> {
-    const { agent, given } = this.call;
-    await reportOutcome({ agent, id: this.id, connection: {} }, { attempt: given.attempt, outcome }, this.deps);
-  }
 }
 
 it.each(ENTRANCES)(

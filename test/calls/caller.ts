@@ -1,0 +1,84 @@
+import type { Call } from '../../src/calls/call.ts';
+import type { CallDeps } from '../../src/calls/deps.ts';
+import { remember, takeStep } from '../../src/calls/gate.ts';
+import { recordForPollers } from '../../src/calls/later.ts';
+import { nextCallStep, type CallStep } from '../../src/calls/next.ts';
+import { START, type Progress } from '../../src/calls/progress.ts';
+import { reportOutcome } from '../../src/calls/report.ts';
+import { readSituation } from '../../src/calls/situation.ts';
+import { Wait } from '../../src/calls/wait.ts';
+import { startWorkflow } from '../../src/calls/workflow.ts';
+import { createMandate } from '../../src/client.ts';
+import type { CallAnswer } from '../../src/contract/call/call.ts';
+import type { JsonObject } from '../../src/contract/json.ts';
+import type { RequestState } from '../../src/policy/approval/request-state.ts';
+import type { CallRequest } from '../../src/policy/call/call-request.ts';
+import { until } from '../support/until.ts';
+
+/** A caller that takes one step at a time, so that others can act between its facts and its step. */
+export class Caller {
+  answer: CallAnswer['status'] | undefined;
+  id = '';
+  /** The approvers' edits in the last answer. */
+  edits: JsonObject | undefined;
+  /** The last request for which the caller has waited. */
+  asked: CallRequest | undefined;
+  readonly call: Call;
+  private readonly deps: CallDeps;
+  private progress: Progress = START;
+  private step: CallStep | undefined;
+
+  constructor(call: Call, its: CallDeps) {
+    this.call = call;
+    this.deps = its;
+  }
+
+  async advance(nowMs = Date.now()): Promise<void> {
+    const { call, step, deps: its } = this;
+    this.answer = undefined;
+    this.step =
+      step === undefined ? nextCallStep(call, await readSituation(call, this.progress, its), nowMs) : undefined;
+    if (step === undefined) return;
+    if (step.do === 'wait' && step.action.state.draft.status === 'pending') this.asked = step.action.state;
+    const result =
+      step.do === 'wait' ? toWaiting(step.action.state) : await takeStep(step, call, new Wait(call, its), its);
+    if (result === 'changed' || !('status' in result)) {
+      this.progress = remember(this.progress, step, result);
+      return;
+    }
+    if (call.given.later === true) await recordForPollers(call, call.given, { step, answer: result }, its);
+    this.answer = result.status;
+    this.id = step.do === 'wait' ? '' : (result.id ?? '');
+    this.edits = 'edits' in result ? result.edits : undefined;
+    this.progress = START;
+  }
+
+  async finish(): Promise<CallAnswer['status']> {
+    while (this.answer === undefined) await this.advance();
+    return this.answer;
+  }
+
+  /** Lets a worker open the caller's request, and approves it. Returns whether the vote has counted. */
+  async approve(by: string, edits?: JsonObject): Promise<boolean> {
+    if (this.asked === undefined) return false;
+    const { requestId } = this.asked;
+    const isPending = async (): Promise<boolean> => (await read())?.draft?.status === 'pending';
+    const read = async (): Promise<RequestState | undefined> => (await this.deps.store.requests.get(requestId))?.state;
+    if (!(await isPending())) return false;
+    await startWorkflow(this.deps.client, this.asked);
+    await until('the question', async () => (await read())?.question);
+    const decision = { by, verdict: 'approve', ...(edits && { edits }) } as const;
+    const { outcome } = await createMandate(this.deps.client).decide(requestId, decision);
+    if (outcome === 'accepted') await until('the approval', async () => !(await isPending()));
+    return outcome === 'accepted';
+  }
+
+  async report(outcome: 'happened' | 'failed' | 'unknown'): Promise<void> {
+    const { agent, given } = this.call;
+    await reportOutcome({ agent, id: this.id, connection: {} }, { attempt: given.attempt, outcome }, this.deps);
+  }
+}
+
+function toWaiting({ requestId: id, draft }: CallRequest): CallAnswer {
+  return { status: 'waiting', id, message: '', waitsFor: draft.status === 'executing' ? 'call' : 'person' };
+}
