@@ -50,7 +50,6 @@ class Chat {
   readonly promised = new Set<unknown>();
   private readonly due = createDueCalls(deps.store);
   private readonly rules: string;
-  private readonly requests = new Set<string>();
   private readonly holders = new Map<string, Caller>();
   /** For each approval: the flight that the request showed, and the actions that had started. */
   private readonly approvals = new Map<string, { flight: unknown; started: string[] }>();
@@ -118,7 +117,9 @@ class Chat {
 
   /** Decides one of the open requests. Returns false if none is open. */
   async decide(index: number, verdict: 'approve' | 'reject'): Promise<boolean> {
-    const open = (await Promise.all([...this.requests].map(read))).filter(({ draft }) => draft.status === 'pending');
+    const identities = REASONS.map((reason) => this.send({ input: { reason } }).call.identity);
+    const actions = await Promise.all(identities.map((identity) => deps.store.toolCalls.listEqual(identity, '')));
+    const open = actions.flat().flatMap(({ state }) => (state.draft.status === 'pending' ? [state] : []));
     const request = open[index % open.length];
     if (request === undefined) return false;
     const id = request.requestId;
@@ -134,7 +135,6 @@ class Chat {
 
   private async advance(caller: Caller): Promise<void> {
     await caller.advance();
-    if (caller.asked !== undefined) this.requests.add(caller.asked.requestId);
     if (caller.answer !== 'run') return;
     expect(this.holders.get(caller.id)).toBeUndefined();
     const started = await this.listStarted();
