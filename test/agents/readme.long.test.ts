@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { createMandate, loadPipeline } from '../../src/client.ts';
-import { govern } from '../../packages/tools/index.ts';
+import { govern, runApproved } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
@@ -44,24 +44,30 @@ it("governs the README's agent as its table says", async () => {
     execute: ({ amount }: { amount: number }) => `Refund ${paid.push(amount)} is paid.`,
   });
 
-  async function chat(order: string, amount: number): Promise<string> {
-    const server = await startModel(() => ({ id: randomUUID(), tool: 'refund', input: { order, amount } }));
+  const news: string[] = [];
+  const chats = { get: () => ({ customer: 'mia' }), append: (_: string, message: string) => news.push(message) };
+
+  async function chat(order: string, amount: number, reason = 'wet box'): Promise<string> {
+    const server = await startModel(() => ({ id: randomUUID(), tool: 'refund', input: { order, amount, reason } }));
     onTestFinished(() => server.close());
     const provider = load('ai6-openai-compatible').createOpenAICompatible({ name: 'a', baseURL: `${server.url}/v1` });
     const shop = { findOrder: (id: string) => ({ customer: id === 'A-1' ? 'mia' : 'ben' }) };
-    const names = { govern, generateText, refund, shop, customer: 'mia', chatId: 'chat', prompt: 'Refund.' };
-    const code = AGENT.replace('await generateText', 'return generateText');
+    const names = { govern, runApproved, generateText, refund, shop, chats, chatId: 'chat', prompt: 'Refund.' };
+    const code = `${AGENT.replace('await generateText', 'const turn = await generateText')}return turn;`;
     const { response } = await runBlock(code, { ...names, model: provider('scripted') });
     return JSON.stringify(response.messages.at(-1));
   }
 
   expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
   expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
-  const large = chat('A-1', 900);
+  expect(await chat('A-1', 900)).toContain('It runs by itself if it is approved');
   const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
   await castVote(world.client, requestId, { by: 'lea', verdict: 'approve', edits: { amount: 600 } });
-  expect(await large).toContain('Refund 2 is paid.');
+  await until('the approval', async () => (await world.client.draft(requestId)).status === 'approved');
   expect(await chat('B-1', 40)).toContain("it is another customer's order");
+  expect(news).toEqual([expect.stringContaining('Refund 2 is paid.')]);
+  expect(await chat('A-1', 40, 'damaged items')).toContain('waits for approval');
+  expect(await world.client.inbox()).toMatchObject([{ waitingFor: ['lea'] }]);
   expect(paid).toEqual([40, 600]);
 });
 
