@@ -1,10 +1,11 @@
 import type { FactChange } from '../contract/approval/request.ts';
-import { digestGist, findComparedRemarks, splitRemarks } from '../policy/call/remarks.ts';
+import { digestGist, findComparedRemarks, hasOnlyRemarks } from '../policy/call/remarks.ts';
 import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
 import { isReplaceable } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
 import { canBeRepeated, hasStarted, isOvertaken, noteRepeat, warnOfRepeat } from '../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import type { Situation } from './next.ts';
@@ -30,7 +31,13 @@ export async function addConcerns(
   if (doneAt !== undefined) first = `An equal call was already executed at ${doneAt}. An approval executes it again.`;
   const concerns = [first, repeat?.repeatConcern, changed && warnOfChanges(changed.changedFacts), changed?.warning];
   const concern = concerns.filter((each) => each !== undefined).join(' ') || undefined;
-  return { ...judged, ...repeat, ...changed, ...(doneAt && { doneAt }), ...(concern && { concern }) };
+  const ruling = { ...judged, ...repeat, ...changed, ...omitUndefined({ doneAt, concern }) };
+  if (ruling.verdict !== 'allow') return ruling;
+  if (repeat?.repeatConcern !== undefined)
+    return { ...ruling, because: 'the rules allow this call, but it may be a repeat' };
+  return changed === undefined
+    ? ruling
+    : { ...ruling, because: 'the rules allow this call, but its facts have changed' };
 }
 
 /** Returns when an equal call was last executed. Each action passes this on to the next one. */
@@ -81,10 +88,9 @@ async function findChangedFacts(
 ): Promise<{ readonly changedFacts: FactChange[]; readonly warning: string | undefined } | undefined> {
   const earlier = findJudgedBefore(call, situation);
   if (earlier?.draft.call.contextDigest === undefined) return undefined;
-  const { input, remarks, context = {} } = call.given;
+  const { context = {} } = call.given;
   const shown = [...new Set([...(earlier.draft.call.shownFacts ?? []), ...(ruling.shownFacts ?? [])])];
-  const hasArguments = Object.keys(splitRemarks(input, remarks).others).length > 0;
-  if (shown.length === 0 && hasArguments) return undefined;
+  if (shown.length === 0 && !hasOnlyRemarks(call.given)) return undefined;
 
   const id = getApprovalId(earlier);
   const seen = await callLog.listSeenFacts(id);

@@ -53,14 +53,15 @@ export async function recordForPollers(
   { step, answer }: { readonly step: CallStep; readonly answer: CallAnswer },
   { store }: CallDeps,
 ): Promise<void> {
-  const { agent, callId, attemptDigest } = call;
+  const { agent, callId, attemptDigest, connection } = call;
   const { session, tool, input, hints, later, dueId } = sent;
   if (dueId !== undefined) return endDueCall({ agent, dueId }, step, answer, store);
   if (answer.status === 'waiting') {
     if (later !== true || answer.waitsFor === 'call') return;
     return store.laterCalls.add({ agent, session, tool, actionId: answer.id, content: { callId, input, hints } });
   }
-  const ended = attemptDigest === undefined ? undefined : findToldAction(step);
+  const reachesModel = attemptDigest !== undefined && connection.signal?.aborted !== true;
+  const ended = reachesModel ? findToldAction(step) : undefined;
   if (ended !== undefined) await store.laterCalls.markRead(ended.state.requestId, session, answer.status === 'unknown');
 }
 

@@ -1,6 +1,7 @@
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { identifySeries } from '../judge/series.ts';
 import type { CallRecord, LoggedCall } from '../policy/call/logged-call.ts';
+import { hasOnlyRemarks } from '../policy/call/remarks.ts';
 import type { Call } from './call.ts';
 import type { Ruling } from './ruling.ts';
 
@@ -23,9 +24,13 @@ export function listCreationRecords(requestId: string, call: Call, ruling: Rulin
 }
 
 /** Returns the record of a call's facts, if it has any. */
-export function listFactRecords(requestId: string, { given: { context } }: Call, ruling: Ruling): CallRecord[] {
+export function listFactRecords(requestId: string, { given }: Call, ruling: Ruling): CallRecord[] {
+  const { context } = given;
   if (context === undefined) return [];
-  const { facts = [], changedFacts: changes } = ruling;
+  const { changedFacts: changes, shownFacts } = ruling;
+  // An empty path stands for each fact. If each counts for the approval, the request shows them all.
+  const all = shownFacts === undefined && hasOnlyRemarks(given) ? [[]] : [];
+  const facts = [...(ruling.facts ?? []), ...all];
   const read = facts.flatMap((path) => (path.length === 0 ? Object.keys(context) : [path.join('.')]));
   return [{ facts: { requestId, time: new Date().toISOString(), context, read: [...new Set(read)], changes } }];
 }

@@ -90,6 +90,13 @@ export async function fillCalls(world: Mandate, folder: string): Promise<Readonl
   const { id: approved = '' } = await call('close_account', { user: 'u-7730' });
   await castVote(createMandate(world.client), approved, { by: 'ana', verdict: 'approve' });
 
+  const inChat = { session: 'chat-2304', remarks: true, attempt: randomUUID() } as const;
+  const wet = await call('refund', { order: '10540', amount: 40, reason: 'Wet box' }, inChat);
+  await calls.report('support', wet.id ?? '', { attempt: inChat.attempt, outcome: 'happened' });
+  const reworded = await call('refund', { order: '10540', amount: 40, reason: 'Damaged items' }, inChat);
+  await call('cancel_flight', {}, { ...inChat, context: { flight: 'LH 441', seat: '12A' } });
+  const changed = await call('cancel_flight', {}, { ...inChat, context: { flight: 'LH 902', seat: '12A' } });
+
   const errors = ['Request timed out after 30 s', ...Array.from({ length: 4 }, () => 'not enough balance')];
   for (const [index, error] of errors.entries()) {
     const [input, attempt] = [{ user: `u-61${index}0`, amount: 10 + 5 * index }, randomUUID()];
@@ -103,6 +110,8 @@ export async function fillCalls(world: Mandate, folder: string): Promise<Readonl
     plain: `/requests/${plain.id}`,
     cents: `/requests/${cents.id}`,
     approved: `/requests/${approved}`,
+    reworded: `/requests/${reworded.id}`,
+    'changed-facts': `/requests/${changed.id}`,
     'agent-rules': '/rules/agent?id=support',
     search: '/ledger?q=refund',
   };

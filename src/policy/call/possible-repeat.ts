@@ -1,8 +1,8 @@
 import { truncate } from '../../contract/text.ts';
-import { toEscapedJson } from '../plain-text.ts';
+import { escapeControls, toEscapedJson } from '../plain-text.ts';
 import { isErased } from '../retention.ts';
 import { redactSecretsIn } from '../secrets.ts';
-import { getArguments, getTool, type CallRequest } from './call-request.ts';
+import { getArguments, type CallRequest } from './call-request.ts';
 import { getCallStatus, keepsApproval } from './call-status.ts';
 
 // A possible repeat differs only in remarks from another call of its session. It may be a retry, or a second broken mug,
@@ -33,9 +33,11 @@ export function isOvertaken({ question }: CallRequest, others: readonly CallRequ
 
 /** Tells approvers of the calls that a call may repeat. */
 export function warnOfRepeat(others: readonly CallRequest[]): string {
-  const named = selectNamed(others).map((other) => `${quoteCall(other)} ${describeState(other)}.`);
+  const named = selectNamed(others).map(
+    (other) => `${quoteCall(other)} ${describeState(other)} (action ${other.requestId}).`,
+  );
   const more = others.length > MAX_NAMED ? ` ${others.length - MAX_NAMED} more such calls are in this session.` : '';
-  return `This may be a reworded repeat, and an approval executes it in addition. ${named.join(' ')}${more}`;
+  return `This may be a reworded repeat. ${named.join(' ')}${more} An approval executes this call too.`;
 }
 
 /** Tells the model what became of the call that it may have repeated. */
@@ -52,15 +54,23 @@ function selectNamed(others: readonly CallRequest[]): CallRequest[] {
   return [...started, ...unstarted].slice(0, MAX_NAMED);
 }
 
-function quoteCall({ requestId, draft }: CallRequest): string {
-  if (isErased(draft.call)) return `Action ${requestId}`;
-  const input = toEscapedJson(redactSecretsIn(getArguments(draft)));
-  return `Action ${requestId}, ${getTool(draft)} ${truncate(input, MAX_ARGUMENTS_LENGTH)},`;
+function quoteCall({ draft }: CallRequest): string {
+  if (isErased(draft.call)) return 'An earlier call';
+  const input = Object.entries(redactSecretsIn(getArguments(draft)));
+  const quoted = input.map(([name, value]) => `${escapeControls(name)}: ${toEscapedJson(value)}`);
+  return input.length === 0
+    ? 'A call without arguments'
+    : `A call with ${truncate(quoted.join(', '), MAX_ARGUMENTS_LENGTH)}`;
+}
+
+function formatMinute(ms: number): string {
+  const time = new Date(ms).toISOString();
+  return `${time.slice(0, 10)} at ${time.slice(11, 16)} UTC`;
 }
 
 function describeState(other: CallRequest): string {
   const status = getCallStatus(other);
-  if (status === 'done') return `was executed at ${new Date(other.draft.begunAtMs ?? other.createdAtMs).toISOString()}`;
+  if (status === 'done') return `was executed on ${formatMinute(other.draft.begunAtMs ?? other.createdAtMs)}`;
   if (status === 'running') return 'is running';
   if (status === 'unknown') return 'may have taken effect';
   if (status === 'rejected') return 'was rejected';

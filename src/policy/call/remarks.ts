@@ -40,6 +40,11 @@ export function splitRemarks(input: JsonObject, names: Remarks = true, prefix = 
   return { remarks: Object.fromEntries(remarks), others: Object.fromEntries(others) };
 }
 
+/** Returns whether only its facts can say what a call does, as with `cancel_flight(reason)`. */
+export function hasOnlyRemarks({ input, remarks }: ToolCall): boolean {
+  return Object.keys(splitRemarks(input, remarks).others).length === 0;
+}
+
 function createUsualTest(input: JsonObject): (name: string, value: Json) => boolean {
   const words = Object.keys(input).flatMap(splitWords);
   const hasAmount = words.some((word) => AMOUNTS.includes(word));
