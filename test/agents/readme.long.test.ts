@@ -67,7 +67,9 @@ it("governs the README's agent as its table says", async () => {
   expect(await chat('B-1', 40)).toContain("it is another customer's order");
   expect(news).toEqual([expect.stringContaining('Refund 2 is paid.')]);
   expect(await chat('A-1', 40, 'damaged items')).toContain('waits for approval');
-  expect(await world.client.inbox()).toMatchObject([{ waitingFor: ['lea'] }]);
+  expect(await world.client.inbox()).toMatchObject([
+    { approvers: ['lea'], warning: expect.stringContaining('wet box') },
+  ]);
   expect(paid).toEqual([40, 600]);
 });
 

@@ -346,7 +346,7 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
 
       expect(second.id).not.toBe(first.id);
       expect((await world.client.draft(first.id)).status).toBe('cancelled');
-      expect(await readFacts(first.id)).toMatchObject({ context: { flight: 'A' }, read: ['flight'] });
+      expect(await readFacts(first.id)).toMatchObject({ context: { flight: 'A' }, read: ['isBanned', 'flight'] });
     });
 
     it('asks about an allowed call with later whose facts have changed during a pause', async () => {
