@@ -7,6 +7,7 @@ import { build, transform } from 'esbuild';
 const ENTRY_POINTS = {
   index: 'packages/tools/index.ts',
   temporal: 'packages/tools/temporal/index.ts',
+  testing: 'packages/tools/testing/index.ts',
 };
 // The plugin adds this file to the application's bundle of workflows.
 const WORKFLOW_FILE = { 'temporal-workflow': 'packages/tools/temporal/workflow.ts' };

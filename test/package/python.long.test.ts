@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
-import { installPythonPackages, PYTHON_FRAMEWORKS } from '../support/python.ts';
+import { installPythonPackages, PYTEST, PYTHON_FRAMEWORKS } from '../support/python.ts';
 import { followPythonTutorial } from './python-tutorial.ts';
 
 const ROOT = path.resolve(fileURLToPath(new URL('../../', import.meta.url)));
@@ -34,6 +34,15 @@ it('builds the same package from its former folder', async () => {
     (await execa('python3', ['-m', 'zipfile', '--list', file])).stdout.match(/^mandate_tools\S+/gm)?.sort();
 
   expect(await listFiles(path.join(former, path.basename(wheel)))).toEqual(await listFiles(wheel));
+});
+
+it('gives pytest the fixture mandate, whose tests pass', async () => {
+  const file = path.join(ROOT, 'test', 'tools', 'testing', 'test_fake_mandate.py');
+  const args = ['-B', '-m', 'pytest', '-q', '-p', 'no:cacheprovider', file];
+
+  const { stdout } = await execa(await installPythonPackages(PYTEST), args, { env: { PYTHONPATH: wheel } });
+
+  expect(stdout).toMatch(/^\d+ passed in/m);
 });
 
 it('does what the tutorial shows, with the package from the wheel', async () => {

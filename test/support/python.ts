@@ -22,6 +22,8 @@ export const PYTHON_FRAMEWORKS = [
   'temporalio==1.38.0',
 ];
 
+export const PYTEST = ['pytest==9.2.0'];
+
 /** Returns the Python of a virtual environment with these packages, which pip installs once per machine. */
 export async function installPythonPackages(packages: readonly string[]): Promise<string> {
   const cache = join(getCacheFolder(process.env), 'python');

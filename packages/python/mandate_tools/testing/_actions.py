@@ -1,0 +1,178 @@
+"""The actions of the fake, and which of them answers a call."""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+import itertools
+import json
+import uuid
+from collections.abc import Sequence
+from typing import Any
+
+from ._types import RecordedCall, RecordedStatus
+
+Fields = dict[str, Any]
+
+# Orders approvals and claims, also while a test has frozen the time.
+tick = itertools.count(1).__next__
+
+
+@dataclasses.dataclass(frozen=True)
+class ToolCall:
+    """The body of a call, with its defaults."""
+
+    session: str
+    tool: str
+    input: Fields
+    call_id: str | None = None
+    attempt: str | None = None
+    key: str | None = None
+    context: Fields | None = None
+    context_failed: bool = False
+    edits: Fields | None = None
+    repeatable: bool | str = False
+    remarks: bool | list[str] | None = None
+    later: bool = False
+    hints: Fields | None = None
+    due_id: str | None = None
+    store: bool = True
+    timeout_seconds: int = 60
+    wait_seconds: float = 0
+
+    def equals(self, other: ToolCall) -> bool:
+        if self.tool != other.tool or self.key != other.key:
+            return False
+        return self.key is not None or (self.session == other.session and is_same(self.input, other.input))
+
+    def with_input(self, arguments: Fields) -> ToolCall:
+        return dataclasses.replace(self, input=arguments)
+
+
+@dataclasses.dataclass(eq=False)
+class Action:
+    """What equal calls share."""
+
+    call: ToolCall
+    """The call that has created the action."""
+    status: RecordedStatus
+    call_id: str | None
+    context: Fields | None
+    id: str = dataclasses.field(default_factory=lambda: str(uuid.uuid4()))
+    edits: Fields | None = None
+    show: Sequence[str] = ()
+    changed_facts: Sequence[str] = ()
+    """The facts whose change has caused this request."""
+    note: str | None = None
+    """For the model, about the calls that this one may repeat."""
+    warning: str | None = None
+    """For the developer."""
+    approved_at: int | None = None
+    """When the test has approved it, on the clock of `tick`."""
+    claimed_at: int = 0
+    awaited_since: float | None = None
+    holder: str | None = None
+    """The attempt that has claimed it, or that has read of its end."""
+    claimer: ToolCall | None = None
+    ran_at: float = 0
+    is_reversible: bool = False
+    has_result: bool = False
+    result: Any = None
+    error: str | None = None
+    is_settled: bool = False
+    is_replaced: bool = False
+    """Set if no call gets its answer from this action any more."""
+    is_given_back: bool = False
+    """Set if its tool was never started, so that the next equal call can use the approval."""
+    would: str | None = None
+    watched_outcome: str | None = None
+
+    @property
+    def is_unclaimed(self) -> bool:
+        return self.status in ("waiting", "approved")
+
+    @property
+    def may_have_run(self) -> bool:
+        return self.status in ("running", "unknown", "done")
+
+    @property
+    def arguments(self) -> Fields:
+        """The arguments that the tool gets."""
+        return {**self.call.input, **(self.edits or {})}
+
+    def to_record(self) -> RecordedCall:
+        call = self.call
+        details = (call.key, self.context, self.edits, self.result, self.error, self.would)
+        return copy.deepcopy(RecordedCall(self.id, self.status, call.session, call.tool, call.input, *details))
+
+
+def is_same(one: Any, other: Any) -> bool:
+    """Compares JSON. Python's own comparison takes True for 1."""
+    return to_sorted_json(one) == to_sorted_json(other)
+
+
+def to_sorted_json(value: Any) -> str:
+    return to_json_text(value, sort_keys=True)
+
+
+def to_json_text(value: Any, sort_keys: bool = False) -> str:
+    """Writes JSON as the server does, for which 9.0 is 9."""
+    whole = json.loads(json.dumps(value), parse_float=_parse_number)
+    return json.dumps(whole, sort_keys=sort_keys, ensure_ascii=False, separators=(",", ":"))
+
+
+def _parse_number(text: str) -> float:
+    number = float(text)
+    return int(number) if number.is_integer() else number
+
+
+def find_changes(before: Fields, after: Fields) -> Fields | None:
+    """Returns the arguments of `after` that differ from those of `before`, or None if there are none."""
+    return {
+        name: value for name, value in after.items() if name not in before or not is_same(value, before[name])
+    } or None
+
+
+def find_action(
+    actions: list[Action], call: ToolCall, joined: Action | None, own: Action | None = None
+) -> Action | None:
+    """Returns the action that answers a call, or None if it needs a new one.
+
+    `joined` is the one for which it has waited so far, and `own` that of a poller's due call.
+    """
+    equal = list_equal(actions, call)
+    of_id = [each for each in reversed(equal) if each.call_id == call.call_id]
+    unended = [each for each in equal if each.is_unclaimed or each.status in ("running", "unknown")]
+    latest = equal[-1:]
+    candidates = [*of_id, *unended, *([joined] if joined else []), *latest] if call.repeatable else latest
+    chosen = own or next((each for each in candidates if _answers(each, call, joined)), None)
+    if call.key is not None or (chosen and not chosen.is_unclaimed):
+        return chosen
+
+    # An approver has lowered a refund from 90 to 9, and the agent then asks for 9.
+    executions = list_executions(actions, call.with_input(chosen.arguments) if chosen else call)
+    return next((each for each in executions if not call.repeatable or each.status == "unknown"), chosen)
+
+
+def list_equal(actions: list[Action], call: ToolCall) -> list[Action]:
+    return [each for each in actions if each.status not in ("watched", "denied") and each.call.equals(call)]
+
+
+def list_executions(actions: list[Action], call: ToolCall) -> list[Action]:
+    """Returns the actions that have executed the arguments of a call, or may have."""
+    return [each for each in actions if each.may_have_run and each.call.with_input(each.arguments).equals(call)]
+
+
+def _answers(action: Action, call: ToolCall, joined: Action | None) -> bool:
+    is_own = action.call_id == call.call_id
+    if action.is_replaced:
+        return False
+    if action.status == "rejected":
+        # A rejection does not cover other arguments under the same key.
+        return is_same(action.call.input, call.input)
+    if action.status in ("running", "done"):
+        return not call.repeatable or is_own
+    if action.status in ("failed", "expired", "withdrawn"):
+        # A call reads such an end once. If the model then calls again, it starts anew.
+        return action is joined or (is_own and action.holder in (None, call.attempt))
+    return True

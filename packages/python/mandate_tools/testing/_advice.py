@@ -1,0 +1,52 @@
+"""The server's advice for the developer, who should read it in a test and not in production."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ._actions import Fields, ToolCall
+from ._remarks import split_remarks
+from ._state import State
+
+_MAX_NAMED = 5
+
+
+def add_advice(state: State, call: ToolCall, answer: Fields) -> Fields:
+    if call.key is not None or call.due_id is not None:
+        return answer
+    if answer["status"] == "run":
+        paths, _ = split_remarks(call.input)
+        has_chosen = call.repeatable is True or call.remarks is not None or call.later
+        if not paths or has_chosen:
+            return answer
+        warning = (
+            f"{call.tool} runs again if a retry rewords its argument {paths[0]}. If a model writes its calls, set the "
+            "option remarks to true, or set key. Otherwise set remarks to false."
+        )
+        return {**answer, "warning": warning}
+    if answer["status"] != "done" or answer["isReplay"] or not _has_run_since(state, answer["id"], call):
+        return answer
+    warning = (
+        f"{call.tool} was not executed again, although it has run with other arguments since. If it sets a value, such "
+        "as a seat, set the option repeatable."
+    )
+    return {**answer, "note": f"A later call of {call.tool} may have replaced that result.", "warning": warning}
+
+
+def _has_run_since(state: State, action_id: str, call: ToolCall) -> bool:
+    """Returns whether the tool has run again in the session: seat 12A, then 14C, and the model now asks for 12A."""
+    since = next(each.claimed_at for each in state.actions if each.id == action_id)
+    later = (each.call for each in state.actions if each.status == "done" and each.claimed_at > since)
+    return any(other.session == call.session and other.tool == call.tool for other in later)
+
+
+def advise_on_facts(changed: Sequence[str], earlier: Sequence[str]) -> str | None:
+    """Returns advice if a fact has changed twice in a row, as the time does, so that no approval could ever be used."""
+    again = [path for path in changed if path in earlier]
+    if not again:
+        return None
+    more = f" and {len(again) - _MAX_NAMED} more" if len(again) > _MAX_NAMED else ""
+    return (
+        f"The call asks each time that {', '.join(again[:_MAX_NAMED])}{more} changes. If that always changes, name "
+        'only the lasting facts under "show" in the rules, or remove it from "context".'
+    )

@@ -1,0 +1,171 @@
+"""Answers a call without waiting."""
+
+from __future__ import annotations
+
+import math
+import time
+
+from ._actions import Action, Fields, ToolCall, find_changes, is_same, list_equal, list_executions, tick
+from ._advice import advise_on_facts
+from ._answers import NO_CONTEXT, describe_action, describe_conflict, describe_denial, describe_watched_key, name_action
+from ._facts import list_changed_facts
+from ._remarks import list_reworded, note_reworded
+from ._state import State
+from ._types import Verdict
+
+_START_WITHIN_MS = 30_000
+
+
+def pass_gate(state: State, call: ToolCall, found: Action | None, joined: Action | None) -> Fields:
+    """`found` is the call's action, and `joined` the one for which it has waited so far."""
+    refusal = _check_key(state, call, found) if found else None
+    if refusal:
+        return refusal
+    if found and not found.is_unclaimed:
+        return _answer_claimed(call, found)
+    if call.context_failed:
+        return NO_CONTEXT
+    if found and _has_stale_facts(call, found, joined):
+        return describe_action(found, call)
+
+    verdict = state.judge(call, found.arguments if found else call.input)
+    if verdict.verdict == "deny":
+        return _deny(state, call, verdict, found)
+    watched = _find_watched_run(state, call)
+    if watched and watched.watched_outcome == "happened" and not call.repeatable:
+        return describe_watched_key(watched)
+
+    action = found or _create_action(state, call)
+    # A new action may have inherited edits, which are not judged yet.
+    if not found and action.edits:
+        return pass_gate(state, call, action, None)
+    action = _renew_request(state, call, action, verdict)
+    reworded = list_reworded(state.actions, call, action)
+    is_repeat = reworded or (call.repeatable == "ask" and _has_run(state, call))
+    has_changed = bool(list_changed_facts(action, call, verdict))
+    needs_person = verdict.verdict == "ask" or is_repeat or has_changed or watched
+    note = note_reworded(reworded)
+    if call.attempt is not None and not (has_changed and action.status == "waiting"):
+        action.context = call.context
+    if needs_person and action.approved_at is None:
+        state.ask(action, verdict, note)
+    if action.status == "waiting" or call.attempt is None:
+        return describe_action(action, call, note)
+    return _claim(action, call, verdict)
+
+
+def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdict) -> Action:
+    """Returns the action, or a new one if the approver has not seen what the call would do now."""
+    approved_at = action.approved_at or math.inf
+    reworded = list_reworded(state.actions, call, action)
+    is_overtaken = any(other.may_have_run and other.claimed_at > approved_at for other in reworded)
+    # A poll may repeat old facts, and another session has other facts.
+    is_fresh = call.attempt is not None and action.call.session == call.session
+    is_compared = is_fresh if action.status == "waiting" else action.approved_at is not None
+    changed_facts = list_changed_facts(action, call, verdict) if is_compared else []
+    if not is_overtaken and not changed_facts:
+        return action
+
+    cause = "A reworded call has started since the approval" if is_overtaken else "The facts of this call have changed"
+    state.withdraw(action, f"{cause}, so a new request asks again.")
+    renewed = state.replace(action, call)
+    renewed.changed_facts = changed_facts
+    renewed.warning = advise_on_facts(changed_facts, action.changed_facts)
+    state.ask(renewed, verdict, note_reworded(list_reworded(state.actions, call, renewed)))
+    return renewed
+
+
+def _check_key(state: State, call: ToolCall, action: Action) -> Fields | None:
+    """Refuses a call whose key belongs to other arguments, or to an action of another session that it must not see."""
+    if call.key is None:
+        return None
+    has_ended = action.status in ("failed", "rejected", "expired", "withdrawn")
+    is_known = is_same(call.input, action.call.input) or is_same(call.input, action.arguments)
+    is_conflict = not has_ended and not is_known
+    if action.call.session == call.session:
+        return describe_conflict(action, True) if is_conflict else None
+
+    if call.context_failed:
+        return NO_CONTEXT
+    own = {**call.input, **(call.edits or {})}
+    verdict = state.judge(call, own)
+    if verdict.verdict == "deny":
+        return _deny(state, call, verdict, None)
+    # The caller's facts are about its own arguments, and say nothing about others.
+    may_read = not find_changes(own, action.arguments) or (
+        call.context is None and state.judge(call, action.arguments).verdict != "deny"
+    )
+    if is_conflict:
+        return describe_conflict(action, may_read)
+    if may_read or action.is_unclaimed:
+        return None
+    if call.context is None or is_same(call.edits, action.edits):
+        return describe_conflict(action, False)
+    return {"status": "ready", **name_action(action, action.edits)}
+
+
+def _answer_claimed(call: ToolCall, action: Action) -> Fields:
+    if action.status == "running" and action.holder == call.attempt:
+        return _permit(action, call)
+    reaches_model = call.attempt is not None or call.wait_seconds > 0
+    if action.status == "expired" and reaches_model and action.holder is None:
+        action.holder = call.attempt or ""
+    return describe_action(action, call)
+
+
+def _has_stale_facts(call: ToolCall, action: Action, joined: Action | None) -> bool:
+    """Returns whether the facts are about other arguments than the edited ones, or from before a wait."""
+    if call.context is None:
+        return False
+    is_poll = call.attempt is None and call.wait_seconds > 0
+    return not is_same(call.edits, action.edits) or (action.status == "approved" and (is_poll or joined is not None))
+
+
+def _deny(state: State, call: ToolCall, verdict: Verdict, unclaimed: Action | None) -> Fields:
+    # A framework that can pause asks twice about one call.
+    denied = (each for each in state.actions if each.status == "denied")
+    listed = next((each for each in denied if each.call_id == call.call_id and each.call.equals(call)), None)
+    action = unclaimed or listed or state.add(call, "denied")
+    action.status = "denied"
+    action.error = verdict.because or "the test denies it"
+    return describe_denial(action.error, unclaimed.edits if unclaimed else None)
+
+
+def _find_watched_run(state: State, call: ToolCall) -> Action | None:
+    """Returns a watched call that has used up the key of a call, or may have."""
+    if call.key is None or call.repeatable is True:
+        return None
+    latest = {each.watched_outcome: each for each in state.actions if each.call.equals(call)}
+    return latest.get("happened") or latest.get("unknown")
+
+
+def _has_run(state: State, call: ToolCall) -> bool:
+    earlier = [*list_equal(state.actions, call), *list_executions(state.actions, call)]
+    return any(each.status in ("done", "running") for each in earlier)
+
+
+def _create_action(state: State, call: ToolCall) -> Action:
+    before = next(reversed(list_equal(state.actions, call)), None)
+    if not before or not before.is_given_back or not is_same(before.call.input, call.input):
+        return state.add(call, "approved")
+    action = state.replace(before, call)
+    action.approved_at = before.approved_at
+    action.context = before.context
+    return action
+
+
+def _claim(action: Action, call: ToolCall, verdict: Verdict) -> Fields:
+    action.status = "running"
+    action.claimer = call
+    action.holder = call.attempt
+    action.call_id = call.call_id
+    action.claimed_at = tick()
+    action.ran_at = time.time()
+    action.is_reversible = verdict.irreversible is False
+    return _permit(action, call)
+
+
+def _permit(action: Action, call: ToolCall) -> Fields:
+    start_within_ms = min(_START_WITHIN_MS, call.timeout_seconds * 1000)
+    answer = {"status": "run", **name_action(action, action.edits), "startWithinMs": start_within_ms}
+    return {**answer, "reversible": True} if action.is_reversible else answer

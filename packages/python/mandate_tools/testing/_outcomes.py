@@ -1,0 +1,97 @@
+"""What an agent tells Mandate besides its calls."""
+
+from __future__ import annotations
+
+import time
+
+from ._actions import Action, Fields, ToolCall, to_json_text
+from ._answers import TESTER, UNSTARTED
+from ._state import State
+
+
+def report_outcome(state: State, action_id: str, report: Fields) -> Fields:
+    action = state.get(action_id)
+    if action is None:
+        return _refuse(f"Agent {TESTER} has no call with the id {action_id}.")
+    is_holder = action.claimer is not None and action.holder == report.get("attempt")
+    is_found = report["outcome"] == "happened" and action.status in ("unknown", "done")
+    if not is_holder and not is_found:
+        return _refuse(
+            f"This attempt has not claimed action {action_id}, so it can only report that an unknown effect happened."
+        )
+    # The first outcome counts.
+    if action.status in ("running", "unknown"):
+        _record_outcome(action, report)
+    if is_holder and action.claimer and action.claimer.due_id is None and not report.get("unstarted"):
+        state.mark_read(action, action.claimer.session)
+    return {"status": "recorded", "id": action_id}
+
+
+def _record_outcome(action: Action, report: Fields) -> None:
+    if report["outcome"] == "happened":
+        action.status = "done"
+        action.has_result = "result" in report and action.claimer is not None and action.claimer.store
+        action.result = report["result"] if action.has_result else None
+        action.error = None
+    elif report["outcome"] == "failed":
+        is_unstarted = report.get("unstarted", False)
+        action.status = "failed"
+        action.error = UNSTARTED if is_unstarted else report.get("error", "the tool reported that nothing happened")
+        action.is_given_back = is_unstarted
+        action.is_replaced = is_unstarted
+    elif action.status == "running":
+        action.status = "unknown"
+        action.error = report.get("error", "The agent does not know the outcome.")
+
+
+def give_back(state: State, call: ToolCall) -> Fields:
+    """Gives back the claim of an attempt that never got its answer."""
+    for action in state.actions:
+        if action.claimer and action.claimer.attempt == call.attempt:
+            report_outcome(state, action.id, {"attempt": call.attempt, "outcome": "failed", "unstarted": True})
+    return {"status": "failed", "message": f"Not executed: {UNSTARTED} You may call it again."}
+
+
+def withdraw(state: State, action_id: str, withdrawal: Fields) -> Fields:
+    action = state.get(action_id)
+    if action is None:
+        return _refuse(f"Agent {TESTER} has no call with the id {action_id}.")
+    if withdrawal.get("session", action.call.session) != action.call.session:
+        return _refuse(f"Request {action_id} belongs to another session, so it stays.")
+    if action.claimer and not action.is_given_back:
+        return _refuse(f"Action {action_id} is already claimed, so it can no longer be withdrawn.")
+    action.is_given_back = False
+    if action.is_unclaimed:
+        reason = f": {to_json_text(withdrawal['reason'])}" if "reason" in withdrawal else "."
+        action.status = "withdrawn"
+        action.error = f"Withdrawn by agent {TESTER}{reason}"
+        # Only a call that already waits reads of the withdrawal.
+        action.holder = ""
+    return {"status": "withdrawn", "id": action_id}
+
+
+def _refuse(message: str) -> Fields:
+    return {"status": "refused", "message": message}
+
+
+def record_watched(state: State, call: ToolCall, outcome: str) -> Fields:
+    sent = next((each for each in state.actions if each.would and each.call.attempt == call.attempt), None)
+    action = sent or _add_watched(state, call, outcome)
+    return {"status": "recorded", "id": action.id, "would": action.would, "rule": TESTER, "because": ""}
+
+
+def _add_watched(state: State, call: ToolCall, outcome: str) -> Action:
+    verdict = None if call.context_failed else state.judge(call, call.input)
+    permitted = (each for each in reversed(state.actions) if each.would in ("allow", "ask"))
+    earlier = next((each for each in permitted if each.watched_outcome != "failed" and each.call.equals(call)), None)
+
+    action = state.add(call, "watched")
+    action.would = verdict.verdict if verdict else "fail"
+    if earlier and call.repeatable == "ask" and action.would == "allow":
+        action.would = "ask"
+    if earlier and (not call.repeatable or earlier.watched_outcome == "unknown" or earlier.call_id == call.call_id):
+        action.would = "repeat"
+    is_harmless = outcome == "unknown" and verdict is not None and verdict.irreversible is False
+    action.watched_outcome = "failed" if is_harmless else outcome
+    action.ran_at = time.time()
+    return action

@@ -1,0 +1,88 @@
+"""A remark only explains a call, so a model that writes its call anew rewords it. The rest of the call is its gist."""
+
+from __future__ import annotations
+
+import re
+
+from ._actions import Action, Fields, ToolCall, to_sorted_json
+from ._answers import format_start
+
+_EXPLANATIONS = ("reason", "justification", "rationale", "explanation", "memo")
+_BESIDE_AMOUNT = ("note", "comment", "description", "summary", "message", "details")
+_AMOUNTS = ("amount", "quantity", "qty", "price", "total", "cents")
+_MAX_NAMED = 3
+_STATUS_TEXTS = {
+    "running": "is running",
+    "unknown": "may have taken effect",
+    "rejected": "was rejected",
+    "waiting": "waits for approval",
+}
+
+
+def split_remarks(arguments: Fields, names: object = True, prefix: str = "") -> tuple[list[str], Fields]:
+    """Returns the paths of the remarks, and the other arguments. Without a list of names, the usual ones count."""
+    has_amount = any(word in _AMOUNTS for name in arguments for word in _split_words(name))
+    usual = _EXPLANATIONS + _BESIDE_AMOUNT if has_amount else _EXPLANATIONS
+    paths: list[str] = []
+    gist: Fields = {}
+    for name, value in arguments.items():
+        path = prefix + name
+        is_usual = (isinstance(value, str) or value is None) and _split_words(name)[-1] in usual
+        is_remark = (name in names or path in names) if isinstance(names, list) else is_usual
+        if is_remark:
+            paths.append(path)
+        elif isinstance(value, dict):
+            inner_paths, inner_gist = split_remarks(value, names, f"{path}.")
+            paths += inner_paths
+            if inner_gist:
+                gist[name] = inner_gist
+        else:
+            gist[name] = value
+    return paths, gist
+
+
+def _split_words(name: str) -> list[str]:
+    return [word.lower() for word in re.split(r"[\s_-]+|(?<=[a-z\d])(?=[A-Z])", name)]
+
+
+def _list_gists(call: ToolCall, edited: Fields) -> set[str]:
+    """Returns the gists of the requested and of the edited arguments, or none if the call is not compared."""
+    remarks = call.later if call.remarks is None else call.remarks
+    if call.key is not None or call.repeatable is True or not remarks:
+        return set()
+    return {to_sorted_json([call.session, call.tool, split_remarks(each, remarks)[1]]) for each in (call.input, edited)}
+
+
+def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
+    """Returns the actions from which a call differs only in remarks. `own` is its action."""
+    gists = _list_gists(call, own.arguments)
+
+    def is_reworded(other: Action) -> bool:
+        if other.call.equals(call) or other.call.with_input(other.arguments).equals(call):
+            return False
+        if not gists & _list_gists(other.call, other.arguments):
+            return False
+        if other.may_have_run:
+            return True
+        keeps_approval = other.is_given_back and other.approved_at is not None
+        # The first call does not become a repeat because a second one waits.
+        is_earlier = actions.index(other) < actions.index(own)
+        return is_earlier and (other.is_unclaimed or other.status == "rejected" or keeps_approval)
+
+    return [other for other in actions if is_reworded(other)] if gists else []
+
+
+def note_reworded(others: list[Action]) -> str | None:
+    """Tells the model what became of the calls that it may have repeated."""
+    if not others:
+        return None
+    newest_first = others[::-1]
+    started_first = sorted(newest_first, key=lambda other: not other.may_have_run)
+    named = [f"action {other.id}, which {_describe_status(other)}" for other in started_first[:_MAX_NAMED]]
+    return f"Except for its wording, this call equals {', and '.join(named)}."
+
+
+def _describe_status(action: Action) -> str:
+    if action.status == "done":
+        return f"was executed at {format_start(action)}"
+    return _STATUS_TEXTS.get(action.status, "is approved, and has not run yet")

@@ -1,0 +1,128 @@
+"""Everything that one fake Mandate knows."""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+import threading
+import time
+from collections.abc import Callable
+from typing import Any, Optional, Union
+
+from ._actions import Action, Fields, ToolCall
+from ._types import JudgedCall, Permission, RecordedCall, RecordedStatus, Verdict
+
+Choice = Callable[[JudgedCall], Optional[Union[Permission, Verdict]]]
+
+
+@dataclasses.dataclass
+class DueCall:
+    """A call with `later` that had to wait. It is kept until its application has learned how it has ended."""
+
+    id: str
+    call: ToolCall
+    action: Action
+    refusal: Fields | None = None
+    """Set if the call has ended without its action, as when one of two sessions that share a key is denied."""
+    knows_unknown: bool = False
+    poller: str | None = None
+    leased_until: float = 0
+
+    @property
+    def is_leased(self) -> bool:
+        return self.leased_until > time.time()
+
+
+class State:
+    """Threads hold `changed` while they read or write it."""
+
+    def __init__(self, timeout_seconds: float) -> None:
+        self.timeout_seconds = timeout_seconds
+        self.actions: list[Action] = []
+        self.due_calls: dict[str, DueCall] = {}
+        self.choices: list[Choice] = []
+        # What must fail the test, although a framework may have passed it only to the model.
+        self.failures: list[BaseException] = []
+        self.on_request: Callable[[RecordedCall], object] | None = None
+        self.is_stopped = False
+        self.changed = threading.Condition()
+        self._opened: list[Action] = []
+
+    def add(self, call: ToolCall, status: RecordedStatus) -> Action:
+        action = Action(call, status, call.call_id, call.context)
+        self.actions.append(action)
+        return action
+
+    def get(self, action_id: str | None) -> Action | None:
+        return next((each for each in self.actions if each.id == action_id), None)
+
+    def replace(self, before: Action, call: ToolCall) -> Action:
+        """Returns a new action that continues another one, with its edits and its due calls."""
+        action = self.add(call, "approved")
+        action.edits = before.edits
+        for due in self.due_calls.values():
+            if due.action is before:
+                due.action = action
+        return action
+
+    def withdraw(self, action: Action, reason: str) -> None:
+        """Ends an open action, so that an equal call is judged anew."""
+        action.status = "withdrawn"
+        action.error = reason
+        action.is_replaced = True
+
+    def find_due(self, action: Action, session: str) -> DueCall | None:
+        return next(
+            (due for due in self.due_calls.values() if due.action is action and due.call.session == session), None
+        )
+
+    def mark_read(self, action: Action, session: str) -> None:
+        """Records that a session has learned an outcome through its own call, so that no poller delivers it."""
+        due = self.find_due(action, session)
+        if due and action.status == "unknown":
+            due.knows_unknown = True
+        elif due:
+            del self.due_calls[due.id]
+
+    def judge(self, call: ToolCall, arguments: Fields) -> Verdict:
+        """Returns the verdict of the latest choice that has one. Without one a call asks, as if no line matched."""
+        for choose in reversed(self.choices):
+            chosen: Any = choose(copy.deepcopy(JudgedCall(call.session, call.tool, arguments, call.context or {})))
+            if chosen is None:
+                continue
+            verdict = chosen if isinstance(chosen, Verdict) else Verdict(chosen)
+            if verdict.verdict in ("allow", "ask", "deny"):
+                return verdict
+            raise TypeError(f'The verdict for {call.tool} is {chosen!r}. Return "allow", "ask", "deny" or None.')
+        return Verdict("ask")
+
+    def ask(self, action: Action, verdict: Verdict, note: str | None) -> None:
+        if action.status != "waiting":
+            action.status = "waiting"
+            action.show = verdict.show
+            action.note = note
+            self._opened.append(action)
+
+    def announce_requests(self) -> None:
+        """Passes new requests to the test. It decides only after the call has its answer, as a person would."""
+        while self._opened:
+            record = self._opened.pop(0).to_record()
+            try:
+                if self.on_request:
+                    self.on_request(record)
+            # pytest.fail raises no Exception.
+            except BaseException as error:
+                self.failures.append(error)
+
+    def mark_overdue(self) -> None:
+        """Makes the outcome of a call unknown if its tool has not ended in time."""
+        for action in self.actions:
+            seconds = action.claimer.timeout_seconds if action.claimer else 0
+            if action.status == "running" and time.time() > action.ran_at + seconds:
+                action.status = "unknown"
+                action.error = f"The agent did not report the outcome within {seconds} seconds."
+
+    def wait_for_change(self, until: float) -> None:
+        """Waits until something may have changed, and at most until a time of `time.monotonic`."""
+        # An outcome becomes overdue without any change.
+        self.changed.wait(min(until - time.monotonic(), 0.25))

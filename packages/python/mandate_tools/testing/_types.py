@@ -1,0 +1,66 @@
+"""What a test passes to the fake, and reads from it."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+from typing import Any, Literal
+
+Permission = Literal["allow", "ask", "deny"]
+RecordedStatus = Literal[
+    "waiting",
+    "approved",
+    "running",
+    "done",
+    "failed",
+    "unknown",
+    "denied",
+    "rejected",
+    "expired",
+    "withdrawn",
+    "watched",
+]
+
+
+@dataclasses.dataclass(frozen=True)
+class Verdict:
+    """A verdict, and what else a line of your rules would say."""
+
+    verdict: Permission
+    because: str | None = None
+    """The reason of a denial, which the model reads."""
+    irreversible: bool | None = None
+    """If False, an error of the tool is an ordinary failure, and no unknown outcome."""
+    show: Sequence[str] = ()
+    """The facts that the approver sees, such as `context.order.total`. If one changes, the call asks again."""
+
+
+@dataclasses.dataclass(frozen=True)
+class JudgedCall:
+    """What rules would read. After an approver's edit, `input` has the edited arguments."""
+
+    session: str
+    tool: str
+    input: dict[str, Any]
+    context: dict[str, Any]
+    """Empty if the tool has no option `context`."""
+
+
+@dataclasses.dataclass(frozen=True)
+class RecordedCall:
+    """A call at the time that the test has read it. Equal calls share one record."""
+
+    id: str
+    """The id of the action and of its request."""
+    status: RecordedStatus
+    session: str
+    tool: str
+    input: dict[str, Any]
+    """The model's arguments, without edits."""
+    key: str | None = None
+    context: dict[str, Any] | None = None
+    edits: dict[str, Any] | None = None
+    result: Any = None
+    error: str | None = None
+    would: str | None = None
+    """With "watched": what Mandate would have done."""

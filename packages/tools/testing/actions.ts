@@ -1,0 +1,146 @@
+import type { ToolCall } from '../../../src/contract/call/call.ts';
+import type { JsonObject, Json } from '../../../src/contract/json.ts';
+import type { RecordedCall, RecordedStatus } from './types.ts';
+
+/** What equal calls share. */
+export interface Action {
+  readonly id: string;
+  /** The call that has created the action. */
+  readonly call: ToolCall;
+  status: RecordedStatus;
+  callId: string;
+  context?: JsonObject | undefined;
+  edits?: JsonObject | undefined;
+  /** What the verdict has named under `show`. */
+  show?: readonly string[] | undefined;
+  /** The facts whose change has caused this request. */
+  changedFacts?: readonly string[];
+  /** For the model, about the calls that this one may repeat. */
+  note?: string | undefined;
+  /** For the developer. */
+  warning?: string | undefined;
+  /** When the test has approved it, on the clock of `tick`. */
+  approvedAt?: number | undefined;
+  claimedAt?: number;
+  /** Since when a call has waited for the decision, by `readClock`. */
+  awaitedSince?: number | undefined;
+  /** The attempt that has claimed it, or that has read of its end. */
+  holder?: string | undefined;
+  /** The call that has claimed it. */
+  claimer?: ToolCall;
+  ranAt?: string;
+  isReversible?: boolean;
+  result?: Json | undefined;
+  error?: string | undefined;
+  isSettled?: boolean;
+  /** Set if no call gets its answer from this action any more. */
+  isReplaced?: boolean;
+  /** Set if its tool was never started, so that the next equal call can use the approval. */
+  isGivenBack?: boolean;
+  would?: RecordedCall['would'];
+  watchedOutcome?: 'happened' | 'failed' | 'unknown';
+}
+
+let ticks = 0;
+
+/** Orders approvals and claims, also while a test has frozen the time. */
+export function tick(): number {
+  ticks += 1;
+  return ticks;
+}
+
+export function isUnclaimed({ status }: Action): boolean {
+  return status === 'waiting' || status === 'approved';
+}
+
+export function mayHaveRun({ status }: Action): boolean {
+  return status === 'running' || status === 'unknown' || status === 'done';
+}
+
+/** Returns the arguments that the tool gets. */
+export function getArguments({ call, edits }: Action): JsonObject {
+  return { ...call.input, ...edits };
+}
+
+export function isEqualCall(one: ToolCall, other: ToolCall): boolean {
+  if (one.tool !== other.tool || one.key !== other.key) return false;
+  return one.key !== undefined || (one.session === other.session && isSame(one.input, other.input));
+}
+
+/** Compares JSON. Node's own comparison would tell Jest's objects from others. */
+export function isSame(one: unknown, other: unknown): boolean {
+  return toSortedJson(one) === toSortedJson(other);
+}
+
+export function toSortedJson(value: unknown): string {
+  return JSON.stringify(value, (_name, each: unknown) => {
+    if (typeof each !== 'object' || each === null || Array.isArray(each)) return each;
+    return Object.fromEntries(Object.entries(each).sort(([one], [other]) => (one < other ? -1 : 1)));
+  });
+}
+
+/** Returns the arguments of `after` that differ from those of `before`, or undefined if there are none. */
+export function findChanges(before: JsonObject, after: JsonObject): JsonObject | undefined {
+  const changes = Object.entries(after).filter(([name, value]) => !isSame(value, before[name]));
+  return changes.length === 0 ? undefined : Object.fromEntries(changes);
+}
+
+interface Known {
+  /** The action for which the call has waited so far. */
+  readonly joined: Action | undefined;
+  /** The action of a poller's due call. */
+  readonly own?: Action | undefined;
+}
+
+/** Returns the action that answers a call, or undefined if it needs a new one. */
+export function findAction(actions: readonly Action[], call: ToolCall, { joined, own }: Known): Action | undefined {
+  const equal = listEqual(actions, call);
+  const ofId = equal.filter(({ callId }) => callId === call.callId).reverse();
+  const open = equal.filter((each) => isUnclaimed(each) || each.status === 'running' || each.status === 'unknown');
+  const latest = equal.slice(-1);
+  const candidates = call.repeatable === false ? latest : [...ofId, ...open, ...(joined ? [joined] : []), ...latest];
+  const chosen = own ?? candidates.find((each) => answers(each, call, joined));
+  if (call.key !== undefined || (chosen !== undefined && !isUnclaimed(chosen))) return chosen;
+
+  // An approver has lowered a refund from 90 to 9, and the agent then asks for 9.
+  const executions = listExecutions(actions, { ...call, input: chosen ? getArguments(chosen) : call.input });
+  return executions.find(({ status }) => call.repeatable === false || status === 'unknown') ?? chosen;
+}
+
+export function listEqual(actions: readonly Action[], call: ToolCall): Action[] {
+  return actions.filter(
+    (each) => each.status !== 'watched' && each.status !== 'denied' && isEqualCall(each.call, call),
+  );
+}
+
+/** Returns the actions that have executed the arguments of a call, or may have. */
+export function listExecutions(actions: readonly Action[], call: ToolCall): Action[] {
+  return actions.filter((each) => mayHaveRun(each) && isEqualCall({ ...each.call, input: getArguments(each) }, call));
+}
+
+function answers(action: Action, call: ToolCall, joined: Action | undefined): boolean {
+  const isOwn = action.callId === call.callId;
+  if (action.isReplaced === true) return false;
+  switch (action.status) {
+    case 'rejected':
+      // A rejection does not cover other arguments under the same key.
+      return isSame(action.call.input, call.input);
+    case 'running':
+    case 'done':
+      return call.repeatable === false || isOwn;
+    case 'failed':
+    case 'expired':
+    case 'withdrawn':
+      // A call reads such an end once. If the model then calls again, it starts anew.
+      return action === joined || (isOwn && (action.holder === undefined || action.holder === call.attempt));
+    default:
+      return true;
+  }
+}
+
+export function toRecord(action: Action): RecordedCall {
+  const { id, status, call, context, edits, result, error, would } = action;
+  const { session, tool, input, key } = call;
+  const record = { id, status, session, tool, input, key, context, edits, result, error, would };
+  return JSON.parse(JSON.stringify(record)) as RecordedCall;
+}

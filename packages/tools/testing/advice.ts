@@ -1,0 +1,42 @@
+import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
+import type { Action } from './actions.ts';
+import { splitRemarks } from './remarks.ts';
+
+// The server's advice for the developer, who should read it in a test and not in production.
+
+const MAX_NAMED = 5;
+
+export function addAdvice(actions: readonly Action[], call: ToolCall, answer: CallAnswer): CallAnswer {
+  if (call.key !== undefined || call.dueId !== undefined) return answer;
+  const { tool } = call;
+  if (answer.status === 'run') {
+    const [name] = splitRemarks(call.input).paths;
+    const hasChosen = call.repeatable === true || call.remarks !== undefined || call.later === true;
+    if (name === undefined || hasChosen) return answer;
+    const warning = `${tool} runs again if a retry rewords its argument ${name}. If a model writes its calls, set the option remarks to true, or set key. Otherwise set remarks to false.`;
+    return { ...answer, warning };
+  }
+  if (answer.status !== 'done' || answer.isReplay || !hasRunSince(actions, answer.id, call)) return answer;
+  return {
+    ...answer,
+    note: `A later call of ${tool} may have replaced that result.`,
+    warning: `${tool} was not executed again, although it has run with other arguments since. If it sets a value, such as a seat, set the option repeatable.`,
+  };
+}
+
+/** Returns whether the tool has run again in the session: seat 12A, then 14C, and the model now asks for 12A. */
+function hasRunSince(actions: readonly Action[], id: string, { session, tool }: ToolCall): boolean {
+  const since = actions.find((each) => each.id === id)?.claimedAt ?? 0;
+  return actions.some(
+    ({ status, call, claimedAt = 0 }) =>
+      status === 'done' && call.session === session && call.tool === tool && claimedAt > since,
+  );
+}
+
+/** Returns advice if a fact has changed twice in a row, as the time does, so that no approval could ever be used. */
+export function adviseOnFacts(changed: readonly string[], earlier: readonly string[] = []): string | undefined {
+  const again = changed.filter((path) => earlier.includes(path));
+  if (again.length === 0) return undefined;
+  const more = again.length > MAX_NAMED ? ` and ${again.length - MAX_NAMED} more` : '';
+  return `The call asks each time that ${again.slice(0, MAX_NAMED).join(', ')}${more} changes. If that always changes, name only the lasting facts under "show" in the rules, or remove it from "context".`;
+}

@@ -1,0 +1,154 @@
+import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
+import {
+  findChanges,
+  getArguments,
+  isEqualCall,
+  isSame,
+  isUnclaimed,
+  listEqual,
+  listExecutions,
+  mayHaveRun,
+  tick,
+  type Action,
+} from './actions.ts';
+import { adviseOnFacts } from './advice.ts';
+import { describeAction, describeConflict, describeDenial, describeWatchedKey, NO_CONTEXT } from './answers.ts';
+import { listChangedFacts } from './facts.ts';
+import { listReworded, noteReworded } from './remarks.ts';
+import type { State } from './state.ts';
+import type { Ruling } from './verdicts.ts';
+
+const START_WITHIN_MS = 30_000;
+
+/** Answers a call without waiting. `found` is its action, and `joined` the one for which it has waited so far. */
+export function passGate(state: State, call: ToolCall, found?: Action, joined?: Action): CallAnswer {
+  const refusal = found && checkKey(state, call, found);
+  if (refusal !== undefined) return refusal;
+  if (found !== undefined && !isUnclaimed(found)) return answerClaimed(call, found);
+  if (call.contextFailed === true) return NO_CONTEXT;
+  if (found !== undefined && hasStaleFacts(call, found, joined)) return describeAction(found, call);
+
+  const ruling = state.judge(call, found === undefined ? call.input : getArguments(found));
+  if (ruling.verdict === 'deny') return deny(state, call, ruling, found);
+  const watched = findWatchedRun(state, call);
+  if (watched?.watchedOutcome === 'happened' && call.repeatable === false) return describeWatchedKey(watched);
+
+  let action = found ?? createAction(state, call);
+  // A new action may have inherited edits, which are not judged yet.
+  if (found === undefined && action.edits !== undefined) return passGate(state, call, action);
+  action = renewRequest(state, call, action, ruling);
+  const reworded = listReworded(state.actions, call, action);
+  const isRepeat = reworded.length > 0 || (call.repeatable === 'ask' && hasRun(state, call));
+  const hasChanged = listChangedFacts(action, call, ruling).length > 0;
+  const needsPerson = ruling.verdict === 'ask' || isRepeat || hasChanged || watched !== undefined;
+  const note = noteReworded(reworded);
+  if (call.attempt !== undefined && !(hasChanged && action.status === 'waiting')) action.context = call.context;
+  if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, note);
+  if (action.status === 'waiting' || call.attempt === undefined) return describeAction(action, call, note);
+  return claim(action, call, ruling);
+}
+
+/** Returns the action, or a new one if the approver has not seen what the call would do now. */
+function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruling): Action {
+  const { approvedAt = Infinity } = action;
+  const isOvertaken = listReworded(state.actions, call, action).some(
+    (other) => mayHaveRun(other) && (other.claimedAt ?? 0) > approvedAt,
+  );
+  // A poll may repeat old facts, and another session has other facts.
+  const isFresh = call.attempt !== undefined && action.call.session === call.session;
+  const isCompared = action.status === 'waiting' ? isFresh : action.approvedAt !== undefined;
+  const changedFacts = isCompared ? listChangedFacts(action, call, ruling) : [];
+  if (!isOvertaken && changedFacts.length === 0) return action;
+
+  const cause = isOvertaken ? 'A reworded call has started since the approval' : 'The facts of this call have changed';
+  state.withdraw(action, `${cause}, so a new request asks again.`);
+  const renewed = state.replace(action, call);
+  renewed.changedFacts = changedFacts;
+  renewed.warning = adviseOnFacts(changedFacts, action.changedFacts);
+  state.ask(renewed, ruling, noteReworded(listReworded(state.actions, call, renewed)));
+  return renewed;
+}
+
+/** Refuses a call whose key belongs to other arguments, or to an action of another session that it must not see. */
+function checkKey(state: State, call: ToolCall, action: Action): CallAnswer | undefined {
+  if (call.key === undefined) return undefined;
+  const hasEnded = ['failed', 'rejected', 'expired', 'withdrawn'].includes(action.status);
+  const isConflict = !hasEnded && !isSame(call.input, action.call.input) && !isSame(call.input, getArguments(action));
+  if (action.call.session === call.session) return isConflict ? describeConflict(action, true) : undefined;
+
+  if (call.contextFailed === true) return NO_CONTEXT;
+  const own = { ...call.input, ...call.edits };
+  const ruling = state.judge(call, own);
+  if (ruling.verdict === 'deny') return deny(state, call, ruling);
+  const others = getArguments(action);
+  // The caller's facts are about its own arguments, and say nothing about others.
+  const mayRead =
+    findChanges(own, others) === undefined ||
+    (call.context === undefined && state.judge(call, others).verdict !== 'deny');
+  if (isConflict) return describeConflict(action, mayRead);
+  if (mayRead || isUnclaimed(action)) return undefined;
+  if (call.context === undefined || isSame(call.edits, action.edits)) return describeConflict(action, false);
+  return { status: 'ready', id: action.id, ...(action.edits && { edits: action.edits }) };
+}
+
+function answerClaimed(call: ToolCall, action: Action): CallAnswer {
+  if (action.status === 'running' && action.holder === call.attempt) return permit(action, call);
+  const reachesModel = call.attempt !== undefined || call.waitSeconds > 0;
+  if (action.status === 'expired' && reachesModel) action.holder ??= call.attempt ?? '';
+  return describeAction(action, call);
+}
+
+/** Returns whether the facts are about other arguments than the edited ones, or from before a wait. */
+function hasStaleFacts(call: ToolCall, action: Action, joined: Action | undefined): boolean {
+  if (call.context === undefined) return false;
+  const isPoll = call.attempt === undefined && call.waitSeconds > 0;
+  return !isSame(call.edits, action.edits) || (action.status === 'approved' && (isPoll || joined !== undefined));
+}
+
+function deny(state: State, call: ToolCall, { because = 'the test denies it' }: Ruling, open?: Action): CallAnswer {
+  // A framework that can pause asks twice about one call.
+  const isListed = ({ status, callId, call: other }: Action): boolean =>
+    status === 'denied' && callId === call.callId && isEqualCall(other, call);
+  const action = open ?? state.actions.find(isListed) ?? state.add(call, 'denied');
+  action.status = 'denied';
+  action.error = because;
+  return describeDenial(because, open?.edits);
+}
+
+/** Returns a watched call that has used up the key of a call, or may have. */
+function findWatchedRun({ actions }: State, call: ToolCall): Action | undefined {
+  if (call.key === undefined || call.repeatable === true) return undefined;
+  const equal = actions.filter((each) => isEqualCall(each.call, call));
+  const findLast = (outcome: string): Action | undefined => equal.findLast((each) => each.watchedOutcome === outcome);
+  return findLast('happened') ?? findLast('unknown');
+}
+
+function hasRun({ actions }: State, call: ToolCall): boolean {
+  const earlier = [...listEqual(actions, call), ...listExecutions(actions, call)];
+  return earlier.some(({ status }) => status === 'done' || status === 'running');
+}
+
+function createAction(state: State, call: ToolCall): Action {
+  const before = listEqual(state.actions, call).at(-1);
+  if (before?.isGivenBack !== true || !isSame(before.call.input, call.input)) return state.add(call, 'approved');
+  const action = state.replace(before, call);
+  action.approvedAt = before.approvedAt;
+  action.context = before.context;
+  return action;
+}
+
+function claim(action: Action, call: ToolCall, { irreversible }: Ruling): CallAnswer {
+  action.status = 'running';
+  action.claimer = call;
+  action.holder = call.attempt;
+  action.callId = call.callId ?? '';
+  action.claimedAt = tick();
+  action.ranAt = new Date().toISOString();
+  action.isReversible = irreversible === false;
+  return permit(action, call);
+}
+
+function permit({ id, edits, isReversible }: Action, { timeoutSeconds }: ToolCall): CallAnswer {
+  const startWithinMs = Math.min(START_WITHIN_MS, timeoutSeconds * 1_000);
+  return { status: 'run', id, ...(edits && { edits }), ...(isReversible && { reversible: true }), startWithinMs };
+}

@@ -1,0 +1,84 @@
+import type { ToolCall } from '../../../src/contract/call/call.ts';
+import type { Json, JsonObject } from '../../../src/contract/json.ts';
+import { getArguments, isEqualCall, isUnclaimed, mayHaveRun, toSortedJson, type Action } from './actions.ts';
+
+// A remark only explains a call, so a model that writes its call anew rewords it. The rest of the call is its gist.
+
+const EXPLANATIONS = ['reason', 'justification', 'rationale', 'explanation', 'memo'];
+const BESIDE_AMOUNT = ['note', 'comment', 'description', 'summary', 'message', 'details'];
+const AMOUNTS = ['amount', 'quantity', 'qty', 'price', 'total', 'cents'];
+const MAX_NAMED = 3;
+
+/** Returns the paths of the remarks, and the other arguments. It looks into objects, but not into lists. */
+export function splitRemarks(
+  input: JsonObject,
+  names: true | readonly string[] = true,
+  prefix = '',
+): { readonly paths: string[]; readonly gist: JsonObject } {
+  const words = Object.keys(input).flatMap(splitWords);
+  const usual = words.some((word) => AMOUNTS.includes(word)) ? [...EXPLANATIONS, ...BESIDE_AMOUNT] : EXPLANATIONS;
+  const paths: string[] = [];
+  const gist: [string, Json][] = [];
+  for (const [name, value] of Object.entries(input)) {
+    const path = prefix + name;
+    const isUsual = (typeof value === 'string' || value === null) && usual.includes(splitWords(name).at(-1) ?? '');
+    if (names === true ? isUsual : names.includes(name) || names.includes(path)) {
+      paths.push(path);
+    } else if (isRecord(value)) {
+      const inner = splitRemarks(value, names, `${path}.`);
+      paths.push(...inner.paths);
+      if (Object.keys(inner.gist).length > 0) gist.push([name, inner.gist]);
+    } else {
+      gist.push([name, value]);
+    }
+  }
+  return { paths, gist: Object.fromEntries(gist) };
+}
+
+function splitWords(name: string): string[] {
+  return name.split(/[\s_-]+|(?<=[a-z\d])(?=[A-Z])/).map((word) => word.toLowerCase());
+}
+
+export function isRecord(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** Returns the gists of the requested and of the edited arguments, or none if the call is not compared. */
+function listGists(call: ToolCall, edited: JsonObject): string[] {
+  const { session, tool, input, key, repeatable, later, remarks = later === true || [] } = call;
+  const hasRemarks = remarks === true || remarks.length > 0;
+  if (key !== undefined || repeatable === true || !hasRemarks) return [];
+  return [input, edited].map((each) => toSortedJson([session, tool, splitRemarks(each, remarks).gist]));
+}
+
+/** Returns the actions from which a call differs only in remarks. `own` is its action. */
+export function listReworded(actions: readonly Action[], call: ToolCall, own: Action): Action[] {
+  const gists = listGists(call, getArguments(own));
+  return actions.filter((other, index) => {
+    const edited = getArguments(other);
+    if (isEqualCall(other.call, call) || isEqualCall({ ...other.call, input: edited }, call)) return false;
+    if (!listGists(other.call, edited).some((gist) => gists.includes(gist))) return false;
+    if (mayHaveRun(other)) return true;
+    const keepsApproval = other.isGivenBack === true && other.approvedAt !== undefined;
+    // The first call does not become a repeat because a second one waits.
+    return index < actions.indexOf(own) && (isUnclaimed(other) || other.status === 'rejected' || keepsApproval);
+  });
+}
+
+/** Tells the model what became of the calls that it may have repeated. */
+export function noteReworded(others: readonly Action[]): string | undefined {
+  if (others.length === 0) return undefined;
+  const newestFirst = others.toReversed();
+  const sorted = [...newestFirst.filter(mayHaveRun), ...newestFirst.filter((other) => !mayHaveRun(other))];
+  const named = sorted.slice(0, MAX_NAMED).map((other) => `action ${other.id}, which ${describeStatus(other)}`);
+  return `Except for its wording, this call equals ${named.join(', and ')}.`;
+}
+
+function describeStatus({ status, ranAt }: Action): string {
+  if (status === 'done') return `was executed at ${ranAt}`;
+  if (status === 'running') return 'is running';
+  if (status === 'unknown') return 'may have taken effect';
+  if (status === 'rejected') return 'was rejected';
+  if (status === 'waiting') return 'waits for approval';
+  return 'is approved, and has not run yet';
+}

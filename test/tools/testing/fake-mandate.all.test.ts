@@ -1,0 +1,142 @@
+import { execa } from 'execa';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { flushReports, govern, runApproved, type GovernOptions } from '../../../packages/tools/index.ts';
+import { startFakeMandate, type FakeMandate } from '../../../packages/tools/testing/index.ts';
+import { PYTHON_SOURCE } from '../../support/python.ts';
+import { catchWarnings, errorOf } from '../support.ts';
+
+// The table of situations has the fake's answers. These tests are about what only a fake has.
+
+interface Refund {
+  readonly order: number;
+  readonly amount: number;
+}
+
+const INPUT = { order: 7, amount: 90 };
+
+let mandate: FakeMandate;
+let warnings: string[];
+beforeEach(async () => {
+  mandate = await startFakeMandate({ timeoutSeconds: 60 });
+  warnings = catchWarnings();
+});
+afterEach(() => mandate.stop());
+
+const aRefund = (options: GovernOptions<Refund, string> = {}) =>
+  govern(async ({ amount }: Refund) => `paid ${amount}`, { name: 'refund', session: 'chat', ...options });
+
+it('lists each call with its status, and lets the latest choice count', async () => {
+  mandate.deny(undefined, { because: 'closed' });
+  mandate.judge(({ input, context }) => (input['amount'] <= context['limit'] ? 'allow' : undefined));
+  mandate.ask('cancel');
+  const refund = aRefund({ context: { limit: 50 } });
+
+  await refund({ order: 7, amount: 9 });
+  await refund({ order: 7, amount: 9 });
+  const denied = await errorOf(refund(INPUT));
+  await aRefund({ watch: true })(INPUT);
+  await flushReports();
+
+  expect(denied.message).toContain('closed');
+  expect(mandate.calls).toMatchObject([
+    { status: 'done', session: 'chat', tool: 'refund', input: { amount: 9 }, context: { limit: 50 }, result: 'paid 9' },
+    { status: 'denied', error: 'closed' },
+    { status: 'watched', would: 'deny' },
+  ]);
+});
+
+it('lets a test decide a call that waits, also under fake timers', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance', 'Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const refunding = aRefund()(INPUT);
+
+  mandate.approve(await mandate.waitForRequest('refund'), { edits: { amount: 9 } });
+
+  expect(await refunding).toBe('paid 9');
+  expect(mandate.calls).toMatchObject([{ status: 'done', input: INPUT, edits: { amount: 9 } }]);
+});
+
+it('passes each request to onRequest, after its call has read that it waits', async () => {
+  mandate.onRequest((call) => (call.input['order'] === 7 ? mandate.approve(call) : mandate.reject(call)));
+
+  expect(await errorOf(aRefund({ waitSeconds: 0 })(INPUT))).toMatchObject({ status: 'waiting' });
+  expect(await aRefund()(INPUT)).toBe('paid 90');
+  expect(await errorOf(aRefund()({ ...INPUT, order: 8 }))).toMatchObject({ status: 'rejected' });
+});
+
+it('lets runApproved execute a call, or tell that its approval has expired', async () => {
+  const refund = aRefund({ later: true });
+  await errorOf(refund(INPUT));
+  mandate.approve();
+  await errorOf(refund({ ...INPUT, order: 8 }));
+  mandate.approve();
+  mandate.expire(mandate.calls[1]);
+
+  const pass = await runApproved({ tools: refund, onOutcome: () => undefined });
+
+  expect(pass).toMatchObject({ errors: [], delivered: [{ status: 'done', result: 'paid 90' }, { status: 'expired' }] });
+});
+
+it('ends a call that the test does not decide, and fails the test', async () => {
+  const impatient = await startFakeMandate({ timeoutSeconds: 0.1 });
+
+  expect(await errorOf(aRefund()(INPUT))).toMatchObject({ status: 'invalid' });
+  await expect(impatient.waitForRequest('cancel')).rejects.toThrow(/No call of cancel .*waiting: refund/s);
+  await expect(impatient.stop()).rejects.toThrow('The test has not decided about refund within 0.1 seconds.');
+  expect(warnings.at(-1)).toContain('allow("refund")');
+});
+
+it.each<[string, (fake: FakeMandate) => void, string]>([
+  ['a wrong verdict', (fake) => fake.judge(() => 'approve' as never), 'is "approve"'],
+  ['an async verdict', (fake) => fake.judge((async () => 'allow') as never), 'is a promise'],
+  ['an error in onRequest', (fake) => fake.onRequest(() => Promise.reject(new Error('oops'))), 'oops'],
+])('runs nothing after %s, and fails the test', async (_title, prepare, message) => {
+  const fake = await startFakeMandate();
+  prepare(fake);
+
+  await errorOf(aRefund({ waitSeconds: 0 })(INPUT));
+
+  await expect(fake.stop()).rejects.toThrow(message);
+});
+
+it('refuses decisions that no person could make', async () => {
+  const refund = aRefund({ waitSeconds: 0, key: ({ order }) => order });
+  mandate.judge(({ input }) => (input['amount'] > 100 ? 'deny' : 'ask'));
+  expect(() => mandate.approve()).toThrow('no call is waiting');
+  await errorOf(refund(INPUT));
+  await errorOf(refund({ ...INPUT, order: 8 }));
+  const [first] = mandate.calls;
+
+  expect(() => mandate.reject()).toThrow('2 calls are waiting');
+  expect(() => mandate.approve({ edits: {} } as never)).toThrow(TypeError);
+  expect(() => mandate.approve(first, { edits: { order: 9 } })).toThrow('order is the key');
+  expect(() => mandate.approve(first, { edits: { amount: 900 } })).toThrow('denies the edited arguments');
+  expect(() => mandate.settle(first, 'happened')).toThrow('is not unknown');
+  expect(mandate.calls.map(({ status }) => status)).toEqual(['waiting', 'waiting']);
+});
+
+it('ends waiting calls when it stops, and restores the variables in any order', async () => {
+  const [second, third] = [await startFakeMandate(), await startFakeMandate({ timeoutSeconds: 60 })];
+  const refunding = errorOf(aRefund()(INPUT));
+  await third.waitForRequest();
+
+  await second.stop();
+  expect(process.env['MANDATE_URL']).toBe(third.url);
+  await third.stop();
+
+  expect(await refunding).toMatchObject({ status: 'stopped' });
+  expect(process.env).toMatchObject({ MANDATE_URL: mandate.url, MANDATE_AGENT_KEY: mandate.agentKey });
+  await mandate.stop();
+  expect(process.env).not.toHaveProperty('MANDATE_URL');
+});
+
+it('governs a child process, and refuses another key', async () => {
+  mandate.allow();
+  const program = 'from mandate_tools import govern\nprint(govern(lambda: "paid", name="refund", session="job")())';
+
+  const { stdout } = await execa('python3', ['-B', '-c', program], { env: { PYTHONPATH: PYTHON_SOURCE } });
+
+  expect(stdout).toBe('paid');
+  expect(await errorOf(aRefund({ agentKey: 'other' })(INPUT))).toMatchObject({ status: 'invalid' });
+  expect(mandate.calls).toMatchObject([{ session: 'job', status: 'done' }]);
+});

@@ -1,0 +1,118 @@
+"""What only a fake has. The table of situations has its answers. pytest runs this file with the package's wheel."""
+
+import asyncio
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from mandate_tools import CallError, flush_reports, govern
+from mandate_tools.testing import FakeMandate
+
+
+def refund(order, amount):
+    return f"paid {amount}"
+
+
+def a_refund(**options):
+    return govern(refund, session="chat", raises=True, **options)
+
+
+def status_of(call, *arguments):
+    with pytest.raises(CallError) as raised:
+        call(*arguments)
+    return raised.value.status
+
+
+def test_lists_each_call_and_lets_the_latest_choice_count(mandate):
+    mandate.deny(because="closed")
+    mandate.judge(lambda call: "allow" if call.input["amount"] <= call.context.get("limit", 0) else None)
+    governed = a_refund(context={"limit": 50})
+
+    assert governed(7, 9) == governed(7, 9.0) == "paid 9"
+    assert status_of(governed, 7, 90) == "denied"
+    a_refund(watch=True)(7, 90)
+    flush_reports()
+
+    assert [(call.status, call.result, call.error, call.would) for call in mandate.calls] == [
+        ("done", "paid 9", None, None),
+        ("denied", None, "closed", None),
+        ("watched", None, None, "deny"),
+    ]
+
+
+def test_decides_a_blocking_call_in_on_request(mandate):
+    mandate.on_request(lambda call: mandate.approve(call, edits={"amount": 9}))
+
+    assert status_of(a_refund(wait_seconds=0), 7, 90) == "waiting"
+    assert a_refund()(8, 90) == "paid 9"
+
+
+def test_decides_a_coroutine_that_waits(mandate):
+    mandate.timeout_seconds = 60
+
+    async def pay(order):
+        return "paid"
+
+    async def main():
+        paying = asyncio.ensure_future(govern(pay, session="chat")(7))
+        mandate.reject(await mandate.wait_for_request_async("pay"), reason="too late")
+        return await paying
+
+    assert "too late" in asyncio.run(main())
+
+
+def test_ends_a_call_that_the_test_does_not_decide():
+    fake = FakeMandate(timeout_seconds=0.1)
+
+    assert status_of(a_refund(), 7, 90) == "invalid"
+    with pytest.raises(AssertionError, match="No call of cancel"):
+        fake.wait_for_request("cancel")
+    with pytest.raises(AssertionError, match="The test has not decided about refund"):
+        fake.stop()
+
+
+def test_runs_nothing_after_a_wrong_verdict():
+    with pytest.raises(TypeError, match="is 'approve'"), FakeMandate() as fake:
+        fake.judge(lambda call: "approve")
+        assert status_of(a_refund(), 7, 90) == "invalid"
+
+
+def test_fails_after_an_error_in_on_request():
+    with pytest.raises(pytest.fail.Exception, match="oops"), FakeMandate() as fake:
+        fake.on_request(lambda call: pytest.fail("oops"))
+        assert status_of(a_refund(wait_seconds=0), 7, 90) == "waiting"
+
+
+def test_refuses_decisions_that_no_person_could_make(mandate):
+    governed = a_refund(wait_seconds=0, key=lambda arguments: arguments["order"])
+    mandate.judge(lambda call: "deny" if call.input["amount"] > 100 else "ask")
+    assert status_of(governed, 7, 90) == status_of(governed, 8, 90) == "waiting"
+    first = mandate.calls[0]
+
+    with pytest.raises(AssertionError, match="2 calls are waiting"):
+        mandate.reject()
+    with pytest.raises(AssertionError, match="order is the key"):
+        mandate.approve(first, edits={"order": 9})
+    with pytest.raises(AssertionError, match="denies the edited arguments"):
+        mandate.approve(first, edits={"amount": 900})
+    with pytest.raises(AssertionError, match="is not unknown"):
+        mandate.settle(first, "happened")
+
+
+def test_ends_waiting_calls_and_restores_the_variables(monkeypatch):
+    monkeypatch.setenv("MANDATE_AGENT_KEY", "own")
+    monkeypatch.delenv("MANDATE_URL", raising=False)
+    with ThreadPoolExecutor() as pool, FakeMandate(timeout_seconds=60) as fake:
+        waiting = pool.submit(status_of, a_refund(), 7, 90)
+        fake.wait_for_request()
+
+    assert waiting.result() == "stopped"
+    assert (os.environ["MANDATE_AGENT_KEY"], os.environ.get("MANDATE_URL")) == ("own", None)
+
+
+def test_imports_no_pytest():
+    program = "import sys, mandate_tools.testing; assert 'pytest' not in sys.modules"
+    subprocess.run([sys.executable, "-c", program], check=True)
