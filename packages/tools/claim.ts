@@ -2,7 +2,7 @@ import type { DoneAnswer, LastAnswer, RunAnswer } from './answer.ts';
 import { applyEdits, checkEdits, copyArguments, toArguments } from './arguments.ts';
 import { withdraw } from './ask.ts';
 import { describe, findKey, isAborted, type Call } from './call.ts';
-import { reportOutcome } from './connection.ts';
+import { readAccess, reportOutcome } from './connection.ts';
 import { CallError, hadNoEffect, LaterError, NothingHappened } from './errors.ts';
 import { stringify } from './json.ts';
 import type { GovernOptions } from './options.ts';
@@ -42,7 +42,8 @@ export async function begin(options: GovernOptions, given: Call): Promise<Claim 
   const attempt = crypto.randomUUID();
   const call = { ...given, input: copyArguments(given.input) };
   const described = await describe(options, { ...call, callId: call.callId ?? attempt });
-  const asking: Asking = { options, call, described, attempt };
+  // A call stays with its server. A test that ends restores the variables, which may name a real one.
+  const asking: Asking = { options: { ...options, ...readAccess(options) }, call, described, attempt };
   const answer = await ask(asking);
 
   if (answer.status === 'run') return accept(asking, answer);
