@@ -1,3 +1,4 @@
+import { throwForActivity } from './activity.ts';
 import type { DoneAnswer, LastAnswer, RunAnswer } from './answer.ts';
 import { applyEdits, checkEdits, copyArguments, toArguments } from './arguments.ts';
 import { withdraw } from './ask.ts';
@@ -51,7 +52,8 @@ export async function begin(options: GovernOptions, given: Call): Promise<Claim 
   if (answer.status === 'unknown') return lookUp(asking, answer, answer.message);
   if (answer.status === 'waiting') {
     await withdrawIfAborted(asking);
-    if (options.later === true && answer.waitsFor !== 'call') throw new LaterError(answer.message, answer.id);
+    const runsLater = options.later === true && answer.waitsFor !== 'call';
+    if (runsLater) throwForActivity(new LaterError(answer.message, answer.id));
     throw new CallError('waiting', answer.message, answer.id);
   }
   const quotesTool = answer.error !== undefined;

@@ -7,8 +7,6 @@ import { OutageError } from './outage.ts';
 import { field, isObject, sleep, tryTo, unref, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
-export { REMEDY } from './outage.ts';
-
 const MAX_RESULT_BYTES = 15 * 1_024 * 1_024;
 export const RETRY_MS = 500;
 // Any other answer has an id or a message, which tells it from that of another site.

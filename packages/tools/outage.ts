@@ -1,8 +1,7 @@
 import { CallError } from './errors.ts';
 import { field, toText } from './values.ts';
 
-export const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
-
+const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
 const FOR_MODEL =
   'Not executed: the service that must permit this call is unavailable. Tell the user to try again later. Do not try it in another way.';
 const CERTIFICATE_CODE = /CERT|SIGNATURE|ISSUER/;

@@ -3,6 +3,8 @@ import { OutageError } from './outage.ts';
 import { toText } from './values.ts';
 
 const MAX_WARNINGS = 100;
+const MAX_CALL_WARNINGS = 10_000;
+const warnedOfCalls = new Set<string>();
 const warned = share('warned', new Set<string>());
 
 export function warn(text: string): void {
@@ -12,6 +14,14 @@ export function warn(text: string): void {
 
 export function warnOnce(text: string): void {
   if (warned.size < MAX_WARNINGS && warned.size < warned.add(text).size) warn(text);
+}
+
+/** Warns once about one call. A poller runs for months, so these warnings must not use up those of `warnOnce`. */
+export function warnOfCall(text: string): void {
+  if (warnedOfCalls.has(text)) return;
+  if (warnedOfCalls.size >= MAX_CALL_WARNINGS) warnedOfCalls.clear();
+  warnedOfCalls.add(text);
+  warn(text);
 }
 
 /** Returns the text of an error for the developer, without the words that are meant for the model. */

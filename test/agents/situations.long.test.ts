@@ -124,15 +124,15 @@ async function commandOf(host: string): Promise<[string, string]> {
   return [project.command('ai7')?.[0] ?? '', join(project.folder, 'situations.mjs')];
 }
 
-async function runProgram<Each>(given: {
+async function runProgram(given: {
   host: string;
   situations: Planned[];
   isPoller?: true;
-}): Promise<{ endings: Each[]; warnings: string }> {
+}): Promise<{ endings: object[]; warnings: string }> {
   const [program, script] = await commandOf(given.host);
   const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, MASTRA_TELEMETRY_DISABLED: '1' };
   const { stdout, stderr } = await execa(program, [script, JSON.stringify(given)], { env, cwd: project.folder });
-  return { endings: JSON.parse(stdout.split('\n').at(-1) ?? '') as Each[], warnings: stderr };
+  return { endings: JSON.parse(stdout.split('\n').at(-1) ?? '') as object[], warnings: stderr };
 }
 
 /** Approves the calls with `later`, and runs them in a new process. Returns what has happened in each session. */
@@ -140,7 +140,7 @@ async function runLater(given: { host: string }, situations: Planned[]): Promise
   const afterwards = new Map<unknown, object>();
   if (situations.length === 0) return afterwards;
   await Promise.all(situations.map(decide));
-  const { endings } = await runProgram<object>({ ...given, situations, isPoller: true });
+  const { endings } = await runProgram({ ...given, situations, isPoller: true });
   for (const [at, { session }] of situations.entries()) {
     const open = await world.client.inbox({ run: `session/support/${session}` });
     afterwards.set(session, { ...endings[at], openRequests: open.length });
@@ -179,7 +179,7 @@ async function runAll(host: string): Promise<{ bare: Endings; governed: Endings;
     void handle?.(situations[indexIn(url)] ?? { prompt: '' }).finally(() => response.end());
   });
   const given = { host, url: model.url, controlUrl };
-  const { endings, warnings } = await runProgram<Ending>({ ...given, situations }).finally(() => model.close());
+  const { endings, warnings } = await runProgram({ ...given, situations }).finally(() => model.close());
   await Promise.all(decisions.values());
   const afterwards = await runLater(
     given,

@@ -229,10 +229,11 @@ it('refuses later with pause', async () => {
   await expect(mustWait({ tool: 'refund', input: {} }, optionsOf())).rejects.toThrow('later and pause');
 });
 
-it('keeps Temporal from retrying an activity whose call runs later', async () => {
-  const refund = govern(aSpy(), optionsOf());
-
-  await expect(createActivityEnvironment().run(async () => refund({ amount: 250 }))).rejects.toMatchObject({
+it.each([
+  ['govern', () => govern(aSpy(), optionsOf())({ amount: 250 })],
+  ['runCall', () => runCall({ tool: 'refund', input: { amount: 250 } }, aSpy(), optionsOf())],
+])('keeps Temporal from retrying an activity whose call runs later, with %s', async (_, activity) => {
+  await expect(createActivityEnvironment().run(activity)).rejects.toMatchObject({
     status: 'waiting',
     type: 'Mandate.later',
     nonRetryable: true,

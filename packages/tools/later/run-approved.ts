@@ -3,7 +3,7 @@ import { post } from '../connection.ts';
 import { AccessError } from '../errors.ts';
 import { OutageError } from '../outage.ts';
 import { isObject, type Fields } from '../values.ts';
-import { explain, warn, warnOnce } from '../warnings.ts';
+import { explain, warn, warnOfCall, warnOnce } from '../warnings.ts';
 import { runDue, type ApprovedCall, type DueCall } from './run-due.ts';
 import { withTimeLimit } from './time-limit.ts';
 import type { LaterOutcome, PassResult, RunApprovedOptions } from './types.ts';
@@ -108,7 +108,7 @@ async function keepDue(pass: Pass, due: DueCall, error: unknown, state: string):
   const { session, tool, actionId } = due;
   const reason = explain(error).slice(0, 1_000);
   pass.errors.push({ session, tool, actionId, error });
-  warnOnce(`${tool} (action ${actionId}, session ${session}) ${state}, and stays due: ${reason}`);
+  warnOfCall(`${tool} (action ${actionId}, session ${session}) ${state}, and stays due: ${reason}`);
   await send(pass, due, 'release', { error: reason });
 }
 
@@ -126,7 +126,7 @@ async function send(pass: Pass, due: DueCall, step: 'lease' | 'release', body: F
   } catch (error) {
     if (error instanceof OutageError || error instanceof AccessError) throw error;
     pass.errors.push({ session, tool, actionId, error });
-    warnOnce(`the ${step} of ${tool} (action ${actionId}, session ${session}) has failed: ${explain(error)}`);
+    warnOfCall(`the ${step} of ${tool} (action ${actionId}, session ${session}) has failed: ${explain(error)}`);
     return undefined;
   }
 }
