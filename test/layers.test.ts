@@ -145,7 +145,7 @@ function shown(some: readonly Import[]): string[] {
 
 function importsOf(from: string): Import[] {
   const text = readFileSync(new URL(from, SRC), 'utf8');
-  const statements = text.matchAll(/^(?:import|export)\s(?<what>[^'";=()]*?)(?:\sfrom\s)?'(?<module>[^']+)';/gm);
+  const statements = text.matchAll(/^(?:import|export)\s(?<what>[^'";:=()]*?)(?:\sfrom\s)?'(?<module>[^']+)';/gm);
   const calls = text.matchAll(/\bimport\('(?<module>[^']+)'\)/g);
   return [...statements, ...calls].map(({ groups: { what = '', module = '' } = {} }) => ({
     from,

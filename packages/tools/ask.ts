@@ -5,7 +5,8 @@ import { post, postCall } from './connection.ts';
 import { findContext } from './context.ts';
 import { CallError } from './errors.ts';
 import type { GovernOptions } from './options.ts';
-import { explain, warn } from './warnings.ts';
+import { explain } from './outage.ts';
+import { warn } from './warnings.ts';
 
 // An aborted run waits this long for a server that does not answer.
 const WITHDRAW_SECONDS = 5;

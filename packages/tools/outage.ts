@@ -22,6 +22,11 @@ export class OutageError extends CallError {
   }
 }
 
+/** Returns the text of an error for the developer, without the words that are meant for the model. */
+export function explain(error: unknown): string {
+  return error instanceof OutageError ? error.advice : toText(error).replace(/^Not executed: /, '');
+}
+
 function findRemedy(code: unknown): string {
   if (typeof code !== 'string') return REMEDY;
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "set MANDATE_URL to a name in the server's certificate";

@@ -1,8 +1,9 @@
 import { post, RETRY_MS } from './connection.ts';
 import { share } from './copies.ts';
 import type { GovernOptions } from './options.ts';
+import { explain } from './outage.ts';
 import { field, unref, type Fields } from './values.ts';
-import { explain, warnOnce } from './warnings.ts';
+import { warnOnce } from './warnings.ts';
 
 interface Report {
   readonly options: GovernOptions;

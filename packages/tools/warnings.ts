@@ -1,6 +1,4 @@
 import { share } from './copies.ts';
-import { OutageError } from './outage.ts';
-import { toText } from './values.ts';
 
 const MAX_WARNINGS = 100;
 const MAX_CALL_WARNINGS = 10_000;
@@ -22,9 +20,4 @@ export function warnOfCall(text: string): void {
   if (warnedOfCalls.size >= MAX_CALL_WARNINGS) warnedOfCalls.clear();
   warnedOfCalls.add(text);
   warn(text);
-}
-
-/** Returns the text of an error for the developer, without the words that are meant for the model. */
-export function explain(error: unknown): string {
-  return error instanceof OutageError ? error.advice : toText(error).replace(/^Not executed: /, '');
 }

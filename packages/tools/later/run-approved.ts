@@ -1,9 +1,9 @@
 import type { Finished } from '../claim.ts';
 import { post } from '../connection.ts';
 import { AccessError } from '../errors.ts';
-import { OutageError } from '../outage.ts';
+import { explain, OutageError } from '../outage.ts';
 import { isObject, type Fields } from '../values.ts';
-import { explain, warn, warnOfCall, warnOnce } from '../warnings.ts';
+import { warn, warnOfCall, warnOnce } from '../warnings.ts';
 import { runDue, type ApprovedCall, type DueCall } from './run-due.ts';
 import { withTimeLimit } from './time-limit.ts';
 import type { LaterOutcome, PassResult, RunApprovedOptions } from './types.ts';

@@ -6,10 +6,10 @@ import type { ActivityInterceptorsFactory, BundleOptions, Worker, WorkerOptions 
 import { post, readAccess } from '../connection.ts';
 import { AccessError } from '../errors.ts';
 import { requireValidOptions, type GovernOptions } from '../options.ts';
-import { OutageError } from '../outage.ts';
+import { explain, OutageError } from '../outage.ts';
 import { flushReports } from '../reports.ts';
 import { field, isObject, tryTo } from '../values.ts';
-import { explain, warn } from '../warnings.ts';
+import { warn } from '../warnings.ts';
 import { governActivity } from './activities.ts';
 import { rememberHeaders } from './activity-call.ts';
 import { OpenRequests } from './open-requests.ts';
