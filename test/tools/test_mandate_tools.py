@@ -335,7 +335,6 @@ class Govern(unittest.TestCase):
     def test_options_that_cannot_work_are_refused(self):
         self.assertRaisesRegex(TypeError, "later and pause", governed, later=True, pause=True)
         self.assertRaisesRegex(TypeError, "list of names", governed, remarks=[1])
-        self.assertRaisesRegex(TypeError, "cannot use later", run_call, ModelCall("ping", {}), self.tool, later=True)
         self.assertRaisesRegex(TypeError, "lease_seconds", run_approved, [], id, lease_seconds=0)
         self.assertRaisesRegex(TypeError, "option lease is unknown", run_approved, [], id, lease=5)
 

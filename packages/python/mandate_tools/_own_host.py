@@ -12,6 +12,7 @@ from ._ask import ask_once
 from ._call import Attempt, Call, CallResult, ModelCall
 from ._errors import CallError
 from ._execute import run_once, run_once_async
+from ._hints import plan_rebuild
 from ._hosts.results import find_returned_error
 from ._options import GovernOptions, Options, read_options
 from ._threads import in_thread
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
 
 def run_call(call: ModelCall, execute: Callable[[Arguments], Any], **options: Unpack[GovernOptions]) -> CallResult:
     """Runs a call under the rules. `execute` gets the judged arguments. Raises CallError if there is no result."""
-    settings = _read_own_options(options)
+    settings = read_options(options)
     if settings.watch:
         return CallResult(watch_call(settings, lambda: _to_call(call), lambda: execute(dict(call.input))))
     return run_once(settings, _to_call(call), execute)
@@ -33,7 +34,7 @@ async def run_call_async(
     call: ModelCall, execute: Callable[[Arguments], Awaitable[Any]], **options: Unpack[GovernOptions]
 ) -> CallResult:
     """Does what `run_call` does, for a coroutine function. Cancelling it ends the wait."""
-    settings = _read_own_options(options)
+    settings = read_options(options)
     if settings.watch:
         watching = watch_call_async(settings, lambda: _to_call(call), lambda: execute(dict(call.input)))
         return CallResult(await watching)
@@ -42,22 +43,26 @@ async def run_call_async(
 
 def must_wait(call: ModelCall, **options: Unpack[GovernOptions]) -> bool:
     """Returns whether a framework must pause before it runs a call. It opens the request, and executes nothing."""
-    settings = _read_own_options(options)
+    settings = read_options(options)
     # A refusal is reported when the call is run.
     with contextlib.suppress(CallError):
-        return not settings.watch and _is_waiting(Attempt(settings, _to_call(call)))
+        return _may_pause(settings) and _is_waiting(Attempt(settings, _to_call(call)))
     return False
 
 
 async def must_wait_async(call: ModelCall, **options: Unpack[GovernOptions]) -> bool:
     """Does what `must_wait` does, without blocking the event loop."""
-    return await is_waiting_async(_read_own_options(options), _to_call(call))
+    return await is_waiting_async(read_options(options), _to_call(call))
 
 
 async def is_waiting_async(options: Options, call: Call) -> bool:
     with contextlib.suppress(CallError):
-        return not options.watch and await in_thread(_is_waiting, Attempt(options, call, asyncio.get_running_loop()))
+        return _may_pause(options) and await in_thread(_is_waiting, Attempt(options, call, asyncio.get_running_loop()))
     return False
+
+
+def _may_pause(options: Options) -> bool:
+    return not options.watch and not options.later
 
 
 def _is_waiting(attempt: Attempt) -> bool:
@@ -66,11 +71,8 @@ def _is_waiting(attempt: Attempt) -> bool:
 
 
 def _to_call(call: ModelCall) -> Call:
-    return Call(**vars(call), find_error=find_returned_error, is_from_model=True)
+    def to_hints() -> Arguments:
+        arguments = dict(call.input)
+        return plan_rebuild(arguments, arguments, dict)
 
-
-def _read_own_options(given: GovernOptions) -> Options:
-    if given.get("later"):
-        advice = "Put govern(later=True) on the tool's function, and pass that to run_approved."
-        raise TypeError(f"run_call and must_wait cannot use later, because run_approved needs a tool. {advice}")
-    return read_options(given)
+    return Call(**vars(call), find_error=find_returned_error, is_from_model=True, to_hints=to_hints)

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 # Mandate's limit is 1,000, and it counts an emoji twice.
 _MAX_ERROR_LENGTH = 500
+_LEASE_SECONDS = 60
 
 
 class _Signal(Protocol):
@@ -37,7 +38,7 @@ class RunApprovedOptions(TypedDict, total=False):
     runtime: Callable[[str], Any] | None
     """Returns the run's context for a session: the framework's object, or your own that the framework would wrap."""
     lease_seconds: int
-    """How long other passes leave a call alone that this one has taken. Default: 60."""
+    """How long other passes stay away from a call, and how long each async function may take. Default: 60."""
     signal: _Signal | None
     """An `Event` of threading or asyncio. Once it is set, the pass starts no further call."""
     retry_seconds: float
@@ -80,6 +81,7 @@ class _Pass:
         self.tools = tools
         self.on_outcome = on_outcome
         self.options = options
+        self.lease_seconds = options.get("lease_seconds", _LEASE_SECONDS)
         access: Fields = {name: each for name, each in options.items() if name in ("url", "agent_key", "retry_seconds")}
         self.connection = Connection(Options(**access))
         self.poller = uuid.uuid4().hex
@@ -126,10 +128,10 @@ class _Pass:
     async def _execute(self, lease: Fields) -> Any:
         session, name = lease["session"], lease["tool"]
         due = DueCall(lease["dueId"], session, name, lease["callId"], lease["input"], lease.get("hints", {}))
-        tools = await self.resolve(self.tools(session)) if is_tool_factory(self.tools, name) else self.tools
+        tools = await self._call("tools", self.tools, session) if is_tool_factory(self.tools, name) else self.tools
         runners = find_runners(tools, name)
         find_runtime = self.options.get("runtime")
-        runtime = await self.resolve(find_runtime(session)) if find_runtime and runners else None
+        runtime = await self._call("runtime", find_runtime, session) if find_runtime and runners else None
         if runners and runtime is None and due.hints.get("needsRuntime"):
             raise invalid(f"{name} needs the run's context. Pass runtime to run_approved, and return it.", SetupError)
         for runner, receiver in runners:
@@ -149,12 +151,26 @@ class _Pass:
 
     async def _deliver(self, listed: Fields, outcome: LaterOutcome) -> None:
         try:
-            await self.resolve(self.on_outcome(outcome))
+            await self._call("on_outcome", self.on_outcome, outcome)
         except Exception as error:
             await self._keep_due({**listed, "actionId": outcome.action_id}, error)
             return
         self.result.delivered.append(outcome)
         await self._post(listed, "release", {"delivered": outcome.id})
+
+    async def _call(self, name: str, function: Callable[[Any], Any], argument: object) -> Any:
+        """Calls a function of the application. An async one that hangs must not hold up the other calls."""
+        result = function(argument)
+        return await self.resolve(self._limit(name, result)) if inspect.isawaitable(result) else result
+
+    async def _limit(self, name: str, work: Awaitable[Any]) -> Any:
+        task = asyncio.ensure_future(work)
+        try:
+            return await asyncio.wait_for(task, self.lease_seconds)
+        except asyncio.TimeoutError:
+            if not task.cancelled():
+                raise
+            raise TimeoutError(f"{name} has not ended within lease_seconds ({self.lease_seconds}).") from None
 
     async def _keep_due(self, call: Fields, error: Exception) -> None:
         reason = to_reason(error) if isinstance(error, CallError) else f"{type(error).__name__}: {to_text(error)}"
@@ -163,7 +179,7 @@ class _Pass:
         await self._post(call, "release", {"error": reason[:_MAX_ERROR_LENGTH]})
 
     async def _lease(self, call: Fields) -> Fields:
-        return await self._post(call, "lease", {"seconds": self.options.get("lease_seconds", 60)})
+        return await self._post(call, "lease", {"seconds": self.lease_seconds})
 
     async def _post(self, call: Fields, operation: str, fields: Fields) -> Fields:
         path = "/due" + to_action_path(call["dueId"], operation)
@@ -208,6 +224,6 @@ def _require_valid_pass(on_outcome: object, options: RunApprovedOptions) -> None
         raise TypeError("run_approved: on_outcome must be a function that takes an outcome.")
     if options.get("runtime") is not None and not callable(options.get("runtime")):
         raise TypeError("run_approved: runtime must be a function that takes the session.")
-    seconds: object = options.get("lease_seconds", 60)
+    seconds: object = options.get("lease_seconds", _LEASE_SECONDS)
     if type(seconds) is not int or not 1 <= seconds <= 3_600:
         raise TypeError(f"run_approved: lease_seconds is {seconds!r}, and must be a whole number from 1 to 3600.")

@@ -36,7 +36,17 @@ from pydantic import AfterValidator, BaseModel, Field, HttpUrl, SecretStr
 from pydantic_ai.messages import ModelResponse, TextPart, ToolCallPart
 from pydantic_ai.models.function import FunctionModel
 
-from mandate_tools import CallError, NothingHappened, flush_reports, govern, run_approved, run_approved_async
+from mandate_tools import (
+    CallError,
+    ModelCall,
+    NothingHappened,
+    flush_reports,
+    govern,
+    must_wait,
+    run_approved,
+    run_approved_async,
+    run_call,
+)
 
 PATIENT = {"retry_seconds": 200}
 
@@ -441,6 +451,18 @@ class InLangChain(EachHost, Case):
                 await self.host.call(made, {name: value})
         self.assertEqual(self.runs, [("a",), ("b",)] * 2)
 
+    async def test_a_later_call_can_run_a_graph_with_the_context(self):
+        def node(_, runtime):
+            self.pay(runtime.context)
+
+        def wire(wanted: str):
+            StateGraph(MessagesState).add_node(node).add_edge("__start__", "node").compile().invoke({"messages": []})
+
+        made = self.make(wire, later=True)
+        self.tool_call(made, {"wanted": "{}"})
+        await self.next_pass(made, runtime=lambda _: "ana")
+        self.assertEqual(self.runs, [("ana",)])
+
     def test_later_refuses_an_injected_argument_at_the_first_call(self):
         def refund(token: Annotated[str, InjectedToolArg]):
             return self.pay()
@@ -669,6 +691,13 @@ class PlainFunctions(Case):
         self.assertEqual(self.runs, [(bank, lines, Speed.FAST, account, (order,), threading.current_thread())])
         self.assertEqual([each.result for each in outcomes], ["paid"])
 
+    async def test_a_function_runs_the_later_call_of_an_own_adapter(self):
+        call, options = ModelCall("wire", {"wanted": "{}"}), {"session": self.session, "later": True, **PATIENT}
+        self.assertFalse(must_wait(call, **options))
+        self.assertRaisesRegex(CallError, "Not executed yet", run_call, call, self.pay, **options)
+        await self.next_pass(self.govern(lambda **arguments: self.pay(arguments), name="wire"))
+        self.assertEqual(self.runs, [({"wanted": "{}"},)])
+
     def test_a_value_that_could_not_get_its_type_back_is_refused_at_once(self):
         wire = self.govern(lambda day: self.pay(), name="wire", later=True, raises=True)
         self.assertRaisesRegex(CallError, "day would not get its types back", wire, datetime.date(2020, 1, 2))
@@ -694,6 +723,8 @@ class PlainFunctions(Case):
         self.assertEqual(self.runs, [])
 
         self.assertIn("database is away", await self.next_error(lambda _: governed, on_outcome=refuse))
+        hanging = {"on_outcome": lambda _: asyncio.Event().wait(), "lease_seconds": 1}
+        self.assertIn("on_outcome has not ended", await self.next_error([], **hanging))
         [outcome] = (await self.next_pass([])).delivered
         self.assertEqual((outcome.result, len(self.runs)), ("paid", 1))
 

@@ -7,7 +7,7 @@ from langchain_core.tools import BaseTool, tool
 from pydantic_ai import Agent, FunctionToolset
 from typing_extensions import assert_type
 
-from mandate_tools import ModelCall, govern, must_wait, run_call
+from mandate_tools import ModelCall, govern, must_wait, run_approved, run_call
 
 
 def refund(order: str, amount: int) -> str:
@@ -22,6 +22,9 @@ assert_type(govern([tool(refund)], pause=True), list[BaseTool])
 OpenAiAgent("support", tools=govern([function_tool(refund)], session="chat"))
 create_agent("model", govern([tool(refund)], context=lambda arguments, name, run: {"user": run.context}))
 Agent("test", tools=govern([refund], session="chat"), toolsets=[govern(FunctionToolset([refund]), session="chat")])
+
+later = govern([function_tool(refund)], session="chat", later=True, remarks=["order"])
+assert_type(run_approved(later, lambda outcome: print(outcome.message)).errors[0].action_id, str)
 
 call = ModelCall("refund", {"order": "A-1", "amount": 5})
 assert_type(must_wait(call, session="chat"), bool)

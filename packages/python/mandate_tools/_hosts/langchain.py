@@ -7,6 +7,7 @@ import copy
 import dataclasses
 import functools
 import inspect
+import sys
 from collections.abc import Callable, Generator
 from contextvars import ContextVar
 from importlib import import_module
@@ -102,7 +103,9 @@ def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> G
     runtime_names = due.hints.get("runtimes", [])
     has_runtime = bool(runtime_names) or is_run_context(due.runtime)
     runtime = build_context("langgraph", due) if has_runtime else SimpleNamespace(config={}, context=due.runtime)
-    graph_runtime = SimpleNamespace(context=runtime.context, store=getattr(runtime, "store", None))
+    # A program can use the tools of LangChain without LangGraph.
+    kind = getattr(sys.modules.get("langgraph.runtime"), "Runtime", SimpleNamespace)
+    graph_runtime = kind(context=runtime.context, store=getattr(runtime, "store", None))
     settings = {"thread_id": due.session, "__pregel_runtime": graph_runtime, **runtime.config.get("configurable", {})}
     config = {**runtime.config, "configurable": settings}
 
