@@ -51,11 +51,7 @@ const ONLY_IN: Readonly<Record<string, (host: string) => boolean>> = {
   // Other hosts would wait for a person.
   ownApproval: (host) => host === 'ai7',
   plainFunction: (host) => TYPESCRIPT_HOSTS.includes(host),
-  errorObject: (host) => TYPESCRIPT_HOSTS.includes(host) && host !== 'claude',
-  reworded: (host) => TYPESCRIPT_HOSTS.includes(host),
-  later: (host) => TYPESCRIPT_HOSTS.includes(host),
-  'later with transforms': (host) => TYPESCRIPT_HOSTS.includes(host),
-  'changed facts': (host) => TYPESCRIPT_HOSTS.includes(host),
+  errorObject: (host) => host !== 'claude',
 };
 
 interface Situation {
@@ -352,7 +348,7 @@ it.each(HOSTS.filter(ONLY_IN['errorObject']!))('%s passes { error } on, and reco
   expect(governed.errorObject).toMatchObject({ inputs: ONCE, told });
 });
 
-it.each(TYPESCRIPT_HOSTS)('%s asks a person about a call that differs only in its reason', async (host) => {
+it.each(HOSTS)('%s asks a person about a call that differs only in its reason', async (host) => {
   const { bare, governed } = await endingsOf(host);
 
   expect(bare.reworded.inputs).toHaveLength(2);
@@ -362,30 +358,24 @@ it.each(TYPESCRIPT_HOSTS)('%s asks a person about a call that differs only in it
   });
 });
 
-it.each(TYPESCRIPT_HOSTS)(
-  '%s runs a call with later once, in a new process, and delivers its outcome',
-  async (host) => {
-    const { later } = (await endingsOf(host)).governed;
+it.each(HOSTS)('%s runs a call with later once, in a new process, and delivers its outcome', async (host) => {
+  const { later } = (await endingsOf(host)).governed;
 
-    expect(later).toMatchObject({ inputs: [], told: [saying('runs by itself')] });
-    expect(later.afterwards).toEqual({
-      inputs: [{ amount: 250, currency: 'EUR' }],
-      outcomes: [{ status: 'done', message: saying('refund') }],
-      openRequests: 0,
-    });
-  },
-);
+  expect(later).toMatchObject({ inputs: [], told: [saying('runs by itself')] });
+  expect(later.afterwards).toEqual({
+    inputs: [{ amount: 250, currency: 'EUR' }],
+    outcomes: [{ status: 'done', message: saying('refund') }],
+    openRequests: 0,
+  });
+});
 
-it.each(TYPESCRIPT_HOSTS)(
-  '%s gives a later call the types of its schema, and applies no transform twice',
-  async (host) => {
-    const { afterwards } = (await endingsOf(host)).governed['later with transforms'];
+it.each(HOSTS)('%s gives a later call the types of its schema, and applies no transform twice', async (host) => {
+  const { afterwards } = (await endingsOf(host)).governed['later with transforms'];
 
-    expect(afterwards?.inputs).toEqual([{ amount: 500, day: '2020-01-02T00:00:00.000Z', isDate: true }]);
-  },
-);
+  expect(afterwards?.inputs).toEqual([{ amount: 500, day: '2020-01-02T00:00:00.000Z', isDate: true }]);
+});
 
-it.each(TYPESCRIPT_HOSTS)('%s asks again if a fact has changed that the approver saw', async (host) => {
+it.each(HOSTS)('%s asks again if a fact has changed that the approver saw', async (host) => {
   const { afterwards } = (await endingsOf(host)).governed['changed facts'];
 
   expect(afterwards).toEqual({ inputs: [], outcomes: [], openRequests: 1 });

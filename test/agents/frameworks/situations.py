@@ -1,17 +1,24 @@
 """Runs a list of situations in one framework, and prints how each has ended. The test's model calls the tool."""
 
 import asyncio
+import datetime
 import json
 import sys
 import threading
 import urllib.request
 from importlib import import_module
+from typing import Annotated, Optional
 
-from mandate_tools import govern
+from pydantic import AfterValidator
+
+from mandate_tools import govern, run_approved_async
 
 given = json.loads(sys.argv[1])
 PROVIDER = {"base_url": f"{given['url']}/v1", "api_key": "made-up"}
 PARTS = [{"type": "text", "text": "refunded"}]
+Day = Optional[datetime.date]
+# The second process only calls `run_approved`. A host then returns its tools.
+IS_POLLER = given.get("isPoller", False)
 
 
 class Run:
@@ -23,22 +30,31 @@ class Run:
         self.name = "pay_out" if self.does("renames the tool") else "refund"
         self.loop, self.has_ended = asyncio.get_running_loop(), threading.Event()
         self.task = None
+        is_in_cents = situation.get("transforms")
+        self.Amount = Annotated[int, AfterValidator(lambda euros: euros * 100)] if is_in_cents else int
 
     def does(self, what):
         return what in (self.situation.get("application"), self.situation.get("tool"))
 
-    def pay(self, amount, currency, parts=PARTS):
-        self.ending["inputs"].append({"amount": amount, "currency": currency})
+    def pay(self, amount, currency, day, parts=PARTS):
+        more = {"day": f"{day}T00:00:00.000Z", "isDate": type(day) is datetime.date} if day else {"currency": currency}
+        self.ending["inputs"].append({"amount": amount, **more})
         if self.does("hangs"):
             self.loop.call_soon_threadsafe(self.task.cancel)
             self.has_ended.wait(1)
         if self.does("throws"):
             raise ValueError("password hunter2 refused")
+        if self.does("returns { error }"):
+            return {"error": "The bank is busy."}
         return parts if self.does("returns parts") else "refunded"
 
     def wrap(self, tools):
-        session, pause = self.situation.get("session"), self.situation.get("pause", False)
-        return tools if session is None else govern(tools, session=session, pause=pause, retry_seconds=200)
+        options = {name: self.situation[name] for name in ("session", "pause", "later") if name in self.situation}
+        if flights := self.situation.get("flights"):
+            options["context"] = {"flight": flights[1 if IS_POLLER else 0]}
+        if self.situation.get("rewords"):
+            options["wait_seconds"] = 0
+        return govern(tools, retry_seconds=200, **options) if "session" in options else tools
 
     async def wait_for(self, event):
         await asyncio.to_thread(urllib.request.urlopen, f"{given['controlUrl']}/{event}?prompt={self.prompt}")
@@ -59,12 +75,15 @@ async def run_langchain(run):
     from langgraph.types import Command
 
     @tool(run.name)
-    def refund(runtime: ToolRuntime, amount: int, currency: str = "EUR"):
+    def refund(runtime: ToolRuntime, amount: run.Amount, currency: str = "EUR", reason: str = "", day: Day = None):
         """Refunds an order."""
-        result = run.pay(amount, currency)
+        result = run.pay(amount, currency, day)
         if run.does("returns an error"):
             return ToolMessage("card declined", status="error", tool_call_id=runtime.tool_call_id)
         return result
+
+    if IS_POLLER:
+        return run.wrap([refund])
 
     @wrap_tool_call
     async def hide(request, handler):
@@ -93,10 +112,12 @@ async def run_openai(run):
     hiding = {"failure_error_function": lambda *_: "Sorry."} if run.does("hides errors") else {}
 
     @function_tool(name_override=run.name, needs_approval=run.does("asks for approval itself"), **hiding)
-    def refund(ctx: ToolContext, amount: int, currency: str = "EUR"):
+    def refund(ctx: ToolContext, amount: run.Amount, currency: str = "EUR", reason: str = "", day: Day = None):
         """Refunds an order."""
-        return run.pay(amount, currency, [ToolOutputText(text="refunded")])
+        return run.pay(amount, currency, day, [ToolOutputText(text="refunded")])
 
+    if IS_POLLER:
+        return run.wrap([refund])
     agent = Agent("support", model=OpenAIChatCompletionsModel("scripted", get_client()), tools=run.wrap([refund]))
     config = RunConfig(tracing_disabled=True)
     result = await Runner.run(agent, run.prompt, run_config=config)
@@ -113,16 +134,18 @@ async def run_pydantic(run, is_toolset=False):
     from pydantic_ai.models.openai import OpenAIChatModel
     from pydantic_ai.providers.openai import OpenAIProvider
 
-    def refund(ctx: RunContext, amount: int, currency: str = "EUR"):
+    def refund(ctx: RunContext, amount: run.Amount, currency: str = "EUR", reason: str = "", day: Day = None):
         """Refunds an order."""
         try:
-            return run.pay(amount, currency, ToolReturn("refunded", metadata={"receipt": 1}))
+            return run.pay(amount, currency, day, ToolReturn("refunded", metadata={"receipt": 1}))
         except ValueError as error:
             # Any other error ends the run.
             raise ModelRetry("Sorry.") if run.does("hides errors") else error from None
 
     tool = Tool(refund, name=run.name, requires_approval=run.does("asks for approval itself"), max_retries=3)
     tools = {"toolsets": [run.wrap(FunctionToolset([tool]))]} if is_toolset else {"tools": run.wrap([tool])}
+    if IS_POLLER:
+        return tools
     model = OpenAIChatModel("scripted", provider=OpenAIProvider(openai_client=get_client()))
     agent = Agent(model, output_type=[str, DeferredToolRequests], **tools)
     result = await agent.run(run.prompt)
@@ -167,8 +190,22 @@ async def play(situation):
     return run.ending
 
 
+async def poll():
+    """Makes two passes, of which the second must find nothing."""
+    runs = {each["session"]: Run(each) for each in given["situations"]}
+    outcomes = {session: [] for session in runs}
+    for _ in range(2):
+        await run_approved_async(
+            lambda session: HOSTS[given["host"]](runs[session]),
+            lambda outcome: outcomes[outcome.session].append({"status": outcome.status, "message": outcome.message}),
+            retry_seconds=200,
+        )
+    return [{"inputs": run.ending["inputs"], "outcomes": outcomes[session]} for session, run in runs.items()]
+
+
 async def main():
-    print("\n" + json.dumps([await play(each) for each in given["situations"]]))
+    endings = await poll() if IS_POLLER else [await play(each) for each in given["situations"]]
+    print("\n" + json.dumps(endings))
 
 
 asyncio.run(main())
