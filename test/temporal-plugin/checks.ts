@@ -74,7 +74,7 @@ export function checkActivities(shop: Shop): void {
 
     it('that has thrown gets the result if its outcome is settled while it is retried', async () => {
       const handle = await shop.start([refund(5, { fault: 'busy' })]);
-      await until('a retry', async () => ((await handle.describe()).raw.pendingActivities?.[0]?.attempt ?? 0) > 2);
+      await shop.retried(handle, 3);
       await shop.settle(handle, 5);
 
       expect(await shop.finish(handle)).toEqual([[5], ['5']]);
@@ -86,6 +86,15 @@ export function checkActivities(shop: Shop): void {
 
       expect(shop.paidBy(handle)).toEqual(['5']);
       await handle.terminate();
+    });
+
+    it('that returns an error passes it on, and has an unknown outcome', async () => {
+      const handle = await shop.start([refund(5, { fault: 'returned' })]);
+
+      expect(await shop.finish(handle)).toEqual([[{ error: 'The bank is busy.' }], ['5']]);
+      expect(await shop.world.mandate.store.requests.get(shop.read(handle.workflowId))).toMatchObject({
+        state: { draft: { status: 'needs_reconciliation' } },
+      });
     });
 
     it('that a dynamic activity runs is governed by its name', async () => {
@@ -344,6 +353,9 @@ export function checkInterruptions(shop: Shop): void {
   });
 
   it('does not pay again after a kill, and goes on when the outcome is settled', async () => {
+    // The next worker takes the retry of this one.
+    const thrown = await shop.start([refund(5, { fault: 'busy' })], { attempts: 2, retrySeconds: 8 });
+    await shop.retried(thrown, 2);
     const handle = await shop.start([refund(5, { fault: 'kill' }), refund(6)], { seconds: 8 });
     await until('the kill', () => shop.worker.signalCode !== null);
     shop.startWorker();
@@ -354,5 +366,6 @@ export function checkInterruptions(shop: Shop): void {
       [5, 6],
       ['5', '6'],
     ]);
+    expect(await shop.finish(thrown)).toMatchObject([[BUSY], ['5']]);
   });
 }

@@ -110,6 +110,14 @@ export class Shop {
     await until('the unknown outcome', async () => (await report()).status === 'recorded');
   }
 
+  /** Waits until Temporal has scheduled this attempt of the workflow's activity. */
+  async retried(handle: WorkflowHandle, attempt: number): Promise<void> {
+    await until(
+      'the retry',
+      async () => ((await handle.describe()).raw.pendingActivities?.[0]?.attempt ?? 0) >= attempt,
+    );
+  }
+
   /** Returns the length of the history when the workflow has asked Mandate so often. */
   polled(handle: WorkflowHandle, times: number): Promise<number> {
     return until('the wait', async () => {

@@ -19,6 +19,7 @@ from temporalio.converter import PayloadConverter
 
 from .._arguments import Arguments, apply_edits, copy_arguments
 from .._call import Call
+from .._hosts.results import find_returned_error
 from .._json import to_json
 from .._options import Options
 from ._protocol import CALL_HEADER
@@ -68,7 +69,14 @@ class ActivityCall:
         judged = {each: value for each, value in self.arguments.items() if each not in ignored}
         session = _to_session(info.workflow_id or info.activity_id)
         self.call = Call(
-            name, judged, self.call_id, info, thread=session, edit=self._edit, is_from_model=plugin.for_model
+            name,
+            judged,
+            self.call_id,
+            info,
+            thread=session,
+            edit=self._edit,
+            find_error=find_returned_error,
+            is_from_model=plugin.for_model,
         )
         self.options = _complete_options(plugin, judged, info)
 
