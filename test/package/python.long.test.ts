@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -36,13 +36,16 @@ it('builds the same package from its former folder', async () => {
   expect(await listFiles(path.join(former, path.basename(wheel)))).toEqual(await listFiles(wheel));
 });
 
-it('gives pytest the fixture mandate, whose tests pass', async () => {
+it('gives pytest the fixture mandate, with which its tests and the guide pass', async () => {
   const file = path.join(ROOT, 'test', 'tools', 'testing', 'test_fake_mandate.py');
-  const args = ['-B', '-m', 'pytest', '-q', '-p', 'no:cacheprovider', file];
+  const guide = await readFile(path.join(ROOT, 'docs', 'guides', 'testing.md'), 'utf8');
+  const example = path.join(folder, 'test_guide.py');
+  await writeFile(example, /```python\n(.*?)```/s.exec(guide)?.[1] ?? '');
+  const args = ['-B', '-m', 'pytest', '-v', '-p', 'no:cacheprovider', '--rootdir', folder, file, example];
 
   const { stdout } = await execa(await installPythonPackages(PYTEST), args, { env: { PYTHONPATH: wheel } });
 
-  expect(stdout).toMatch(/^\d+ passed in/m);
+  expect(stdout).toMatch(/test_guide\.py::\w+ PASSED/);
 });
 
 it('does what the tutorial shows, with the package from the wheel', async () => {

@@ -74,8 +74,8 @@ export function noteReworded(others: readonly Action[]): string | undefined {
   return `Except for its wording, this call equals ${named.join(', and ')}.`;
 }
 
-function describeStatus({ status, ranAt }: Action): string {
-  if (status === 'done') return `was executed at ${ranAt}`;
+function describeStatus({ status, ranAt = '' }: Action): string {
+  if (status === 'done') return `was executed on ${ranAt.slice(0, 10)} at ${ranAt.slice(11, 16)} UTC`;
   if (status === 'running') return 'is running';
   if (status === 'unknown') return 'may have taken effect';
   if (status === 'rejected') return 'was rejected';

@@ -89,6 +89,7 @@ it('ends a call that the test does not decide, and fails the test', async () => 
 it.each<[string, (fake: FakeMandate) => void, string]>([
   ['a wrong verdict', (fake) => fake.judge(() => 'approve' as never), 'is "approve"'],
   ['an async verdict', (fake) => fake.judge((async () => 'allow') as never), 'is a promise'],
+  ['a wrong path', (fake) => fake.ask('refund', { show: ['order.total'] }), 'show is'],
   ['an error in onRequest', (fake) => fake.onRequest(() => Promise.reject(new Error('oops'))), 'oops'],
 ])('runs nothing after %s, and fails the test', async (_title, prepare, message) => {
   const fake = await startFakeMandate();

@@ -144,6 +144,7 @@ export async function play(steps: readonly Step[], player: Player): Promise<Tran
   for (const [index, id] of game.ids.entries()) text = text.replaceAll(id, `#${index + 1}`);
   if (game.dueId !== '') text = text.replaceAll(game.dueId, 'DUE');
   text = text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME');
+  text = text.replaceAll(/\d{4}-\d\d-\d\d at \d\d:\d\d/g, 'MINUTE');
   text = text.replaceAll(/Denied by rule .+?: (?=the test)/g, 'Denied by rule test: ');
   text = text.replaceAll(/Rule .+? (?=now denies)/g, 'Rule test ');
   text = text.replaceAll(/(?<=gent )support/g, 'test');

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from mandate_tools import CallError, flush_reports, govern
+from mandate_tools import CallError, flush_reports, govern, run_approved
 from mandate_tools.testing import FakeMandate
 
 
@@ -62,6 +62,23 @@ def test_decides_a_coroutine_that_waits(mandate):
         return await paying
 
     assert "too late" in asyncio.run(main())
+
+
+def test_lets_run_approved_execute_a_call_or_tell_that_its_approval_has_expired(mandate):
+    governed = a_refund(later=True)
+    mandate.on_request(mandate.approve)
+    assert status_of(governed, 7, 90) == status_of(governed, 8, 90) == "waiting"
+    mandate.expire(mandate.calls[1])
+    told = []
+
+    run_approved(governed, told.append)
+
+    assert [outcome.status for outcome in told] == ["done", "expired"]
+
+
+def test_refuses_a_path_that_names_no_fact(mandate):
+    with pytest.raises(TypeError, match="show is"):
+        mandate.ask(show=["order.total"])
 
 
 def test_ends_a_call_that_the_test_does_not_decide():

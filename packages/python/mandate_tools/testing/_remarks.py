@@ -84,5 +84,6 @@ def note_reworded(others: list[Action]) -> str | None:
 
 def _describe_status(action: Action) -> str:
     if action.status == "done":
-        return f"was executed at {format_start(action)}"
+        start = format_start(action)
+        return f"was executed on {start[:10]} at {start[11:16]} UTC"
     return _STATUS_TEXTS.get(action.status, "is approved, and has not run yet")

@@ -34,6 +34,11 @@ class Verdict:
     show: Sequence[str] = ()
     """The facts that the approver sees, such as `context.order.total`. If one changes, the call asks again."""
 
+    def __post_init__(self) -> None:
+        # A path without its start would name no fact, and the test would pass although the fact has changed.
+        if not all(path.startswith(("context.", "input.")) for path in self.show):
+            raise TypeError(f'show is {self.show!r}. Pass a list of paths such as "context.order.total".')
+
 
 @dataclasses.dataclass(frozen=True)
 class JudgedCall:
