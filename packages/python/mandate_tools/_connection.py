@@ -99,8 +99,6 @@ class Connection:
             remedy = "check the server's certificate, or set SSL_CERT_FILE to that of its authority"
         elif isinstance(self.failure, ssl.SSLError):
             remedy = "check whether MANDATE_URL must start with http or with https"
-        elif isinstance(self.failure, (TimeoutError, http.client.HTTPException)):
-            remedy = "check the server and its proxy (mandate status)"
         # An address can hold a password.
         address = re.sub(r"//[^/]*@", "//", self.url)
         return f"Mandate does not answer at {address}: {to_text(self.failure)}. To fix it, {remedy}."
