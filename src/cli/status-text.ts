@@ -151,14 +151,15 @@ function listActivityRows(status: ShownStatus): readonly Row[] {
 
 function listUnusedRows({ count, oldest }: UnusedApprovals): readonly Row[] {
   if (count === 0) return [];
-  const rows = oldest.slice(0, MAX_LINES).map((each): Row => {
-    const cause = `${each.agent}, ${formatAge(each.since)}, ${explainUnused(each)}`;
-    return ['', `${each.title} (${cause}): mandate show ${shortenId(each.actionId)}`];
-  });
+  const shown = oldest.slice(0, MAX_LINES);
+  const lines = shown.flatMap((each) => [
+    `${each.title}: mandate show ${shortenId(each.actionId)}`,
+    `  ${each.agent}, ${formatAge(each.since)}: ${explainUnused(each)}`,
+  ]);
   return [
     ['unused approvals', `${countText(count, 'approved call')} did not run. ${UNUSED_REMEDY}`],
-    ...rows,
-    ['', count > rows.length ? `${count - rows.length} more` : undefined],
+    ...lines.map((line): Row => ['', line]),
+    ['', count > shown.length ? `${count - shown.length} more` : undefined],
   ];
 }
 

@@ -30,6 +30,6 @@ it('counts unused approvals, with the remedy and the cause of the oldest', () =>
   const text = statusText({ ...status, unusedApprovals: { count: 3, oldest } });
 
   expect(text).toMatch(/^unused approvals +3 approved calls .*runApproved/m);
-  expect(text).toMatch(/refund 90 \(shop, .*There is no tool "refund".*mandate show a1\n +2 more$/m);
+  expect(text).toMatch(/refund 90: mandate show a1\n +shop, .*There is no tool "refund"\.\n +2 more$/m);
   expect(statusText(status)).not.toContain('unused');
 });
