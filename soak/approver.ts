@@ -79,7 +79,7 @@ export function createApprover(environment: Environment, agents: Agents): Approv
       const open = (await calls.attempt('read the inbox', () => mandate.inbox())) ?? [];
       await Promise.all(open.filter(isCall).map(({ requestId }) => decide(requestId)));
       const unknown = (await calls.attempt('list the unknown', () => mandate.unknowns())) ?? [];
-      await Promise.all(unknown.filter(isCall).map(({ draftId }) => settle(draftId)));
+      await Promise.all(unknown.filter(({ tool }) => tool === 'pay').map(({ draftId }) => settle(draftId)));
       await sleep(LOOK_MS);
     }
   };

@@ -11,11 +11,14 @@ export interface Fault {
     | 'forged'
     | 'stranger'
     | 'unpermitted'
+    | 'unseen'
+    | 'undelivered'
+    | 'unexplained'
     | 'restricted'
     | 'budget'
     | 'gap'
     | 'ledger';
-  /** Of a draft, a job, an agent or a restore. */
+  /** Of a draft, a job, a chat, an agent or a restore. */
   readonly id: string;
   readonly why: string;
 }

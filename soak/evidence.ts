@@ -3,6 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { historyToJSON } from '@temporalio/common/proto-utils';
 import { actionWorkflowId } from '../src/contract/ids.ts';
+import type { ChatFacts } from './chats/consistency.ts';
 import type { Environment } from './environment.ts';
 import type { PaymentFacts } from './payment-consistency.ts';
 
@@ -41,7 +42,7 @@ export async function keepEvidence(
 export async function keepPaymentEvidence(
   { store, logFile }: Environment,
   seed: string,
-  facts: PaymentFacts,
+  facts: PaymentFacts & { readonly chats: ChatFacts },
 ): Promise<string> {
   const folder = await createFolder(seed);
   const ledger: string[] = [];

@@ -8,10 +8,14 @@ export const BUDGET = 800;
 export const CALL_RULES = `approvers: [ana]
 deny:
   - { tool: pay, when: input.amount > ${DENIED_ABOVE} }
+  - { tool: refund, when: input.amount > ${DENIED_ABOVE} }
+ask:
+  - { tool: refund, when: input.amount > ${ALLOWED_AMOUNT}, show: { Account: context.account } }
 allow:
   - tool: pay
     when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT}
     budget: { sum: input.amount, max: ${BUDGET}, per: 7d }
+  - { tool: refund, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
 `;
 
 /** A payment that an agent must make once. */

@@ -1,8 +1,10 @@
+import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { verifyLedger } from '../src/policy/verify-ledger.ts';
 import { createAgents, keepBusy } from './agents.ts';
 import { createApprover, listPayments } from './approver.ts';
 import { disturb } from './chaos.ts';
+import { runChats } from './chats/chats.ts';
 import { checkConsistency } from './consistency.ts';
 import { openEnvironment, type Environment } from './environment.ts';
 import { keepEvidence, keepPaymentEvidence } from './evidence.ts';
@@ -37,6 +39,9 @@ say(`Seed ${options.seed}`);
 setTimeout(giveUp, options.minutes * 60_000 + REST_MS + SLACK_MS).unref();
 
 const environment = await openEnvironment(options, say);
+// The agents in this process warn of each outage.
+// oxlint-disable-next-line no-console
+console.error = (...parts) => appendFileSync(environment.logFile, `${parts.join(' ')}\n`);
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.on(signal, () => void environment.close().finally(() => process.exit(1)));
 let report: Report;
@@ -59,6 +64,7 @@ async function soak(environment: Environment, { seed, minutes, dispatches }: Soa
   const approver = createApprover(environment, agents);
   approver.start();
   const paying = keepBusy(agents, random.fork('jobs'), leaving.signal);
+  const chatting = runChats(environment, { random: random.fork('chats'), tally, leaving: leaving.signal });
 
   doing = 'disturbing';
   say(`Disturbing for ${minutes} minutes`);
@@ -80,6 +86,8 @@ async function soak(environment: Environment, { seed, minutes, dispatches }: Soa
   const rested = await comeToRest(environment, { population, operator, until: restsAt + REST_MS });
   if (!rested) say('Something did not come to rest in time');
   await paying;
+  // A restore loses the calls that have begun to wait since its backup, so the chats end before.
+  const chats = await chatting;
   clearInterval(progress);
 
   doing = 'reading the books';
@@ -117,11 +125,12 @@ async function soak(environment: Environment, { seed, minutes, dispatches }: Soa
     record,
     ledger: await verifyLedger(environment.store.ledger.streamEntries()),
     payments,
+    chats,
     answers: agents.answers,
     disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
-  if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, payments)}`);
+  if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, { ...payments, chats })}`);
   return found;
 }
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SHORT_LIVED } from '../test/support/node-options.ts';
 
 export interface PoolOptions {
-  /** The built `mandate` command. */
+  /** The built `mandate` command, or another program for Node. */
   readonly program: string;
   /** The arguments of each process. */
   readonly commands: readonly (readonly string[])[];

@@ -4,7 +4,7 @@ import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, jobs, ledger } = report;
+  const { seconds, unknown, jobs, chats, ledger } = report;
   const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
     rows.push([name, String(value)]);
@@ -30,6 +30,11 @@ export function formatReport(report: Report): string {
   row('most that an agent paid unasked', `${Math.max(0, ...Object.values(jobs.unasked))} of ${BUDGET}`);
   for (const [status, count] of Object.entries(jobs.answers)) row(`calls answered with ${status}`, count);
   for (const [verdict, count] of Object.entries(jobs.decisions)) row(`people said ${verdict}`, count);
+  row('refunds paid in chats', chats.paid);
+  row('  to a changed account', chats.paidAfterChange);
+  for (const [status, count] of Object.entries(chats.answers)) row(`  calls answered with ${status}`, count);
+  for (const [verdict, count] of Object.entries(chats.votes)) row(`  people said ${verdict}`, count);
+  for (const [status, count] of Object.entries(chats.delivered)) row(`  pollers delivered ${status}`, count);
   for (const { temporal, gap, restricted } of report.restores) {
     const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
     row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);

@@ -1,3 +1,4 @@
+import { checkChats, type ChatFacts } from './chats/consistency.ts';
 import { checkConsistency, statusOf, type Fault } from './consistency.ts';
 import type { DraftFacts } from './facts.ts';
 import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
@@ -31,6 +32,16 @@ export interface Report {
     /** The sum that each agent has paid without a person. */
     readonly unasked: Counts;
   };
+  /** The calls with `later`. */
+  readonly chats: {
+    readonly answers: Counts;
+    readonly votes: Counts;
+    readonly paid: number;
+    /** The refunds to an account that was named after the first request. */
+    readonly paidAfterChange: number;
+    /** Each delivery counts, also a repeated one. */
+    readonly delivered: Counts;
+  };
   readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap' | 'restricted'>[];
   readonly doubleEffects: number;
   readonly lost: number;
@@ -48,14 +59,15 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   /** The ledger at the end. */
   readonly ledger: LedgerSummary['verification'];
   readonly payments: PaymentFacts;
+  readonly chats: ChatFacts;
   readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
   readonly failedCalls: ReadonlyMap<string, number>;
 }
 
 export function reportOf(findings: Findings): Report {
-  const { seed, store, seconds, drafts, received, record, ledger, payments } = findings;
-  const faults = [...checkConsistency(drafts, received), ...checkPayments(payments)];
+  const { seed, store, seconds, drafts, received, record, ledger, payments, chats } = findings;
+  const faults = [...checkConsistency(drafts, received), ...checkPayments(payments), ...checkChats(chats)];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
   const inBook = (book: Fault['book']): number => faults.filter((fault) => fault.book === book).length;
   const unknown = drafts.filter(({ draftId }) => record.unknown.has(draftId));
@@ -85,6 +97,13 @@ export function reportOf(findings: Findings): Report {
         payments.decisions.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict)),
       ),
       unasked: Object.fromEntries(sumUnasked(payments)),
+    },
+    chats: {
+      answers: countBy(chats.answers.map(({ status }) => status)),
+      votes: countBy(chats.votes.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict))),
+      paid: chats.refunds.length,
+      paidAfterChange: chats.refunds.filter(({ account }) => account !== 'first').length,
+      delivered: countBy(chats.news.map(({ status }) => status)),
     },
     restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),
     doubleEffects: inBook('double'),

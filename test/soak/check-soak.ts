@@ -29,7 +29,13 @@ export function checkSoak(store: 'sqlite' | 'postgresql'): void {
       expect(report).toMatchObject({ store, ok: true, doubleEffects: 0, lost: 0, ledger: { ok: true }, faults: [] });
       expect(report.dispatches).toBeGreaterThan(0);
       expect(Object.keys(report.disturbances)).toEqual(
-        expect.arrayContaining(['executors killed', 'workers killed', 'servers killed', 'servers frozen']),
+        expect.arrayContaining([
+          'executors killed',
+          'workers killed',
+          'servers killed',
+          'servers frozen',
+          'pollers killed',
+        ]),
       );
       expect(report.restores.map(({ temporal, gap }) => [temporal, gap !== undefined])).toEqual([
         ['old', true],
@@ -46,6 +52,9 @@ export function checkSoak(store: 'sqlite' | 'postgresql'): void {
       expect(Object.keys(report.jobs.decisions)).toEqual(
         expect.arrayContaining(['approve', 'approve, warned', 'reject', 'reject, warned']),
       );
+      expect(Object.keys(report.chats.delivered)).toEqual(expect.arrayContaining(['done', 'rejected']));
+      expect(report.chats.votes['reject, warned']).toBeGreaterThan(0);
+      expect(report.chats.paidAfterChange).toBeGreaterThan(0);
       // This agent starts after a gap was closed.
       expect(report.jobs.unasked['payer-current']).toBeGreaterThan(0);
     },

@@ -1,0 +1,56 @@
+import { ALLOWED_AMOUNT, DENIED_ABOVE } from '../jobs.ts';
+import type { Random } from '../random.ts';
+
+export const REFUND = 'refund';
+
+/** The moment at which the poller of a chat's call is killed, once. */
+export type CrashPoint = 'before effect' | 'after effect' | 'before delivery' | 'after delivery';
+
+/** A chat in which a model asks for a refund with `later`. */
+export interface Chat {
+  readonly id: string;
+  readonly amount: number;
+  /** The model makes one call for each, and they differ in nothing else. */
+  readonly reasons: readonly string[];
+  readonly isParallel: boolean;
+  /** What the approver says to the call with the first reason, and to a rewording. */
+  readonly verdict: 'approve' | 'reject';
+  readonly repeatVerdict: 'approve' | 'reject';
+  /** Whether the customer names another account while the approver reads the request. */
+  readonly changesAccount: boolean;
+  /** Whether the pollers lack the tool, as after a renaming. */
+  readonly isToolMissing: boolean;
+  readonly crashesAt?: CrashPoint;
+}
+
+const REWORDED = ['wet box', 'damaged items'];
+
+/** Returns a chat of each sort. */
+export function planChats(random: Random): Chat[] {
+  const small = random.int(1, ALLOWED_AMOUNT);
+  const sorts: Partial<Chat>[] = [
+    { verdict: 'reject' },
+    { amount: DENIED_ABOVE + 1 },
+    { isToolMissing: true },
+    { changesAccount: true },
+    { amount: small, reasons: REWORDED },
+    { amount: small, reasons: REWORDED, isParallel: true },
+    { reasons: REWORDED, repeatVerdict: 'approve', isParallel: random.chance(0.5) },
+    { reasons: REWORDED, changesAccount: true },
+    { crashesAt: 'before effect' },
+    { crashesAt: 'after effect' },
+    { crashesAt: 'before delivery', verdict: random.chance(0.5) ? 'approve' : 'reject' },
+    { crashesAt: 'after delivery' },
+  ];
+  return random.shuffled(sorts).map((sort) => ({
+    id: random.id(),
+    amount: random.int(ALLOWED_AMOUNT + 1, DENIED_ABOVE),
+    reasons: REWORDED.slice(0, 1),
+    isParallel: false,
+    verdict: 'approve',
+    repeatVerdict: 'reject',
+    changesAccount: false,
+    isToolMissing: false,
+    ...sort,
+  }));
+}
