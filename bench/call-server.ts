@@ -19,9 +19,10 @@ allow: [{ tool: post, when: size(input.to) <= 10, budget: { max: 10000000, per: 
 
 /** A process of `mandate serve`, whose rules allow the tool `post` under a condition and a budget. */
 export interface CallServer {
+  readonly url: string;
   post<Answer>(key: string, route: string, body: object, signal?: AbortSignal): Promise<Answer>;
-  /** Asks for an allowed call, makes its delivery, and reports the outcome. */
-  call(key: string, session: string): Promise<void>;
+  /** Asks for an allowed call, makes its delivery, and reports the outcome. `hasRemark` adds a `reason` to compare. */
+  call(key: string, session: string, hasRemark?: boolean): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -47,16 +48,19 @@ export async function startCallServer(
   });
   const ended = once(serve, 'exit');
   const [printed] = await Promise.race([once(serve.stdout, 'data'), ended]);
-  const pool = new Pool((JSON.parse(String(printed)) as { page: string }).page);
+  const { page: url } = JSON.parse(String(printed)) as { page: string };
+  const pool = new Pool(url);
   const post: CallServer['post'] = async (key, route, body, signal) => {
     const sent = { headers: { authorization: `Bearer ${key}` }, body: JSON.stringify(body), signal: signal ?? null };
     return (await pool.request({ method: 'POST', path: route, ...sent })).body.json() as never;
   };
   return {
+    url,
     post,
-    async call(key, session) {
+    async call(key, session, hasRemark = false) {
       const attempt = randomUUID();
-      const call = { session, tool: 'post', input: { ...BODY, id: randomUUID() }, attempt };
+      const input = { ...BODY, id: randomUUID(), ...(hasRemark && { reason: 'The customer has asked for it.' }) };
+      const call = { session, tool: 'post', input, attempt, ...(hasRemark && { remarks: true }) };
       const answer = await post<CallAnswer>(key, '/api/calls', call);
       if (answer.status !== 'run') throw new Error(`The call was not allowed: ${JSON.stringify(answer)}`);
       await bareActivities.post({ id: answer.id, url: receiver.url, body: BODY });

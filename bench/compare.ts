@@ -37,7 +37,8 @@ export function combineRuns<Run extends Measured>(runs: readonly Run[]): Run | u
 export function compareResults(ours: Measured, theirs: Measured | undefined): Comparison[] {
   const others = new Map(listValues(theirs).map(({ name, value }) => [name, value]));
   return listValues(ours).map(({ name, unit, value }) => {
-    const other = others.get(name);
+    const { formerName = name } = ours.figures.find((figure) => figure.name === name) ?? {};
+    const other = others.get(name) ?? others.get(formerName);
     return { name, unit, ours: value, theirs: other, ratio: value !== undefined && other ? value / other : undefined };
   });
 }

@@ -9,6 +9,8 @@ export interface Figure {
   readonly mandate: number | undefined;
   readonly goal?: Goal;
   readonly note?: string;
+  /** The figure with which it is compared in a release that lacks it. */
+  readonly formerName?: string;
 }
 
 /** A bound on the ratio of Mandate to bare, or on a value that the machine's speed does not change, such as memory. */

@@ -24,14 +24,14 @@ export interface LoadSize {
 }
 
 type Work = (caller: number) => Promise<unknown>;
-type Case = 'bare' | 'plain' | 'distant' | 'filled' | 'beside';
+type Case = 'bare' | 'plain' | 'remarks' | 'distant' | 'filled' | 'beside';
 
 const PROXY = fileURLToPath(new URL('./delay-proxy.mjs', import.meta.url));
 const NAME = 'allowed calls at full load on PostgreSQL';
 // Temporal's work after the last answer belongs to the round before.
 const BETWEEN_MS = 1_500;
 
-/** Allowed calls a second against a bare workflow, and what a distant database, full budgets and waiting agents cost. */
+/** Allowed calls a second against a bare workflow, and what remarks, a distant database, full budgets and waiting agents cost. */
 export async function measureLoad(
   postgresql: string,
   size: LoadSize,
@@ -48,7 +48,7 @@ export async function measureLoad(
   const cleanUps: (() => unknown)[] = [() => environment.close()];
   try {
     const cases = await prepareCases(environment, size, (cleanUp) => cleanUps.push(cleanUp));
-    const rates: Record<Case, number[]> = { bare: [], plain: [], distant: [], filled: [], beside: [] };
+    const rates: Record<Case, number[]> = { bare: [], plain: [], remarks: [], distant: [], filled: [], beside: [] };
     for (let round = 1; round <= size.rounds; round += 1) {
       progress(`Load: round ${round} of ${size.rounds}`);
       for (const name of Object.keys(rates) as Case[]) rates[name].push(await cases[name]());
@@ -58,6 +58,7 @@ export async function measureLoad(
     };
     return [
       compare(NAME, 'bare', 'plain', 1.6),
+      { ...compare('the same with a remark, against none', 'plain', 'remarks', 0.9), formerName: NAME },
       compare('the same with 1 ms more for each round trip, against none', 'plain', 'distant', 0.7),
       compare(`the same with ${size.uses} uses in each budget, against few`, 'plain', 'filled', 0.9),
       compare(`the same beside ${size.waiting} waiting agents, against none`, 'plain', 'beside', 0.8),
@@ -87,8 +88,8 @@ async function prepareCases(
   const worker = await startWorker(variants[0]);
   defer(() => worker.stop());
 
-  const callWith = (server: CallServer, keys: readonly string[]): Work => {
-    return (caller) => server.call(keys[caller % keys.length] ?? '', `chat-${caller}`);
+  const callWith = (server: CallServer, keys: readonly string[], hasRemark = false): Work => {
+    return (caller) => server.call(keys[caller % keys.length] ?? '', `chat-${caller}`, hasRemark);
   };
   const bare: Work = () => {
     const input: BareInput = { id: randomUUID(), url: receiver.url, body: BODY };
@@ -96,11 +97,13 @@ async function prepareCases(
     return client.workflow.execute('bareAllowed', options);
   };
   const [plain, distant, filled] = [callWith(near, few), callWith(far, few), callWith(near, full)];
-  for (const work of [bare, filled, distant]) await repeat(size.callers, work, (done) => done < size.warmUp);
+  const remarks = callWith(near, few, true);
+  for (const work of [bare, filled, remarks, distant]) await repeat(size.callers, work, (done) => done < size.warmUp);
   await fillBudgets(database, size.uses);
   return {
     bare: () => measureRate(bare, size),
     plain: () => measureRate(plain, size),
+    remarks: () => measureRate(remarks, size),
     distant: () => measureRate(distant, size),
     filled: () => measureRate(filled, size),
     beside: () => whileWaiting(waiters, database, () => measureRate(plain, size)),

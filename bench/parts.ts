@@ -23,6 +23,10 @@ export const PARTS: Readonly<Record<string, Measure>> = {
   tools: async (environment, size) => (await import('./measure-tools.ts')).measureTools(environment, size),
   load: async (_, { load }, postgresql = LOCAL_POSTGRESQL) =>
     (await import('./measure-load.ts')).measureLoad(postgresql, load, progress),
+  due: async (environment, { due }, postgresql) => ({
+    scaled: await (await import('./measure-due.ts')).measureDue(environment, due, postgresql, progress),
+    scale: { few: due.few, many: due.many, things: 'finished' },
+  }),
   revocation: async (environment, { revocations }) =>
     (await import('./measure-revocation.ts')).measureRevocation(environment, revocations),
   page: async (_, { page, history }) => [
@@ -51,7 +55,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
 };
 
 /** The other parts start Mandate as a user would, with a database of its own. */
-export const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load'];
+export const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load', 'due'];
 
 /** Measures one part in this process. */
 export async function measurePart(measure: Measure, size: Size, postgresql: string | undefined): Promise<PartResult> {

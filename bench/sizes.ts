@@ -16,6 +16,7 @@ export const FULL = {
   hooks: { calls: 50, seconds: 20, files: 30_000 },
   mcpCalls: 300,
   load: { callers: 32, rounds: 3, seconds: 4, warmUp: 400, uses: 100_000, waiting: 200 },
+  due: { few: 10_000, many: 100_000, waiting: 50, passes: 500 },
 };
 // To see that it runs; its figures say nothing.
 export const QUICK = {
@@ -35,5 +36,6 @@ export const QUICK = {
   hooks: { calls: 2, seconds: 1, files: 30 },
   mcpCalls: 5,
   load: { callers: 4, rounds: 1, seconds: 0.3, warmUp: 4, uses: 100, waiting: 5 },
+  due: { few: 10, many: 100, waiting: 2, passes: 5 },
 };
 export type Size = typeof FULL;

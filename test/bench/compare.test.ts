@@ -21,3 +21,10 @@ it('compares figures by name, and gives no ratio for one that the other release 
     { name: 'inbox', unit: 'ms', ours: 4, theirs: 8, ratio: 0.5 },
   ]);
 });
+
+it('compares a figure that the other release lacks with the one that it names', () => {
+  const ours = run(30, 4, [{ name: 'hook with remarks', formerName: 'hook', unit: 'ms', bare: 1, mandate: 40 }]);
+
+  expect(compareResults(ours, run(20, 8))[1]).toMatchObject({ theirs: 20, ratio: 2 });
+  expect(compareResults(ours, ours)[1]).toMatchObject({ theirs: 40, ratio: 1 });
+});
