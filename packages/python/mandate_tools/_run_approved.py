@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import dataclasses
+import functools
 import inspect
 import uuid
 from collections.abc import Awaitable, Callable
@@ -14,7 +15,7 @@ from ._activity import refuse_workflow
 from ._call import CallResult
 from ._connection import Connection, Fields, to_action_path
 from ._due import DueCall, Runner
-from ._errors import CallError, SetupError, invalid, to_reason, to_text
+from ._errors import AccessError, CallError, SetupError, invalid, to_reason, to_text
 from ._find_runner import explain_missing, find_runners, is_tool_factory
 from ._later_results import DueError, LaterOutcome, PassResult, read_outcome
 from ._options import Options
@@ -28,6 +29,8 @@ if TYPE_CHECKING:
 # Mandate's limit is 1,000, and it counts an emoji twice.
 _MAX_ERROR_LENGTH = 500
 _LEASE_SECONDS = 60
+# The event loop keeps only weak references to its tasks.
+_LEFT_TOOLS: set[asyncio.Future[Any]] = set()
 
 
 class _Signal(Protocol):
@@ -83,12 +86,16 @@ class _Pass:
         self.options = options
         self.lease_seconds = options.get("lease_seconds", _LEASE_SECONDS)
         access: Fields = {name: each for name, each in options.items() if name in ("url", "agent_key", "retry_seconds")}
-        self.connection = Connection(Options(**access))
+        self.access = Options(**access)
+        self.connection = Connection(self.access)
         self.poller = uuid.uuid4().hex
         self.result = PassResult([], [])
 
     async def block(self, work: Callable[..., Any], *args: Any) -> Any:
         return await in_thread(work, *args)
+
+    async def run_blocking(self, name: str, seconds: float, work: Callable[[], Any]) -> Any:
+        return await _leave_after(name, seconds, in_thread(work))
 
     async def resolve(self, value: Any) -> Any:
         return await value if inspect.isawaitable(value) else value
@@ -144,10 +151,14 @@ class _Pass:
     async def _run_tool(self, runner: Runner, due: DueCall) -> CallResult | None:
         # A call that must wait again is listed again, so it need not hold up the others.
         options = dataclasses.replace(runner.options, later=True, pause=None, wait_seconds=0, withdraw_on_abort=False)
+        url, agent_key = options.url or self.access.url, options.agent_key or self.access.agent_key
+        options = dataclasses.replace(options, url=url, agent_key=agent_key)
+        # The lease's time is for the facts and the claim.
+        seconds = options.timeout_seconds + self.lease_seconds
         if runner.run_async and (runner.run is None or "isAsync" in due.hints):
-            return await self.resolve(runner.run_async(due, options))
+            return await self.resolve(_leave_after(due.tool, seconds, runner.run_async(due, options)))
         assert runner.run is not None
-        return await self.block(runner.run, due, options)
+        return await self.run_blocking(due.tool, seconds, functools.partial(runner.run, due, options))
 
     async def _deliver(self, listed: Fields, outcome: LaterOutcome) -> None:
         try:
@@ -183,7 +194,15 @@ class _Pass:
 
     async def _post(self, call: Fields, operation: str, fields: Fields) -> Fields:
         path = "/due" + to_action_path(call["dueId"], operation)
-        return await self.block(self.connection.post, path, {"poller": self.poller, **fields})
+        try:
+            return await self.block(self.connection.post, path, {"poller": self.poller, **fields})
+        except CallError as error:
+            if error.status == "unreachable" or isinstance(error, AccessError):
+                raise
+            # Mandate has refused the request for this one call.
+            self.result.errors.append(DueError(call["session"], call["tool"], call["actionId"], error))
+            warn_once(f"the {operation} of {call['tool']} (action {call['actionId']}) has failed: {to_reason(error)}")
+            return {"status": "not_due"}
 
 
 class _BlockingPass(_Pass):
@@ -193,6 +212,9 @@ class _BlockingPass(_Pass):
 
     async def block(self, work: Callable[..., Any], *args: Any) -> Any:
         return work(*args)
+
+    async def run_blocking(self, name: str, seconds: float, work: Callable[[], Any]) -> Any:
+        return work()
 
     async def resolve(self, value: Any) -> Any:
         return self._wait_for(value) if inspect.isawaitable(value) else value
@@ -207,6 +229,21 @@ class _BlockingPass(_Pass):
     def close(self) -> None:
         if self.loop:
             self.loop.close()
+
+
+async def _leave_after(name: str, seconds: float, work: Awaitable[Any]) -> Any:
+    """Stops waiting for a tool that hangs. The tool goes on, because a cancellation could interrupt its effect."""
+    task = asyncio.ensure_future(work)
+    try:
+        done, _ = await asyncio.wait([task], timeout=seconds)
+    except asyncio.CancelledError:
+        task.cancel()
+        raise
+    if done:
+        return task.result()
+    _LEFT_TOOLS.add(task)
+    task.add_done_callback(_LEFT_TOOLS.discard)
+    raise TimeoutError(f"{name} has not returned within {seconds} seconds.")
 
 
 def _is_in_event_loop() -> bool:

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from mandate_tools import CallError, flush_reports, govern, run_approved
+from mandate_tools import CallError, flush_reports, govern, run_approved, run_approved_async
 from mandate_tools.testing import FakeMandate
 
 
@@ -74,6 +74,31 @@ def test_lets_run_approved_execute_a_call_or_tell_that_its_approval_has_expired(
     run_approved(governed, told.append)
 
     assert [outcome.status for outcome in told] == ["done", "expired"]
+
+
+def test_passes_the_key_of_run_approved_on_to_the_tool(mandate, monkeypatch):
+    assert status_of(a_refund(later=True), 7, 90) == "waiting"
+    mandate.approve(mandate.calls[-1])
+    monkeypatch.delenv("MANDATE_AGENT_KEY")
+
+    result = run_approved(a_refund(), lambda outcome: None, agent_key=mandate.agent_key)
+    assert [outcome.status for outcome in result.delivered] == ["done"]
+
+
+def test_lets_no_hanging_tool_hold_up_the_pass(mandate):
+    async def pay(order: int):
+        if order == 1:
+            await asyncio.Event().wait()
+        return "paid"
+
+    async def play():
+        tool = govern(pay, session="chat", later=True, timeout_seconds=1)
+        for order in (1, 2):
+            await tool(order)
+            mandate.approve(mandate.calls[-1])
+        return await run_approved_async(tool, lambda outcome: None, lease_seconds=1)
+
+    assert [outcome.status for outcome in asyncio.run(play()).delivered] == ["unknown", "done"]
 
 
 def test_refuses_a_path_that_names_no_fact(mandate):
