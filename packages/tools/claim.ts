@@ -168,6 +168,8 @@ async function lookUp(asking: Asking, action: Action, message: string, cause?: u
   return finish(asking, action, found);
 }
 
-function report({ options, attempt }: Asking, { id }: Action, outcome: Fields): Promise<void> {
-  return reportOutcome(options, id, { attempt, ...outcome });
+function report({ options, call, attempt }: Asking, { id }: Action, outcome: Fields): Promise<void> {
+  // Only a server that knows `later` accepts this field.
+  const aborted = options.later === true && isAborted(call) ? true : undefined;
+  return reportOutcome(options, id, { attempt, ...outcome, aborted });
 }

@@ -94,7 +94,10 @@ async function saveClaim(
         changing.recordExecutionStart(approval, [], result.use, nowMs);
         return { holder, callId, sessionId, store: given.store, rule, line, lines, rulesVersion, because, ...claimed };
       });
-      if (unsaved === undefined) update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
+      // The facts of an action that must go on waiting stay, because a change of them makes it ask.
+      const isWaiting = update.state.draft.status === 'approved';
+      if (unsaved === undefined && !isWaiting)
+        update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
       ({ state } = update);
       return update;
     },

@@ -1,7 +1,7 @@
 import type { FactChange } from '../contract/approval/request.ts';
 import { digestGist, findComparedRemarks, hasOnlyRemarks } from '../policy/call/remarks.ts';
 import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
-import { isReplaceable } from '../policy/call/call-status.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
 import { canBeRepeated, hasStarted, isOvertaken, noteRepeat, warnOfRepeat } from '../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../contract/json.ts';
@@ -87,19 +87,22 @@ async function findChangedFacts(
   { store: { callLog } }: CallDeps,
 ): Promise<{ readonly changedFacts: FactChange[]; readonly warning: string | undefined } | undefined> {
   const earlier = findJudgedBefore(call, situation);
-  if (earlier?.draft.call.contextDigest === undefined) return undefined;
+  if (earlier === undefined) return undefined;
   const { context = {} } = call.given;
   const shown = [...new Set([...(earlier.draft.call.shownFacts ?? []), ...(ruling.shownFacts ?? [])])];
   if (shown.length === 0 && !hasOnlyRemarks(call.given)) return undefined;
 
   const id = getApprovalId(earlier);
   const seen = await callLog.listSeenFacts(id);
-  const versions = seen.length > 0 ? seen : [await callLog.getFacts(id)].flatMap((facts) => facts ?? []);
+  const versions = seen.length > 0 ? seen : [(await callLog.getFacts(id)) ?? { context: {} }];
   const changedFacts = versions
     .map((facts) => compareFacts(facts.context, context, shown.length > 0 ? shown : 'all'))
     .find((changes) => changes.length > 0);
-  if (changedFacts === undefined) return undefined;
-  return { changedFacts, warning: adviseOnChanges(changedFacts, await callLog.listFactChanges(id)) };
+  if (changedFacts !== undefined)
+    return { changedFacts, warning: adviseOnChanges(changedFacts, await callLog.listFactChanges(id)) };
+  // A change that has made a call ask still counts if that request is replaced, as when its approver is disabled.
+  const unapproved = situation.action === undefined ? await callLog.listFactChanges(id) : [];
+  return unapproved.length === 0 ? undefined : { changedFacts: unapproved, warning: undefined };
 }
 
 /** Returns the action whose facts must still hold: the call's own, or the one that its next action replaces. */
@@ -107,10 +110,11 @@ function findJudgedBefore({ given }: Call, { action, latest, replaced, progress 
   if (action === undefined) {
     if (replaced !== undefined) return replaced.state;
     const isJoined = latest !== undefined && latest.state.requestId === progress.joinedId;
-    return isJoined && isReplaceable(latest.state, Date.now()) ? latest.state : undefined;
+    return isJoined && getCallStatus(latest.state) === 'withdrawn' ? latest.state : undefined;
   }
   if (action.unsaved !== undefined) return undefined;
   const isAsked = action.state.question !== undefined || action.state.draft.status === 'pending';
   // A call that a limit has delayed runs without its model, which could otherwise notice the change.
-  return isAsked || given.later === true ? action.state : undefined;
+  const isDelayed = given.dueId !== undefined || (given.later === true && action.state.draft.deferred !== undefined);
+  return isAsked || isDelayed ? action.state : undefined;
 }

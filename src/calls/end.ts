@@ -79,7 +79,7 @@ export async function withdrawRequest(
   action: StoredCall,
   reason: string,
   { client, store }: CallDeps,
-  marks: Pick<CallState, 'isWithdrawn' | 'isDenied'> = STATUS_MARKS.withdrawn,
+  marks: Pick<CallState, 'isWithdrawn' | 'endedAs'> = STATUS_MARKS.withdrawn,
 ): Promise<Changed> {
   const changes = createEmptyChanges();
   const ended = cancelUnstartedParts(action.state, reason, changes, Date.now()) as CallRequest;

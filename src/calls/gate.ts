@@ -12,6 +12,7 @@ import type {
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
+import { STATUS_MARKS } from '../policy/call/call-status.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
 import { addAdvice } from './advice.ts';
@@ -184,7 +185,12 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
     case 'create':
       return createAction(call, step, deps);
     case 'withdraw':
-      return withdrawRequest(step.action, step.reason, deps);
+      return withdrawRequest(
+        step.action,
+        step.reason,
+        deps,
+        STATUS_MARKS[step.isSuperseded ? 'superseded' : 'withdrawn'],
+      );
     case 'wait':
       return wait.forChange(step.action, step.ruling);
     case 'follow':

@@ -2,6 +2,7 @@ import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { NOT_DUE } from '../policy/call/answer.ts';
 import { isUnclaimed } from '../policy/call/call-request.ts';
+import { isReplaceable } from '../policy/call/call-status.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
@@ -27,10 +28,8 @@ export async function matchDueCall(current: Call, former: Call | undefined, stor
   const { session, tool, content } = due.later;
   if (digestOf([session, tool, content.input]) !== digestOf([given.session, given.tool, given.input]))
     return OTHER_CALL;
-  const { draft } = due.action;
-  // A call that follows an equal one has the arguments that the other has executed.
-  const identities = [draft.call.identity, draft.call.editedIdentity];
-  return [current, former].find((form) => form !== undefined && identities.includes(form.identity)) ?? OTHER_CALL;
+  const { identity } = due.action.draft.call;
+  return [current, former].find((form) => form?.identity === identity) ?? OTHER_CALL;
 }
 
 /** Makes a due call wait for the action of an equal call, whose outcome is then its own. */
@@ -61,14 +60,21 @@ export async function recordForPollers(
     return store.laterCalls.add({ agent, session, tool, actionId: answer.id, content: { callId, input, hints } });
   }
   const reachesModel = attemptDigest !== undefined && connection.signal?.aborted !== true;
-  const ended = reachesModel ? findToldAction(step) : undefined;
-  if (ended !== undefined) await store.laterCalls.markRead(ended.state.requestId, session, answer.status === 'unknown');
+  if (!reachesModel) return;
+  for (const { state } of await listToldActions(call, step, store))
+    await store.laterCalls.markRead(state.requestId, session, answer.status === 'unknown');
 }
 
-/** Returns the action whose end a step has told its caller. */
-function findToldAction(step: CallStep): StoredCall | undefined {
-  if (step.do === 'answer outcome' || step.do === 'block') return step.action;
-  return step.do === 'deny' && step.ruling.isFaulty !== true ? step.action : undefined;
+/** Returns the actions whose end a step has told its caller. */
+async function listToldActions({ identity, given }: Call, step: CallStep, store: Store): Promise<StoredCall[]> {
+  if (step.do === 'answer outcome' || step.do === 'block') return [step.action];
+  if (step.do !== 'deny' || step.ruling.isFaulty === true) return [];
+  if (step.action !== undefined) return [step.action];
+  // The denial has left these as they were: one whose claim was given back, and that of another session.
+  const equal = await store.toolCalls.listEqual(identity, '');
+  return equal.filter(
+    ({ state }) => isReplaceable(state, Date.now()) || (given.key !== undefined && isUnclaimed(state)),
+  );
 }
 
 /** Ends a due call after a refusal that has left its action as it was. */

@@ -95,6 +95,8 @@ export type CallStep =
       /** Names the cause, so that a call withdraws a waiting request only once for it. Empty if an approval has lapsed. */
       readonly terms: string;
       readonly edits?: JsonObject | undefined;
+      /** Set if the next action is for another call, so that a poller delivers the end of this one. */
+      readonly isSuperseded?: boolean;
     }
   | { readonly do: 'follow'; readonly action: StoredCall; readonly due: LaterCall }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
@@ -128,7 +130,7 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (barred !== undefined) return barred;
   if (action !== undefined && isConflict(action.state, call))
     return { do: 'answer', answer: describeConflict(action.state, situation.access?.mayReadArguments ?? true) };
-  if (due !== undefined && action !== undefined && action.state.requestId !== due.actionId)
+  if (due !== undefined && action !== undefined && takesPlaceOf(due, action.state, call))
     return { do: 'follow', action, due };
   if (call.given.contextFailed === true && (action === undefined || isUnclaimed(action.state)))
     return { do: 'refuse without facts' };
@@ -161,6 +163,12 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (approval.mayClaim) return { do: 'claim', action, ruling };
   if (approval.isPaused === true) return toPaused(call, action.state);
   return toReady(action.state.requestId, findEdits(action.state.draft));
+}
+
+/** An action that has executed the edited arguments takes the place of a due call only once it is known to have run. */
+function takesPlaceOf(due: LaterCall, other: CallRequest, { identity }: Call): boolean {
+  if (other.requestId === due.actionId) return false;
+  return other.draft.call.identity === identity || getCallStatus(other) === 'done';
 }
 
 function toPaused({ callId, given }: Call, request: CallRequest): CallStep {
@@ -229,16 +237,19 @@ function findReplaced({ input }: Call['given'], latest: StoredCall | undefined, 
 
 /** Returns why a new request must replace this one, if its approvers have not seen what the call would do now. */
 function findRenewal(
-  { attemptDigest }: Call,
+  { attemptDigest, given }: Call,
   { draft, question }: CallRequest,
   { ruling, progress, access }: Situation & { readonly ruling: Ruling },
-): { readonly reason: string; readonly terms: string } | undefined {
+): { readonly reason: string; readonly terms: string; readonly isSuperseded?: boolean } | undefined {
   if (ruling.isOvertaken === true)
     return { reason: 'A reworded call has started since the approval, so a new request asks again.', terms: OVERTAKEN };
   if (ruling.changedFacts === undefined) return undefined;
-  const renewal = { reason: 'The facts of this call have changed, so a new request asks again.', terms: CHANGED_FACTS };
-  // An action that no person has approved goes to people as it is.
-  if (draft.status === 'approved') return question === undefined ? undefined : renewal;
+  const isPoller = given.dueId !== undefined;
+  const reason = 'The facts of this call have changed, so a new request asks again.';
+  // A model that cancels flight B while the cancellation of flight A waits has made another call.
+  const renewal = { reason, terms: CHANGED_FACTS, isSuperseded: !isPoller };
+  // A poller passes an action that no person has approved to people as it is.
+  if (draft.status === 'approved') return question === undefined && isPoller ? undefined : renewal;
   // A poll may repeat old facts, and another session has other facts. Either would replace requests without end.
   const isFresh = attemptDigest !== undefined && access === undefined;
   return isFresh && progress.replaced?.terms !== CHANGED_FACTS ? renewal : undefined;

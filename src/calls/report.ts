@@ -27,7 +27,7 @@ const PAGE = 200;
 /** Records the outcome that an agent reports. The first outcome counts; a later one of the holder is added. */
 export async function reportOutcome(
   { agent, id, connection }: { readonly agent: string; readonly id: string; readonly connection: CallerLink },
-  { attempt, outcome, result, error, unstarted }: CallOutcome,
+  { attempt, outcome, result, error, unstarted, aborted }: CallOutcome,
   deps: OutcomeDeps,
 ): Promise<OutcomeAnswer> {
   const stored = await findCall(agent, id, deps.store);
@@ -47,7 +47,7 @@ export async function reportOutcome(
     await giveBack(id, () => true, deps);
     return { status: 'recorded', id };
   }
-  if (isHolder && call.isClaimedByRepeat) {
+  if (isHolder && call.isClaimedByRepeat && aborted !== true) {
     const session = call.sessionId.slice(`${agent}/`.length);
     await deps.store.laterCalls.markRead(id, session, outcome === 'unknown');
   }

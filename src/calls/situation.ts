@@ -90,7 +90,8 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
   const related = await store.toolCalls.listEqual(identity, callId, joinedId);
   const equal = related.filter(({ state }) => state.draft.call.identity === identity);
   const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && isSettled(equal.at(-1)));
-  const lookup = { callId, attemptDigest, mayReuseId, repeatable: given.repeatable !== false, joinedId };
+  const waitsAlone = given.later === true && given.repeatable === true && given.key === undefined;
+  const lookup = { callId, attemptDigest, mayReuseId, repeatable: given.repeatable !== false, waitsAlone, joinedId };
   const sessionApproval = await findSessionApproval(call, deps);
   // A session whose call is approved for all its length neither waits for the requests of others, nor uses up their approvals.
   const usable =

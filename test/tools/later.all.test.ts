@@ -299,3 +299,12 @@ describe('a server of version 0.3.0', () => {
     expect(await call({ remarks: false })).toBe('refunded');
   });
 });
+
+it('delivers the outcome of a repeat whose run is aborted while the tool runs', async () => {
+  const run = new AbortController();
+  const refund = govern((_input: Input) => run.abort(), optionsOf());
+  await approve(await idOf(refund({ amount: 900 })));
+  await refund({ amount: 900 }, { signal: run.signal });
+
+  expect((await runPass(refund)).delivered).toMatchObject([{ status: 'done' }]);
+});

@@ -213,7 +213,10 @@ class _Execution:
         start = "The tool failed" if self.is_reversible and isinstance(error, Exception) else None
         if self.options.had_no_effect(error):
             start = "Not executed"
-        self._report(outcome="failed" if start else "unknown", error=to_text(error))
+        # No model reads the outcome of a cancelled run. Only a server that knows `later` accepts this field.
+        is_aborted = self.options.later and not isinstance(error, Exception)
+        aborted = {"aborted": True} if is_aborted else {}
+        self._report(outcome="failed" if start else "unknown", error=to_text(error), **aborted)
         return start
 
     def fail(self, error: BaseException) -> None:

@@ -37,6 +37,8 @@ export interface Action {
   isReplaced?: boolean;
   /** Set if its tool was never started, so that the next equal call can use the approval. */
   isGivenBack?: boolean;
+  /** The action that continues its call. */
+  replacement?: Action;
   would?: RecordedCall['would'];
   watchedOutcome?: 'happened' | 'failed' | 'unknown';
 }
@@ -121,6 +123,8 @@ export function listExecutions(actions: readonly Action[], call: ToolCall): Acti
 function answers(action: Action, call: ToolCall, joined: Action | undefined): boolean {
   const isOwn = action.callId === call.callId;
   if (action.isReplaced === true) return false;
+  const waitsAlone = call.later === true && call.repeatable === true && call.key === undefined;
+  if (waitsAlone && isUnclaimed(action) && !isOwn) return false;
   switch (action.status) {
     case 'rejected':
       // A rejection does not cover other arguments under the same key.

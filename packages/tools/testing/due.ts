@@ -27,8 +27,8 @@ export function release({ dueCalls }: State, id: string, { poller, delivered }: 
   const due = dueCalls.get(id);
   if (due === undefined) return { status: 'released' };
   // The outcome may have been settled since it was read, and that is not delivered yet.
-  if (delivered === `${id}/unknown`) due.knowsUnknown = true;
-  else if (delivered === `${id}/${findWork(due)}`) dueCalls.delete(id);
+  if (delivered === `${id}/${due.action.id}/unknown`) due.knowsUnknown = true;
+  else if (delivered === `${id}/${due.action.id}/${findWork(due)}`) dueCalls.delete(id);
   if (due.lease?.poller === poller) due.lease = undefined;
   return { status: 'released' };
 }
@@ -66,7 +66,7 @@ function toOutcome(due: DueCall, status: Ending): LaterOutcome {
   if (edits !== undefined)
     sentences.push(`An approver changed these arguments: ${JSON.stringify(edits).slice(0, 500)}.`);
   if (typeof result === 'string') sentences.push(`Result: ${result.slice(0, 2_000)}`);
-  const outcome = { id: `${due.id}/${status}`, status, actionId: action.id, session, tool, callId, input };
+  const outcome = { id: `${due.id}/${action.id}/${status}`, status, actionId: action.id, session, tool, callId, input };
   return { ...outcome, message: sentences.join(' '), edits, result, error } as LaterOutcome;
 }
 

@@ -8,9 +8,9 @@ import type { Ruling } from './verdicts.ts';
 
 /** Returns the paths of the facts that have changed since an action was judged, as far as they count. */
 export function listChangedFacts(action: Action, call: ToolCall, { show = [] }: Ruling): string[] {
-  const before = action.context;
+  const before = action.context ?? {};
   const isAsked = action.status === 'waiting' || action.approvedAt !== undefined;
-  if (before === undefined || (!isAsked && call.later !== true)) return [];
+  if (!isAsked && call.dueId === undefined) return [];
   const after = call.context ?? {};
   const paths = [...(action.show ?? []), ...show].flatMap((path) => /^context\.(.+)/.exec(path)?.[1] ?? []);
   const changed = paths.flatMap((path) => compare(path, readFact(before, path), readFact(after, path)));

@@ -62,7 +62,10 @@ function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruli
 
   const cause = isOvertaken ? 'A reworded call has started since the approval' : 'The facts of this call have changed';
   state.withdraw(action, `${cause}, so a new request asks again.`);
-  const renewed = state.replace(action, call);
+  // A model that cancels flight B while the cancellation of flight A waits has made another call.
+  const isOtherCall = !isOvertaken && call.dueId === undefined;
+  const renewed = isOtherCall ? state.add(call, 'approved') : state.replace(action, call);
+  renewed.edits = action.edits;
   renewed.changedFacts = changedFacts;
   renewed.warning = adviseOnFacts(changedFacts, action.changedFacts);
   state.ask(renewed, ruling, noteReworded(listReworded(state.actions, call, renewed)));

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
-import { findAction, isEqualCall, isSame, isUnclaimed, type Action } from './actions.ts';
+import { findAction, isEqualCall, isSame, isUnclaimed, listEqual, type Action } from './actions.ts';
 import { NOT_DUE, OTHER_CALL } from './answers.ts';
 import { passGate } from './gate.ts';
 import type { DueCall, State } from './state.ts';
@@ -18,6 +18,12 @@ export function answerAgent(state: State, call: ToolCall, joined: Action | undef
   const readsEnd = ['done', 'unknown', 'failed', 'rejected'].includes(answer.status) && action === found;
   if (found !== undefined && call.attempt !== undefined && (readsEnd || found.status === 'denied'))
     state.markRead(found, call.session);
+  if (answer.status === 'denied' && call.attempt !== undefined) {
+    // The denial has left these as they were: one whose claim was given back, and that of another session.
+    const isLeft = (each: Action): boolean =>
+      each.isGivenBack === true || (call.key !== undefined && isUnclaimed(each));
+    for (const left of listEqual(state.actions, call).filter(isLeft)) state.markRead(left, call.session);
+  }
   return answer;
 }
 
@@ -34,8 +40,13 @@ export function answerPoller(state: State, call: ToolCall, joined: Action | unde
   const answer = passGate(state, call, found, joined);
   const isRefused = answer.status === 'conflict' || (answer.status === 'denied' && found?.status !== 'denied');
   if (isRefused) due.refusal = { status: answer.status === 'denied' ? 'denied' : 'failed', message: answer.message };
-  else if (found !== undefined && found.isReplaced !== true && found !== due.action) follow(state, due, found);
+  else if (found !== undefined && takesPlaceOf(due, found)) follow(state, due, found);
   return answer;
+}
+
+function takesPlaceOf(due: DueCall, other: Action): boolean {
+  if (other === due.action || other.isReplaced === true) return false;
+  return isEqualCall(other.call, due.call) || other.status === 'done';
 }
 
 /** Makes a due call wait for an action that has executed the same arguments, whose outcome is then its own. */

@@ -26,7 +26,8 @@ export function reportOutcome(state: State, id: string, report: CallOutcome): Ou
   // The first outcome counts.
   if (action.status === 'running' || action.status === 'unknown') recordOutcome(action, report);
   const { claimer } = action;
-  if (isHolder && claimer !== undefined && claimer.dueId === undefined && report.unstarted !== true)
+  const isRead = report.unstarted !== true && report.aborted !== true;
+  if (isHolder && claimer !== undefined && claimer.dueId === undefined && isRead)
     state.markRead(action, claimer.session);
   return { status: 'recorded', id };
 }
@@ -56,14 +57,15 @@ export function giveBack(state: State, { attempt }: ToolCall): CallAnswer {
 
 export function withdraw({ actions }: State, id: string, { session, reason }: Withdrawal): WithdrawalAnswer {
   const refuse = (message: string): WithdrawalAnswer => ({ status: 'refused', message });
-  const action = actions.find((each) => each.id === id);
+  let action = actions.find((each) => each.id === id);
   if (action === undefined) return refuse(`Agent ${TESTER} has no call with the id ${id}.`);
+  while (action.replacement !== undefined) action = action.replacement;
   if (session !== undefined && session !== action.call.session)
     return refuse(`Request ${id} belongs to another session, so it stays.`);
   if (action.claimer !== undefined && action.isGivenBack !== true)
     return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
-  action.isGivenBack = false;
-  if (isUnclaimed(action)) {
+  if (isUnclaimed(action) || action.isGivenBack === true) {
+    action.isGivenBack = false;
     action.status = 'withdrawn';
     action.error = `Withdrawn by agent ${TESTER}${reason === undefined ? '.' : `: ${JSON.stringify(reason)}`}`;
     // Only a call that already waits reads of the withdrawal.

@@ -50,7 +50,12 @@ export class State {
   replace(before: Action, call: ToolCall): Action {
     const action = this.add(call, 'approved');
     action.edits = before.edits;
-    for (const due of this.dueCalls.values()) if (due.action === before) due.action = action;
+    before.replacement = action;
+    for (const due of this.dueCalls.values()) {
+      if (due.action !== before) continue;
+      due.action = action;
+      due.knowsUnknown = false;
+    }
     return action;
   }
 

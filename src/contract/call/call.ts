@@ -154,6 +154,8 @@ export const CallOutcome = z.strictObject({
   error: z.string().max(10_000).optional(),
   /** With `failed`: the tool was never started. Gives the claim back, so that an approval stays usable. */
   unstarted: z.boolean().optional(),
+  /** With `later`: the run was aborted, so no model reads this outcome, and a poller must deliver it. */
+  aborted: z.boolean().optional(),
 });
 export type CallOutcome = z.infer<typeof CallOutcome>;
 

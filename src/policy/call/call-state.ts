@@ -97,8 +97,11 @@ interface CallEnd {
   /** Read these two with `getCallStatus`, and write them with `STATUS_MARKS`. */
   readonly isWithdrawn?: true;
   readonly isInterrupted?: true;
-  /** Set with `isWithdrawn` if a rule has denied the call, so that no other action replaces this one. */
-  readonly isDenied?: true;
+  /**
+   * Set if no other action continues the call of this one. `denied`: by a rule. `failed`: its agent has withdrawn it,
+   * or has made the call anew with other facts.
+   */
+  readonly endedAs?: 'denied' | 'failed';
   /** The digest of the attempt whose model has read of the end. A later call with the same call id starts anew. */
   readonly toldTo?: string;
 }

@@ -63,12 +63,13 @@ export function isReplaceable(request: CallRequest, nowMs: number): boolean {
   const { call, expiresAtMs } = request.draft;
   const status = getCallStatus(request);
   if (status !== 'withdrawn' && status !== 'interrupted') return false;
-  return call.isDenied !== true && !isErased(call) && nowMs < expiresAtMs;
+  return call.endedAs === undefined && !isErased(call) && nowMs < expiresAtMs;
 }
 
 /** The marks that store the states for which drafts have no status. */
 export const STATUS_MARKS = {
   withdrawn: { isWithdrawn: true },
-  denied: { isWithdrawn: true, isDenied: true },
+  denied: { isWithdrawn: true, endedAs: 'denied' },
+  superseded: { isWithdrawn: true, endedAs: 'failed' },
   interrupted: { isWithdrawn: true, isInterrupted: true },
 } as const;

@@ -1,11 +1,13 @@
 import { isFinalStatus } from '../dispatch/draft-state.ts';
-import type { CallRequest } from './call-request.ts';
+import { isUnclaimed, type CallRequest } from './call-request.ts';
 import { getCallStatus } from './call-status.ts';
 
 /** What a call knows when it looks for its action. */
 export interface CallLookup {
   readonly callId: string;
   readonly repeatable: boolean;
+  /** Set if the call must not join the open action of another call id, because its model does not repeat calls. */
+  readonly waitsAlone?: boolean | undefined;
   readonly attemptDigest?: string | undefined;
   /** Set if call ids recur, as `call_0` does in each turn of some models. The failure of one then spares the next. */
   readonly mayReuseId?: boolean | undefined;
@@ -44,6 +46,7 @@ function isOwn({ draft }: CallRequest, { callId }: CallLookup): boolean {
 
 /** Returns whether a call gets its answer from this action, so that it needs no new one. */
 function answers(request: CallRequest, lookup: CallLookup): boolean {
+  if (lookup.waitsAlone === true && isUnclaimed(request) && !isOwn(request, lookup)) return false;
   switch (getCallStatus(request)) {
     case 'pending':
     case 'unknown':

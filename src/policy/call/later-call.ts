@@ -58,14 +58,14 @@ export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number
       return draft.status === 'expired' ? 'expired' : 'failed';
     case 'withdrawn':
     case 'interrupted':
-      if (draft.call.isDenied) return 'denied';
+      if (draft.call.endedAs !== undefined) return draft.call.endedAs;
       if (isReplaceable(action, nowMs)) return 'approved';
       return isErased(draft.call) ? 'failed' : 'expired';
   }
 }
 
-export function identifyOutcome({ id }: LaterCall, status: Ending): string {
-  return `${id}/${status}`;
+export function identifyOutcome({ id, actionId }: LaterCall, status: Ending): string {
+  return `${id}/${actionId}/${status}`;
 }
 
 /** Describes how a call has ended. `stored` is the stored result of its action. */

@@ -136,7 +136,10 @@ export function createLaterCalls(database: Database) {
 
 /** Passes the calls of an action on to the one that replaces it, in the transaction that creates that. */
 export async function moveLaterCalls(tx: Transaction<Tables>, fromId: string, toId: string): Promise<void> {
-  await send(tx, tx.updateTable('later_calls').set({ actionId: toId, error: null }).where('actionId', '=', fromId));
+  await send(
+    tx,
+    tx.updateTable('later_calls').set({ actionId: toId, knowsUnknown: 0, error: null }).where('actionId', '=', fromId),
+  );
 }
 
 /** Starts with the time, so that the order of ids is that of the calls. */

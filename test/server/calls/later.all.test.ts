@@ -297,6 +297,26 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
       expect(outcome.input).toBeUndefined();
     });
 
+    it('delivers the outcome of a repeat whose run was aborted', async () => {
+      await decide((await refund(900, 'wet', { later: true })).id);
+      await (await refund(900, 'wet', { later: true })).report('happened', { aborted: true });
+
+      expect(await deliver()).toMatchObject({ status: 'done' });
+    });
+
+    it('delivers a second unknown outcome, after the first call had never started', async () => {
+      await decide((await refund(900, 'wet', { later: true })).id);
+      const due = await lease();
+      const claim = await due.run();
+      await claim.report('unknown');
+      await due.release();
+      const first = await deliver();
+      await claim.report('failed', { unstarted: true });
+      await (await due.run()).report('unknown');
+
+      expect((await deliver()).id).not.toBe(first.id);
+    });
+
     it('runs an allowed call once a pause has ended', async () => {
       const waiting = await pause(() => refund(5, 'wet', { later: true }));
 
@@ -350,13 +370,31 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
     });
 
     it('asks about an allowed call with later whose facts have changed during a pause', async () => {
-      const { id } = await pause(() => send('rebook', {}, { later: true, context: { flight: 'A' } }));
+      const { id } = await pause(async () => {
+        await send('rebook', {}, { later: true, context: { flight: 'A' } });
+        // Its refused claim must not replace the facts of the first call.
+        return send('rebook', {}, { context: { flight: 'B' } });
+      });
       const due = await lease();
 
       expect(await due.run({ context: { flight: 'B' } })).toMatchObject({ status: 'waiting', waitsFor: 'person', id });
       expect((await readFacts(id))?.changes).toEqual([{ path: 'flight', before: 'A', after: 'B' }]);
       await decide(id);
       expect(await due.run({ context: { flight: 'B' } })).toMatchObject({ status: 'run', id });
+    });
+
+    it('goes on asking about changed facts if the approver is disabled, although a line allows the call', async () => {
+      const { principals } = world.mandate.store;
+      const changer = { by: 'ana', time: new Date().toISOString() };
+      await principals.add({ id: 'eve', kind: 'person', groups: [], email: null }, changer);
+      world.writeRules(RULES.replace('[ana]', '[ana, eve]'));
+      const { id } = await pause(() => send('rebook', {}, { later: true, context: { flight: 'A' } }));
+      const due = await lease();
+      await due.run({ context: { flight: 'B' } });
+      await decide(id, { by: 'eve' });
+      await principals.update('eve', { active: false }, changer);
+
+      expect(await due.run({ context: { flight: 'B' } })).toMatchObject({ status: 'waiting' });
     });
   });
 

@@ -22,7 +22,8 @@ class Game {
   private readonly player: Player;
   private lastId = '';
   private calls = 0;
-  dueId = '';
+  readonly dueIds = new Set<string>();
+  private dueId = '';
   private leased: Call = {};
   private outcomeId: unknown;
 
@@ -70,6 +71,7 @@ class Game {
   private async list(): Promise<string> {
     const page = (await this.fetch('/due', {})) as DuePage;
     const calls = page.calls.filter(({ session }) => session.startsWith(this.prefix));
+    for (const { dueId } of calls) this.dueIds.add(dueId);
     this.dueId = calls[0]?.dueId ?? this.dueId;
     this.answers.push({ calls });
     return String(calls.length);
@@ -142,7 +144,7 @@ export async function play(steps: readonly Step[], player: Player): Promise<Tran
 
   let text = JSON.stringify(game.answers).replaceAll(game.prefix, '');
   for (const [index, id] of game.ids.entries()) text = text.replaceAll(id, `#${index + 1}`);
-  if (game.dueId !== '') text = text.replaceAll(game.dueId, 'DUE');
+  for (const [index, id] of [...game.dueIds].entries()) text = text.replaceAll(id, `DUE${index + 1}`);
   text = text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME');
   text = text.replaceAll(/\d{4}-\d\d-\d\d at \d\d:\d\d/g, 'MINUTE');
   text = text.replaceAll(/Denied by rule .+?: (?=the test)/g, 'Denied by rule test: ');

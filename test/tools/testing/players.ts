@@ -67,7 +67,8 @@ export function playReal(world: CallWorld): Player {
     if (state === undefined) return undefined;
     const status = getCallStatus(state);
     if (status === 'lapsed') return state.draft.status === 'expired' ? 'expired' : 'withdrawn';
-    if (status === 'withdrawn' && state.draft.call.isDenied === true) return 'denied';
+    const { endedAs } = state.draft.call;
+    if (endedAs !== undefined) return endedAs === 'denied' ? 'denied' : 'withdrawn';
     return STATUSES[status] ?? status;
   }
 

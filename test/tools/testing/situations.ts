@@ -74,6 +74,7 @@ const LEASE: Step[] = [
   { lease: 'first', gets: 'approved' },
 ];
 const RESUME: Step = { resume: {}, gets: 'run', ends: 'happened' };
+const GIVEN_BACK: Step[] = [ASK, waits(LATER), APPROVE, ...LEASE, { resume: {}, gets: 'run', ends: 'unstarted' }];
 /** The rest of a pass that has made its call. */
 const delivers = (status: string): Step[] => [
   { lease: 'first', gets: status },
@@ -365,6 +366,58 @@ export const SITUATIONS: Readonly<Record<string, readonly Step[]>> = {
     APPROVE,
     ...LEASE,
     { resume: flight(2), gets: 'run', ends: 'happened' },
+    ...delivers('done'),
+  ],
+  'a later call is withdrawn by the id of a request that was replaced': [
+    ASK,
+    waits(flight(1, LATER)),
+    APPROVE,
+    ...LEASE,
+    { resume: flight(2), gets: 'waiting' },
+    { lease: 'first', gets: 'not_due' },
+    { withdraw: {}, of: 1, gets: 'withdrawn' },
+    ...finds('failed'),
+  ],
+  'a later call is withdrawn after it was given back': [
+    ...GIVEN_BACK,
+    { withdraw: {}, gets: 'withdrawn' },
+    ...delivers('failed'),
+  ],
+  'the repeat of a later call is denied after it was given back': [
+    ...GIVEN_BACK,
+    DENY,
+    gets('denied', LATER),
+    { lease: 'first', gets: 'not_due' },
+  ],
+  'the model makes a later call anew with other facts': [
+    ASK,
+    waits(flight(1, LATER)),
+    waits(flight(2, LATER)),
+    ...finds('failed'),
+    APPROVE,
+    ...LEASE,
+    { resume: flight(2), gets: 'run', ends: 'happened' },
+    ...delivers('done'),
+  ],
+  'a call gets facts after its approval': [ASK, waits({ input: {} }), APPROVE, waits(flight(1))],
+  'two repeatable later calls stay two': [
+    ASK,
+    waits({ ...LATER, repeatable: true }),
+    APPROVE,
+    waits({ ...LATER, repeatable: true }),
+    APPROVE,
+    { list: true, gets: '2' },
+  ],
+  'a later call is edited into one that fails': [
+    ALLOW,
+    throws(LOW),
+    ASK,
+    waits(LATER),
+    LOWER,
+    ...LEASE,
+    { resume: {}, gets: 'unknown' },
+    { settle: 'did_not_happen', of: 1 },
+    RESUME,
     ...delivers('done'),
   ],
   'the agent repeats a later call itself': [

@@ -84,6 +84,8 @@ class Action:
     """Set if no call gets its answer from this action any more."""
     is_given_back: bool = False
     """Set if its tool was never started, so that the next equal call can use the approval."""
+    replacement: Action | None = None
+    """The action that continues its call."""
     would: str | None = None
     watched_outcome: str | None = None
 
@@ -166,6 +168,9 @@ def list_executions(actions: list[Action], call: ToolCall) -> list[Action]:
 def _answers(action: Action, call: ToolCall, joined: Action | None) -> bool:
     is_own = action.call_id == call.call_id
     if action.is_replaced:
+        return False
+    waits_alone = call.later and call.repeatable is True and call.key is None
+    if waits_alone and action.is_unclaimed and not is_own:
         return False
     if action.status == "rejected":
         # A rejection does not cover other arguments under the same key.

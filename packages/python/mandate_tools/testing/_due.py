@@ -34,9 +34,9 @@ def release(state: State, due_id: str, body: Fields) -> Fields:
     if due is None:
         return {"status": "released"}
     # The outcome may have been settled since it was read, and that is not delivered yet.
-    if body.get("delivered") == f"{due_id}/unknown":
+    if body.get("delivered") == f"{due_id}/{due.action.id}/unknown":
         due.knows_unknown = True
-    elif body.get("delivered") == f"{due_id}/{_find_work(due)}":
+    elif body.get("delivered") == f"{due_id}/{due.action.id}/{_find_work(due)}":
         del state.due_calls[due_id]
     if due.poller == body["poller"]:
         due.leased_until = 0
@@ -68,7 +68,7 @@ def _to_outcome(due: DueCall, status: str) -> Fields:
 
     quoted = f" {to_json_text(call.input)[:500]}" if call.input else ""
     sentences = [f"The call {call.tool}{quoted} {_describe_ending(due, status)}"]
-    outcome: Fields = {"id": f"{due.id}/{status}", "status": status, "actionId": action.id}
+    outcome: Fields = {"id": f"{due.id}/{action.id}/{status}", "status": status, "actionId": action.id}
     outcome.update(session=call.session, tool=call.tool, callId=call.call_id or "", input=call.input)
     if may_read and changes:
         outcome["edits"] = changes

@@ -11,9 +11,9 @@ from ._types import Verdict
 
 def list_changed_facts(action: Action, call: ToolCall, verdict: Verdict) -> list[str]:
     """Returns the paths of the facts that have changed since an action was judged, as far as they count."""
-    before = action.context
+    before = action.context or {}
     is_asked = action.status == "waiting" or action.approved_at is not None
-    if before is None or not (is_asked or call.later):
+    if not is_asked and call.due_id is None:
         return []
     after = call.context or {}
     paths = [path.removeprefix("context.") for path in (*action.show, *verdict.show) if path.startswith("context.")]

@@ -68,7 +68,10 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
 
     cause = "A reworded call has started since the approval" if is_overtaken else "The facts of this call have changed"
     state.withdraw(action, f"{cause}, so a new request asks again.")
-    renewed = state.replace(action, call)
+    # A model that cancels flight B while the cancellation of flight A waits has made another call.
+    is_other_call = not is_overtaken and call.due_id is None
+    renewed = state.add(call, "approved") if is_other_call else state.replace(action, call)
+    renewed.edits = action.edits
     renewed.changed_facts = changed_facts
     renewed.warning = advise_on_facts(changed_facts, action.changed_facts)
     state.ask(renewed, verdict, note_reworded(list_reworded(state.actions, call, renewed)))

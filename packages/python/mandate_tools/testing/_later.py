@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import uuid
 
-from ._actions import Action, Fields, ToolCall, find_action, is_same
+from ._actions import Action, Fields, ToolCall, find_action, is_same, list_equal
 from ._answers import NOT_DUE, OTHER_CALL
 from ._gate import pass_gate
 from ._state import DueCall, State
@@ -23,6 +23,11 @@ def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
     reads_end = answer["status"] in ("done", "unknown", "failed", "rejected") and action is found
     if found and call.attempt is not None and (reads_end or found.status == "denied"):
         state.mark_read(found, call.session)
+    if answer["status"] == "denied" and call.attempt is not None:
+        # The denial has left these as they were: one whose claim was given back, and that of another session.
+        for left in list_equal(state.actions, call):
+            if left.is_given_back or (call.key is not None and left.is_unclaimed):
+                state.mark_read(left, call.session)
     return answer
 
 
@@ -41,9 +46,15 @@ def answer_poller(state: State, call: ToolCall, joined: Action | None) -> Fields
     has_ended_action = found is not None and found.status == "denied"
     if answer["status"] == "conflict" or (answer["status"] == "denied" and not has_ended_action):
         due.refusal = answer
-    elif found and not found.is_replaced and found is not due.action:
+    elif found and _takes_place_of(due, found):
         _follow(state, due, found)
     return answer
+
+
+def _takes_place_of(due: DueCall, other: Action) -> bool:
+    if other is due.action or other.is_replaced:
+        return False
+    return other.call.equals(due.call) or other.status == "done"
 
 
 def _follow(state: State, due: DueCall, action: Action) -> None:

@@ -22,7 +22,8 @@ def report_outcome(state: State, action_id: str, report: Fields) -> Fields:
     # The first outcome counts.
     if action.status in ("running", "unknown"):
         _record_outcome(action, report)
-    if is_holder and action.claimer and action.claimer.due_id is None and not report.get("unstarted"):
+    is_read = not report.get("unstarted") and not report.get("aborted")
+    if is_holder and action.claimer and action.claimer.due_id is None and is_read:
         state.mark_read(action, action.claimer.session)
     return {"status": "recorded", "id": action_id}
 
@@ -56,12 +57,14 @@ def withdraw(state: State, action_id: str, withdrawal: Fields) -> Fields:
     action = state.get(action_id)
     if action is None:
         return _refuse(f"Agent {TESTER} has no call with the id {action_id}.")
+    while action.replacement:
+        action = action.replacement
     if withdrawal.get("session", action.call.session) != action.call.session:
         return _refuse(f"Request {action_id} belongs to another session, so it stays.")
     if action.claimer and not action.is_given_back:
         return _refuse(f"Action {action_id} is already claimed, so it can no longer be withdrawn.")
-    action.is_given_back = False
-    if action.is_unclaimed:
+    if action.is_unclaimed or action.is_given_back:
+        action.is_given_back = False
         reason = f": {to_json_text(withdrawal['reason'])}" if "reason" in withdrawal else "."
         action.status = "withdrawn"
         action.error = f"Withdrawn by agent {TESTER}{reason}"

@@ -60,9 +60,11 @@ class State:
         """Returns a new action that continues another one, with its edits and its due calls."""
         action = self.add(call, "approved")
         action.edits = before.edits
+        before.replacement = action
         for due in self.due_calls.values():
             if due.action is before:
                 due.action = action
+                due.knows_unknown = False
         return action
 
     def withdraw(self, action: Action, reason: str) -> None:
