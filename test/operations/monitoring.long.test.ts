@@ -84,6 +84,7 @@ describeOnPostgresql('a process for each role', (fresh) => {
     await shows('mandate_effects_total{kind="webhook",result="completed"} == 1');
     await shows('mandate_effect_seconds_bucket{kind="webhook",le="+Inf"} == 1');
     await shows('mandate_effects_unknown == 1');
+    await shows('mandate_approvals_unused == 0');
     await shows('mandate_requests_open{priority="P0"} == 1');
     await shows('mandate_http_requests_total{route="/ready",status="200"}');
 
