@@ -48,6 +48,7 @@ class Chat {
   readonly pollers: Poller[] = REASONS.map(() => ({ id: randomUUID() }));
   /** The wordings of which the model was told that they run by themselves, and whose end the chat has not learned. */
   readonly promised = new Set<unknown>();
+  readonly faults: string[] = [];
   private readonly due = createDueCalls(deps.store);
   private readonly rules: string;
   private readonly holders = new Map<string, Caller>();
@@ -136,16 +137,16 @@ class Chat {
   private async advance(caller: Caller): Promise<void> {
     await caller.advance();
     if (caller.answer !== 'run') return;
-    expect(this.holders.get(caller.id)).toBeUndefined();
     const started = await this.listStarted();
-    this.holders.set(caller.id, caller);
     const { input, context, dueId } = caller.call.given;
     const approval = this.approvals.get(caller.id);
-    const wordings = started.map((id) => this.holders.get(id)?.call.given.input);
+    const isEqualCall = (id: string): boolean => this.holders.get(id)?.call.given.input['reason'] === input['reason'];
+    const needsApproval = this.rules === RULES.ask || approval !== undefined;
 
-    expect(wordings).not.toContainEqual(input);
-    expect(approval?.started ?? []).toEqual(expect.arrayContaining(started));
-    if (this.rules === RULES.ask || approval !== undefined) expect(approval?.flight).toBe(context?.['flight']);
+    if (this.holders.has(caller.id) || started.some(isEqualCall)) this.faults.push('double');
+    if (started.some((id) => approval?.started.includes(id) !== true)) this.faults.push('unasked repeat');
+    if (needsApproval && approval?.flight !== context?.['flight']) this.faults.push('unseen facts');
+    this.holders.set(caller.id, caller);
     if (dueId !== undefined) seen.polled += 1;
     if (started.length > 0) seen.repeats += 1;
   }
@@ -199,6 +200,7 @@ it('no sequence of rewordings, changed facts and killed pollers runs a call unas
     }
     let steps = 0;
     while ((await chat.stepPoller(0)) || (await chat.decide(0, 'approve'))) expect((steps += 1)).toBeLessThan(200);
+    expect(chat.faults).toEqual([]);
     expect([...chat.promised]).toEqual([]);
   });
   await fc.assert(property, { numRuns: 10, endOnFailure: true });

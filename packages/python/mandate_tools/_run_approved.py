@@ -15,7 +15,7 @@ from ._activity import refuse_workflow
 from ._call import CallResult
 from ._connection import Connection, Fields, to_action_path
 from ._due import DueCall, Runner
-from ._errors import AccessError, CallError, SetupError, invalid, to_reason, to_text
+from ._errors import AccessError, CallError, LaterError, SetupError, invalid, to_reason, to_text
 from ._find_runner import explain_missing, find_runners, is_tool_factory
 from ._later_results import DueError, LaterOutcome, PassResult, read_outcome
 from ._options import Options
@@ -127,7 +127,10 @@ class _Pass:
                 failure = error
             # Only Mandate knows how the call has ended.
             lease = await self._lease(listed)
-        if lease["status"] == "approved":
+        if lease["status"] == "approved" and isinstance(failure, LaterError):
+            # The call had to wait again, and that wait has just ended, so the next pass runs it.
+            await self._post(lease, "release", {})
+        elif lease["status"] == "approved":
             await self._keep_due(lease, failure or CallError("failed", "Not executed: the call is still due."))
         elif lease["status"] == "ended":
             await self._deliver(listed, read_outcome(lease["outcome"], own_result))

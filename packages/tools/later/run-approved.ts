@@ -1,6 +1,6 @@
 import type { Finished } from '../claim.ts';
 import { post } from '../connection.ts';
-import { AccessError } from '../errors.ts';
+import { AccessError, LaterError } from '../errors.ts';
 import { explain, OutageError } from '../outage.ts';
 import { isObject, type Fields } from '../values.ts';
 import { warn, warnOfCall, warnOnce } from '../warnings.ts';
@@ -83,8 +83,10 @@ async function execute(pass: Pass, due: ApprovedCall): Promise<void> {
   // Only Mandate knows how the call has ended. For example, a denial and a global stop both throw.
   const leased = await lease(pass, due);
   if (leased.status === 'ended') await deliver(pass, due, addResult(leased.outcome, finished));
-  if (leased.status === 'approved')
-    await keepDue(pass, leased, error ?? new Error('it has not ended.'), 'is not executed');
+  if (leased.status !== 'approved') return;
+  // The call had to wait again, and that wait has just ended, so the next pass runs it.
+  if (error instanceof LaterError) await send(pass, leased, 'release', {});
+  else await keepDue(pass, leased, error ?? new Error('it has not ended.'), 'is not executed');
 }
 
 /** Mandate has no result with `store: false`, or if it is no JSON. */
