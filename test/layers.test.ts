@@ -55,6 +55,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   tools: [/./],
   // It runs in the workers of other programs, with their copy of Temporal's SDK.
   'temporal-plugin': [/^(?!node:|@temporalio\/)/],
+  // It listens on a socket in the tests of other programs.
+  'fake-mandate': [/^(?!node:)/],
 };
 
 interface Import {
@@ -76,8 +78,12 @@ it('every layer imports only from lower layers, and no forbidden module', () => 
 it('the package that users embed imports nothing from src', () => {
   const files = imports.filter(({ from, to }) => from.startsWith(TOOLS) && /\.tsx?$/.test(to));
 
+  // The fake answers in the server's types, so that the compiler notices a difference. Its bundle has none of them.
+  const isTypeOfFake = ({ from, to, typesOnly }: Import): boolean =>
+    typesOnly && layerOf(from) === 'fake-mandate' && layerOf(to) === 'contract';
+
   expect(files).not.toEqual([]);
-  expect(shown(files.filter(({ to }) => !to.startsWith(TOOLS)))).toEqual([]);
+  expect(shown(files.filter((each) => !each.to.startsWith(TOOLS) && !isTypeOfFake(each)))).toEqual([]);
 });
 
 it('no imports are circular', () => {
@@ -167,6 +173,7 @@ function isForbidden({ from, to, typesOnly }: Import): boolean {
 
 /** Returns the first folder. A file such as `worker.ts` belongs to the folder `worker`. */
 function layerOf(file: string): string {
+  if (file.startsWith(`${TOOLS}testing/`)) return 'fake-mandate';
   if (file.startsWith(TOOLS)) return file.startsWith(`${TOOLS}temporal/`) ? 'temporal-plugin' : 'tools';
   return file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
 }
