@@ -80,7 +80,7 @@ it('the package that users embed imports nothing from src', () => {
 
   // The fake answers in the server's types, so that the compiler notices a difference. Its bundle has none of them.
   const isTypeOfFake = ({ from, to, typesOnly }: Import): boolean =>
-    typesOnly && layerOf(from) === 'fake-mandate' && layerOf(to) === 'contract';
+    typesOnly && layerOf(from) === 'fake-mandate' && to.startsWith('../src/contract/');
 
   expect(files).not.toEqual([]);
   expect(shown(files.filter((each) => !each.to.startsWith(TOOLS) && !isTypeOfFake(each)))).toEqual([]);
