@@ -408,12 +408,12 @@ export const TABLES = {
     grantKey: asNullable(text),
     /** When the unknown outcome first kept an equal call from running. */
     blockedAt: asNullable(text),
-    /** The expiry of the approval that an interrupted action keeps, until a worker has seen what became of it. */
-    keptUntil: asNullable(text),
     /** The digest of session, tool and arguments without remarks, if reworded calls are compared. */
     gist: asNullable(text),
     /** The same for the arguments as approvers have changed them. */
     editedGist: asNullable(text),
+    /** The expiry of the approval that an interrupted action keeps, until a worker has seen what became of it. */
+    keptUntil: asNullable(text),
   },
 
   /** The calls with `later` whose end their application has not learned yet. */
