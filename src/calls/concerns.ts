@@ -1,9 +1,9 @@
 import type { FactChange } from '../contract/approval/request.ts';
 import { digestGist, findComparedRemarks, hasOnlyRemarks } from '../policy/call/remarks.ts';
 import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
-import { getCallStatus } from '../policy/call/call-status.ts';
+import { getCallStatus, hasStarted } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
-import { canBeRepeated, hasStarted, isOvertaken, noteRepeat, warnOfRepeat } from '../policy/call/possible-repeat.ts';
+import { canBeRepeated, isOvertaken, noteRepeat, warnOfRepeat } from '../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { Call } from './call.ts';
@@ -59,7 +59,7 @@ async function findPossibleRepeat(
 ): Promise<Pick<Ruling, 'seenGists' | 'repeatConcern' | 'note' | 'isOvertaken'> | undefined> {
   const remarks = findComparedRemarks(given);
   if (remarks === undefined) return undefined;
-  const gists = [...new Set([given.input, input])].map((each) => digestGist(sessionId, given.tool, each, remarks));
+  const gists = [...new Set([given.input, input].map((each) => digestGist(sessionId, given.tool, each, remarks)))];
   const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
   const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
 

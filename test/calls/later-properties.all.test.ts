@@ -11,7 +11,7 @@ import { createMandate } from '../../src/client.ts';
 import { ToolCall, type ToolCallInput } from '../../src/contract/call/call.ts';
 import type { LaterOutcome } from '../../src/contract/call/due.ts';
 import type { CallRequest } from '../../src/policy/call/call-request.ts';
-import { hasStarted } from '../../src/policy/call/possible-repeat.ts';
+import { hasStarted } from '../../src/policy/call/call-status.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';

@@ -1,19 +1,20 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { digestEditedGist, isCall } from '../../policy/call/call-request.ts';
+import { digestEditedGist, getApprovalId, isCall } from '../../policy/call/call-request.ts';
 import { canBeRepeated, warnOfRepeat } from '../../policy/call/possible-repeat.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Returns the latest facts of a call, which after its claim are those of the claim, with those that its approvers saw. */
 export async function readShownFacts(
-  { requestId, question, draft }: RequestState,
+  state: RequestState,
   { callLog }: Pick<Store, 'callLog'>,
 ): Promise<InboxItem['facts']> {
-  const latest = draft?.call && (await callLog.getFacts(requestId));
+  const latest = state.draft?.call && (await callLog.getFacts(state.requestId));
   if (latest === undefined) return undefined;
   // After a claim that was given back, the next action has the approval of the first.
-  const seen = await callLog.listSeenFacts(question?.approvedIn ?? requestId);
-  const changes = await callLog.listFactChanges(question?.approvedIn ?? requestId);
+  const approvalId = getApprovalId(state);
+  const seen = await callLog.listSeenFacts(approvalId);
+  const changes = await callLog.listFactChanges(approvalId);
   return { ...latest, ...(seen.length > 0 && { seen }), ...(changes.length > 0 && { changes }) };
 }
 

@@ -50,6 +50,11 @@ export function getCallStatus({ draft: { status, call }, question }: CallRequest
   }
 }
 
+/** Returns whether an action's tool is running, has run, or may have had its effect. */
+export function hasStarted(action: CallRequest): boolean {
+  return ['running', 'unknown', 'done'].includes(getCallStatus(action));
+}
+
 /** Returns whether an interrupted action has people's approval, which the next equal call can still use. */
 export function keepsApproval(request: CallRequest, nowMs: number): boolean {
   const { question, draft } = request;

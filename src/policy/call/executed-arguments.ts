@@ -1,6 +1,6 @@
 import { digestOf } from '../../contract/canonical.ts';
 import type { CallRequest } from './call-request.ts';
-import { getCallStatus } from './call-status.ts';
+import { getCallStatus, hasStarted } from './call-status.ts';
 import type { CallLookup } from './choose-call.ts';
 
 // An approver lowers a refund from 90 to 9, and the agent then asks for 9. That call has another identity than the
@@ -16,10 +16,7 @@ export function listExecutions<Action extends { readonly state: CallRequest }>(
   actions: readonly Action[],
   identity: string,
 ): Action[] {
-  return actions.filter(
-    ({ state }) =>
-      getExecutedIdentity(state) === identity && ['running', 'unknown', 'done'].includes(getCallStatus(state)),
-  );
+  return actions.filter(({ state }) => getExecutedIdentity(state) === identity && hasStarted(state));
 }
 
 /** Returns whether an earlier execution of the same arguments keeps a call from running, and answers it instead. */

@@ -3,7 +3,7 @@ import { escapeControls, toEscapedJson } from '../plain-text.ts';
 import { isErased } from '../retention.ts';
 import { redactSecretsIn } from '../secrets.ts';
 import { getArguments, type CallRequest } from './call-request.ts';
-import { getCallStatus, keepsApproval } from './call-status.ts';
+import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 
 // A possible repeat differs only in remarks from another call of its session. It may be a retry, or a second broken mug,
 // so a person decides.
@@ -16,11 +16,6 @@ export function canBeRepeated(other: CallRequest, nowMs: number): boolean {
   const status = getCallStatus(other);
   if (status === 'interrupted') return keepsApproval(other, nowMs);
   return status !== 'failed' && status !== 'lapsed' && status !== 'withdrawn';
-}
-
-/** Returns whether an action's tool is running, has run, or may have had its effect. */
-export function hasStarted(action: CallRequest): boolean {
-  return ['running', 'unknown', 'done'].includes(getCallStatus(action));
 }
 
 /** Returns whether one of the others has started since people approved an action, so that they could not know it. */
