@@ -5,6 +5,7 @@ const APPROVAL = 'approval/';
 const ACTION = 'action/';
 const SESSION = 'session/';
 
+/** Returns the id under which Mandate starts a run. Other clients choose any id, so read that of an existing run. */
 export function runWorkflowId(runId: string): string {
   return RUN + runId;
 }
@@ -98,6 +99,33 @@ export const CALLS_QUEUE = 'mandate-calls';
 
 /** The type and id of the workflow that holds Mandate's marks in Temporal. No worker executes it. */
 export const MARKS_WORKFLOW = 'mandateMarks';
+
+/** Returns whether Mandate may need this workflow id for a workflow other than a run. */
+export function isOwnWorkflowId(workflowId: string): boolean {
+  const prefixes = [APPROVAL, ACTION, 'agent/', 'reply/'];
+  return workflowId === MARKS_WORKFLOW || prefixes.some((prefix) => workflowId.startsWith(prefix));
+}
+
+const OWN_LEDGER_RUNS = [
+  'everything',
+  'executor',
+  'executors',
+  'exports',
+  'limits',
+  'mail',
+  'operators',
+  'principals',
+  'restrictions',
+  'retention',
+  'rules',
+  'warnings',
+];
+
+/** Returns whether this section of the ledger may have entries that belong to no run. */
+export function isOwnLedgerRun(run: string): boolean {
+  const prefixes = [APPROVAL, ACTION, SESSION, 'mandate/', 'trust/'];
+  return OWN_LEDGER_RUNS.includes(run) || prefixes.some((prefix) => run.startsWith(prefix));
+}
 
 /** Search attributes for Temporal's web interface, with their types. */
 export const SEARCH_ATTRIBUTES = {

@@ -5,7 +5,7 @@ import { parseTokenProof } from '../../policy/approval/token.ts';
 import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-login.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
-import { authenticateAuthor, type AuthorDeps } from './author.ts';
+import { authenticateAuthor, type AuthenticationResult, type AuthorDeps } from './author.ts';
 
 type RequesterDeps = AuthorDeps & { readonly store: Pick<Store, 'requesters' | 'runs'> };
 
@@ -14,6 +14,8 @@ export interface ResolvedRequest {
   readonly given: unknown;
   /** Whether the requester is proven, or needs no proof. */
   readonly isProven: boolean;
+  /** The owner of the token that signed the request. */
+  readonly signer?: string;
 }
 
 // The server appends the time to the workflow id of a scheduled run.
@@ -21,7 +23,7 @@ const SCHEDULED_AT = /-\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/;
 
 /**
  * Replaces the requester by the owner of the token that signed the request. Fails as InvalidInput for an invalid proof.
- * In a trusted namespace, the named requester counts.
+ * In a trusted namespace, the named requester counts, and an invalid proof is ignored.
  */
 export async function setRequesterFromOptionalProof(
   input: unknown,
@@ -31,22 +33,44 @@ export async function setRequesterFromOptionalProof(
 ): Promise<ResolvedRequest> {
   if (typeof input !== 'object' || input === null) return { given: input, isProven: false };
   const { requesterProof: proof, ...given } = input as { readonly requesterProof?: unknown };
-  if (deps.trustNamespace) return { given, isProven: true };
+  const { trustNamespace } = deps;
+  if (trustNamespace && typeof proof !== 'string') return { given, isProven: true };
   // Input without a digest is refused when it is parsed.
-  if (!canCanonicalize(given)) return { given, isProven: false };
-  const asked = workflowId.replace(SCHEDULED_AT, '');
-  if (typeof proof !== 'string') return { given, isProven: await isFromSignedInRequester(asked, given, deps) };
+  if (!canCanonicalize(given)) return { given, isProven: trustNamespace };
+  // An id that ends with a time may be that of a schedule, or the client's own.
+  const ids = [...new Set([workflowId.replace(SCHEDULED_AT, ''), workflowId])];
+  if (typeof proof !== 'string') {
+    const answers = await Promise.all(ids.map((id) => isFromSignedInRequester(id, given, deps)));
+    return { given, isProven: answers.includes(true) };
+  }
+  const authors = await Promise.all(ids.map((id) => authenticateSigner(proof, id, given, nowMs, deps)));
+  const signer = authors.find((author) => author.ok)?.by;
+  if (signer !== undefined) {
+    const signed = trustNamespace ? { requester: signer, ...given } : { ...given, requester: signer };
+    return { given: signed, isProven: true, signer };
+  }
+  if (trustNamespace) return { given, isProven: true };
+  const refusal = authors.find((author) => !author.ok);
+  const isMismatch = refusal?.outcome === 'Invalid' && refusal.genuine !== true;
+  throw createFailure('InvalidInput', `requesterProof: ${isMismatch ? explainMismatch(workflowId) : refusal?.message}`);
+}
+
+function authenticateSigner(
+  proof: string,
+  workflowId: string,
+  request: object,
+  nowMs: number,
+  deps: RequesterDeps,
+): Promise<AuthenticationResult> {
   // The proof covers this id and content, so its age does not matter: workers may be away for days, and schedules run
   // for years.
   const arrivedAtMs = Math.min(parseTokenProof(proof)?.timeMs ?? nowMs, nowMs);
-  const proven = { order: 'request', workflowId: asked, digest: digestOf(given) } as const;
-  const author = await authenticateAuthor(
-    { proof, proven, messageType: 'request' },
-    { createdAtMs: 0, arrivedAtMs },
-    deps,
-  );
-  if (!author.ok) throw createFailure('InvalidInput', `requesterProof: ${author.message}`);
-  return { given: { ...given, requester: author.by }, isProven: true };
+  const proven = { order: 'request', workflowId, digest: digestOf(request) } as const;
+  return authenticateAuthor({ proof, proven, messageType: 'request' }, { createdAtMs: 0, arrivedAtMs }, deps);
+}
+
+function explainMismatch(workflowId: string): string {
+  return `The proof does not match this request. It was made for another input, or for another workflow id than ${workflowId}. Sign the input of a run again with: mandate prove start WORKFLOW_ID FILE`;
 }
 
 async function isFromSignedInRequester(

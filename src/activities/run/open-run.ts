@@ -8,6 +8,7 @@ import { createFailure } from '../../failures.ts';
 import { validateRunRequest, type RunValidationResult } from '../../policy/run/admission.ts';
 import { listPossibleApprovals, findUnapprovedActions } from '../../policy/run/approvals.ts';
 import { describeWaitReason } from '../../policy/approval/waiting.ts';
+import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { findUnknownActionKinds } from '../../policy/run/unknown-kinds.ts';
 import {
@@ -27,8 +28,6 @@ import { planStageSteps, type RunDeps } from './judge-run.ts';
 // The latest requests, of which the open ones are shown.
 const MAX_REQUESTS = 200;
 
-const RunId = Line.min(1).max(200);
-
 /**
  * Opens a run and starts its first stage. Returns the progress of an existing run, so that a reset repeats nothing.
  * Throws `InvalidInput` before anything starts if the run is not possible.
@@ -41,12 +40,9 @@ export async function openRun(
 ): Promise<RunProgress> {
   const { runId } = name;
   const { store } = deps;
-  if (!RunId.safeParse(runId).success) {
-    throw createInvalidInputError(
-      'The id of a run must be one line of 1 to 200 characters. Start the run with another id.',
-    );
-  }
-  const existing = await store.runs.get(runId);
+  const wrongId = validateRunWorkflowId(call.workflowId);
+  // PostgreSQL cannot search for a text with a zero byte.
+  const existing = Line.safeParse(runId).success ? await store.runs.get(runId) : undefined;
   if (existing?.execution === name.execution) {
     const requests = await store.requests.listStates({ run: runId, limit: MAX_REQUESTS });
     const waiting = requests.flatMap((state) => {
@@ -55,6 +51,8 @@ export async function openRun(
     });
     return { ...(await planStageSteps(existing, [], store)), ...(waiting.length > 0 && { waiting }) };
   }
+  // Runs of earlier releases keep an id that is reserved today.
+  if (wrongId !== undefined) throw createInvalidInputError(wrongId);
   if (existing !== undefined) {
     throw createInvalidInputError(`Run ${runId}: this id was already used by another run. Use a new id.`);
   }

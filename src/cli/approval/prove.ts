@@ -2,10 +2,11 @@ import type { Command } from 'commander';
 import type { DecisionRequest } from '../../client.ts';
 import { proveDecision } from '../../client/approval/prove-decision.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
+import { signRequest } from '../../client/sign-request.ts';
 import { readConfig } from '../../config/config.ts';
-import { approvalWorkflowId } from '../../contract/ids.ts';
+import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteForShell } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { parseEditOptions, addEditOption } from './edits.ts';
@@ -20,7 +21,7 @@ interface ProveOptions {
 }
 
 export function addProveCommands(program: Command): void {
-  const prove = program.command('prove').description('sign a decision or an API request without a server');
+  const prove = program.command('prove').description('sign a decision, a start or an API request without a server');
   addEditOption(
     addProveDecisionCommand(prove, 'approve'),
     'a value that is valid JSON is read as JSON, so put quotes around numbers that are text',
@@ -31,6 +32,14 @@ export function addProveCommands(program: Command): void {
     .requiredOption('--reason <text>', 'show this reason to others and in the audit log')
     .addHelpText('after', proveHelpText('reject', ' --reason "the notes are wrong"'));
   prove
+    .command('start')
+    .description('sign the input of a run, so that you are its proven requester')
+    .argument('<workflow-id>', 'workflow id under which the run will be started')
+    .argument('<file>', 'input of the workflow governedRun, in JSON or YAML; - for standard input')
+    .option('--json', 'do not print how to start the run')
+    .addHelpText('after', START_HELP)
+    .action(printSignedStart);
+  prove
     .command('access')
     .description('sign an API request, valid for 15 minutes')
     .addHelpText(
@@ -39,6 +48,14 @@ export function addProveCommands(program: Command): void {
     )
     .action(() => void process.stdout.write(`${createApiAccessProof(requirePersonalToken())}\n`));
 }
+
+const START_HELP = `
+Example:
+  mandate prove start order-17 input.json > signed.json
+  temporal workflow start --type governedRun --task-queue ${TASK_QUEUES.worker} --workflow-id order-17 --input-file signed.json
+
+Your token in MANDATE_TOKEN or MANDATE_TOKEN_FILE signs the input, but is not part of it.
+The signature is valid for exactly this workflow id and input, as long as your token is.`;
 
 function addProveDecisionCommand(prove: Command, verdict: DecisionRequest['verdict']): Command {
   return prove
@@ -85,5 +102,17 @@ function printSignedDecision(requestId: string, verdict: DecisionRequest['verdic
   if (json) return;
   printToStderr(
     `Save this decision as FILE and send it within 24 hours with: temporal workflow signal --workflow-id ${escapeControls(approvalWorkflowId(requestId))} --name ${verdict} --input-file FILE`,
+  );
+}
+
+async function printSignedStart(workflowId: string, file: string, { json = false }: { json?: boolean }): Promise<void> {
+  const token = requirePersonalToken();
+  // The other commands need no parser of pipelines.
+  const { readRunInput } = await import('../run/run-input.ts');
+  const input = await readRunInput(workflowId, file);
+  process.stdout.write(`${toEscapedJson(signRequest(token, workflowId, input))}\n`);
+  if (json) return;
+  printToStderr(
+    `Save this input as FILE and start the run with: temporal workflow start --type governedRun --task-queue ${TASK_QUEUES.worker} --workflow-id ${quoteForShell(workflowId)} --input-file FILE`,
   );
 }

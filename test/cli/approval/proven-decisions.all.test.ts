@@ -330,6 +330,55 @@ describe('mandate prove', () => {
   });
 });
 
+describe('mandate prove start', () => {
+  const YAML =
+    'pipeline:\n  name: order\n  stages:\n    - { kind: gate, name: ask, approval: { approvers: [{ id: ana }] } }\n';
+  const prove = (workflowId: string, file: string, input = ''): ReturnType<Cli['run']> =>
+    cli.run(['prove', 'start', workflowId, file], {
+      input,
+      env: { MANDATE_TOKEN: ben, TEMPORAL_ADDRESS: silent.address, MANDATE_DATA: join(cli.folder, 'none') },
+    });
+  const start = (workflowId: string, signed: string) =>
+    mandate.client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId, args: [JSON.parse(signed)] });
+
+  it.each(['order 17', 'import-2020-01-31T00:00:00Z'])('proves the requester of the run %s', async (workflowId) => {
+    const file = join(cli.folder, 'input.yaml');
+    await writeFile(file, `\uFEFF${YAML.replaceAll('\n', '\r\n')}`);
+
+    const { stdout } = await prove(workflowId, file);
+    await start(workflowId, stdout);
+
+    const run = await until('the run', () => mandate.store.runs.get(workflowId));
+    expect(run).toMatchObject({ isRequesterProven: true, request: { requester: 'ben' } });
+  });
+
+  it('replaces an earlier proof, which is refused for another id', async () => {
+    const first = await prove('first', '-', YAML);
+    const second = await prove('second', '-', first.stdout);
+
+    const refused = await start('third', first.stdout);
+    await start('second', second.stdout);
+
+    await expect(refused.result()).rejects.toMatchObject({
+      cause: { type: 'InvalidInput', message: expect.stringMatching(/than third\. .*mandate prove start/) },
+    });
+    expect(await until('the run', () => mandate.store.runs.get('second'))).toMatchObject({ isRequesterProven: true });
+  });
+
+  it.each([
+    ['a', 'missing.json', '', 'missing.json: file not found'],
+    ['a', '-', '', 'standard input: the input must be one object'],
+    ['a', '-', 'name: order\nstages: []', 'this is a pipeline'],
+    ['a', '-', '{"pipeline": 1,\n "pipeline": 2}', 'standard input:2:2: '],
+    ['a', '-', `${YAML}imputs: {}`, 'standard input:5:1: imputs: unknown field'],
+    ['approval/a', '-', YAML, 'is reserved'],
+  ])('refuses %s from %s with %j', async (workflowId, file, input, why) => {
+    const ended = await prove(workflowId, file, input);
+
+    expect(ended).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringContaining(why) });
+  });
+});
+
 describe('proveDecision', () => {
   it('signs a decision that counts once, for one request', async () => {
     const first = await anItem({ rule: { quorum: 2 } });

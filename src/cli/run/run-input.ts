@@ -1,0 +1,70 @@
+import { buffer as readAll } from 'node:stream/consumers';
+import { runIdOf } from '../../contract/ids.ts';
+import { joinFaultLines, listFaults, type Fault } from '../../contract/issues.ts';
+import { RunContinuation } from '../../contract/run/run.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { decodeTextFile } from '../../files/decode-text.ts';
+import { describeReadError, readUserFile } from '../../files/read-file.ts';
+import { parseYaml, type ParsedYaml } from '../../files/yaml.ts';
+import { validateRunRequest } from '../../policy/run/admission.ts';
+import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
+import { invalidInput } from '../errors.ts';
+
+const EXAMPLE = 'The input of a run has the form: { "pipeline": { ... }, "inputs": { ... }, "requester": "ana" }';
+
+/**
+ * Reads the input of `governedRun` from a file or standard input (`-`), without an earlier proof. Throws InvalidInput
+ * if no worker would accept it under this id.
+ */
+export async function readRunInput(workflowId: string, file: string): Promise<object> {
+  const wrongId = validateRunWorkflowId(workflowId);
+  if (wrongId !== undefined) throw invalidInput(wrongId, { field: 'workflowId', given: workflowId });
+  const name = file === '-' ? 'standard input' : file;
+  const source = parseInputFile(name, await readInputFile(file));
+  const { value } = source;
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw invalidInput(`${name}: the input must be one object.`, { field: 'file', hint: EXAMPLE });
+  if ('stages' in value)
+    throw invalidInput(`${name}: this is a pipeline; put it into the field "pipeline".`, {
+      field: 'file',
+      hint: EXAMPLE,
+    });
+  const { requesterProof: _earlier, ...input } = value as { readonly requesterProof?: unknown };
+  // Workers fill in the token's owner, whom only their database knows.
+  const faults = listInputFaults({ requester: 'run.requester', ...input }, runIdOf(workflowId));
+  if (faults.length === 0) return input;
+  const lines = faults.map(({ path, segments, message }) => `${name}:${source.locate(segments)}: ${path}: ${message}`);
+  throw invalidInput(joinFaultLines(name, lines), { field: faults[0]?.path });
+}
+
+async function readInputFile(file: string): Promise<Uint8Array> {
+  try {
+    return file === '-' ? await readAll(process.stdin) : readUserFile(file);
+  } catch (cause) {
+    const why = (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'file not found' : describeReadError(cause);
+    throw invalidInput(`${file}: ${why}. Pass the input of the run in JSON or YAML.`, { field: 'file', cause });
+  }
+}
+
+function parseInputFile(name: string, bytes: Uint8Array): ParsedYaml {
+  let text: string;
+  try {
+    text = decodeTextFile(bytes);
+  } catch (cause) {
+    throw invalidInput(`${name}: ${errorMessage(cause)}.`, { field: 'file', cause });
+  }
+  try {
+    return parseYaml(name, text);
+  } catch (cause) {
+    throw invalidInput(errorMessage(cause), { field: 'file', cause });
+  }
+}
+
+function listInputFaults(input: object, runId: string): readonly Fault[] {
+  if ('of' in input) {
+    const { error } = RunContinuation.safeParse(input);
+    return error === undefined ? [] : listFaults(error, input);
+  }
+  const admitted = validateRunRequest(input, runId);
+  return admitted.ok ? [] : admitted.faults;
+}
