@@ -2,8 +2,14 @@
 # use it. First: deploy/make-secrets.sh. Then: docker compose up --detach --build
 name: mandate
 
+# By default, Docker keeps a container's whole log, until the disk is full. This keeps the last 100 MB of each.
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 20m, max-file: '5' }
+
 x-mandate: &mandate
   image: mandate:local
+  logging: *logging
   # Only mandate-migrate builds the image: several builds of one tag at once fail.
   pull_policy: never
   init: true
@@ -70,6 +76,7 @@ x-pipelines: &pipelines ./deploy/pipelines:/app/pipelines:ro
 services:
   postgresql:
     image: postgres:16.13-bookworm
+    logging: *logging
     restart: unless-stopped
     environment:
       POSTGRES_USER: postgres
@@ -88,6 +95,7 @@ services:
 
   temporal-schema:
     image: temporalio/admin-tools:1.31.2
+    logging: *logging
     restart: on-failure:5
     command: [sh, /deploy/temporal-schema.sh]
     environment:
@@ -104,6 +112,7 @@ services:
 
   temporal:
     image: temporalio/server:1.31.2
+    logging: *logging
     restart: unless-stopped
     command: [sh, /deploy/temporal-server.sh]
     environment:
@@ -138,6 +147,7 @@ services:
 
   temporal-namespace:
     image: temporalio/admin-tools:1.31.2
+    logging: *logging
     restart: on-failure:5
     command: [sh, /deploy/temporal-namespace.sh]
     environment:
@@ -152,6 +162,7 @@ services:
 
   temporal-ui:
     image: temporalio/ui:2.53.1
+    logging: *logging
     restart: unless-stopped
     environment:
       TEMPORAL_ADDRESS: temporal:7233
@@ -273,6 +284,7 @@ services:
   # Off unless asked for: docker compose --profile monitoring up --detach
   prometheus:
     image: prom/prometheus:v3.5.0
+    logging: *logging
     profiles: [monitoring]
     restart: unless-stopped
     volumes:

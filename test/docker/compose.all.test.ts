@@ -21,6 +21,7 @@ interface Service {
   readonly command?: readonly string[];
   readonly ports?: readonly string[];
   readonly healthcheck?: { readonly test: readonly string[] };
+  readonly logging?: { readonly driver: string; readonly options: Readonly<Record<string, string>> };
   readonly stop_grace_period?: string;
   readonly depends_on?: Readonly<Record<string, unknown>>;
 }
@@ -57,6 +58,10 @@ describe('docker-compose.yml', () => {
 
   it.each(services)('pins the image of %s to a version, or builds it here', (_, { image, pull_policy }) => {
     expect(image).toMatch(pull_policy === 'never' ? /^mandate:local$/ : /:v?\d+(\.\d+)+(-[a-z]+)?$/);
+  });
+
+  it.each(services)('rotates the log of %s', (_, { logging }) => {
+    expect(logging).toEqual({ driver: 'json-file', options: { 'max-size': '20m', 'max-file': '5' } });
   });
 
   it('builds the image once, in the service that all roles wait for', () => {
