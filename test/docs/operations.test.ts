@@ -1,8 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
+import { DEFAULT_POLL_SECONDS } from '../../packages/tools/temporal/options.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
-import { TASK_QUEUES } from '../../src/contract/ids.ts';
+import { TOOL_CALL } from '../../src/contract/call/call.ts';
+import { CALLS_QUEUE, MARKS_WORKFLOW, RESTRICTION_COPY, TASK_QUEUES } from '../../src/contract/ids.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
 it('the page about settings lists every environment variable once', async () => {
@@ -17,6 +19,27 @@ it('the page about deployment lists every role with its task queue', async () =>
 
   const queues = Object.entries(TASK_QUEUES).map(([role, queue]) => [`\`${role}\``, `\`${queue}\``]);
   expect(listed).toEqual([...queues, ['`mail`', 'none']]);
+});
+
+it('the page about deployment says that standalone activities are a preview in the server that compose pins', async () => {
+  const compose = await readFile(new URL('../../docker-compose.yml', import.meta.url), 'utf8');
+  const page = await readFile(new URL('../../docs/operations/deploy.md', import.meta.url), 'utf8');
+
+  const [, version] = /temporalio\/server:(\d+\.\d+)/.exec(compose) ?? [];
+  expect(page).toContain(`In server ${version} they are a public preview`);
+});
+
+it('the page about monitoring explains everything in Temporal that no worker executes', async () => {
+  const rows = (await readTables('operations/monitoring')).get("What is normal in Temporal's web interface");
+
+  expect(firstCells(rows)).toEqual([TOOL_CALL, RESTRICTION_COPY, MARKS_WORKFLOW, CALLS_QUEUE]);
+});
+
+it("the cost of Temporal Cloud includes the plugin's polling", async () => {
+  const rows = (await readTables('operations/platforms')).get('Cost');
+
+  const [, actionsPerHour] = rows?.find(([what]) => what?.includes('plugin')) ?? [];
+  expect(Number(actionsPerHour)).toBe(3_600 / DEFAULT_POLL_SECONDS);
 });
 
 async function readTables(page: string): Promise<Map<string, string[][]>> {
