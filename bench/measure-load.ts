@@ -4,12 +4,11 @@ import { once, setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Client } from 'pg';
-import { errorMessage } from '../src/contract/text.ts';
 import { BARE_TASK_QUEUE, type BareInput } from './bare-messages.ts';
 import { openBenchEnvironment, type BenchEnvironment } from './bench-environment.ts';
 import { issueKeys, startCallServer, type CallServer } from './call-server.ts';
 import type { Figure } from './figure.ts';
-import { createDatabase } from './postgresql.ts';
+import { explainMissingServer } from './postgresql.ts';
 import { median } from './statistics.ts';
 import { BODY } from './variant.ts';
 
@@ -37,12 +36,8 @@ export async function measureLoad(
   size: LoadSize,
   progress: (line: string) => void,
 ): Promise<Figure[]> {
-  try {
-    await (await createDatabase(postgresql)).drop();
-  } catch (error) {
-    const note = `not measured (${errorMessage(error)}); name a server with --only load --postgresql URL`;
-    return [{ name: NAME, unit: '1/s', bare: undefined, mandate: undefined, note }];
-  }
+  const note = await explainMissingServer(postgresql, 'load');
+  if (note !== undefined) return [{ name: NAME, unit: '1/s', bare: undefined, mandate: undefined, note }];
   // The open requests of the waiting agents must not meet the workers of other parts.
   const environment = await openBenchEnvironment(progress, postgresql);
   const cleanUps: (() => unknown)[] = [() => environment.close()];

@@ -12,7 +12,7 @@ export interface PartResult {
   readonly scale?: Scale;
 }
 
-type Measured = Figure[] | Required<Pick<PartResult, 'scaled' | 'scale'>>;
+export type Measured = Figure[] | Required<Pick<PartResult, 'scaled' | 'scale'>>;
 type Measure = (environment: BenchEnvironment, size: Size, postgresql: string | undefined) => Promise<Measured>;
 
 const LOCAL_POSTGRESQL = 'postgresql://postgres@127.0.0.1:5432/postgres';
@@ -27,6 +27,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     scaled: await (await import('./measure-due.ts')).measureDue(environment, due, postgresql, progress),
     scale: { few: due.few, many: due.many, things: 'finished' },
   }),
+  storage: async (_, { storage }, postgresql = LOCAL_POSTGRESQL) =>
+    (await import('./measure-storage.ts')).measureStorage(postgresql, storage, progress),
   revocation: async (environment, { revocations }) =>
     (await import('./measure-revocation.ts')).measureRevocation(environment, revocations),
   page: async (_, { page, history }) => [
@@ -55,7 +57,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
 };
 
 /** The other parts start Mandate as a user would, with a database of its own. */
-export const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load', 'due'];
+export const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load', 'due', 'storage'];
 
 /** Measures one part in this process. */
 export async function measurePart(measure: Measure, size: Size, postgresql: string | undefined): Promise<PartResult> {
