@@ -4,6 +4,7 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import { createSecondsSchema } from '../contract/duration.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { RunInput } from '../contract/run/run.ts';
+import type { ProposalAnswer } from './agent/proposal.ts';
 import type { AgentRecord } from './agent/record.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
 import type { Vote } from './approval/state.ts';
@@ -130,6 +131,16 @@ export function isErased({ because }: CallState): boolean {
 
 function emptyAction(action: Action): Action {
   return { ...action, payload: {} };
+}
+
+/** Removes the texts from the answer to a decision, an order or a settlement. The outcome stays. */
+export function emptyProofAnswer(answer: { readonly pause?: object }): object {
+  return { ...answer, message: REMOVED, ...(answer.pause && { pause: { ...answer.pause, reason: REMOVED } }) };
+}
+
+export function emptyProposalAnswer(answer: ProposalAnswer): ProposalAnswer {
+  if (answer.outcome === 'refused') return { outcome: 'refused', reason: REMOVED };
+  return { outcome: 'accepted', draftId: answer.draftId };
 }
 
 /** Removes the inputs of a run, and the stages of its pipeline with their objectives. */

@@ -3,14 +3,18 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createMandate, proveDecision, proveSettlement, type Mandate as Client } from '../../src/client.ts';
+import { signOrder } from '../../src/client/prove-order.ts';
 import { getMcpPath, saveJson } from '../../src/config/mcp/files.ts';
 import type { CallOutcome, ToolCallInput } from '../../src/contract/call/call.ts';
+import { REMOVED } from '../../src/policy/retention.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../support/databases.ts';
 import { findColumns, findFiles, pruneContent } from '../support/erasure.ts';
 import { McpCalls } from '../support/mcp-calls.ts';
 import { startOperator, type Operator } from '../support/operator.ts';
+import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 
 const HOOK_SECRET = randomUUID();
@@ -19,17 +23,20 @@ deny: [change-guardrails, { tool: note }, { run: make denied }, { tool: refund, 
 allow: [{ tool: pay }]
 ask: [{ tool: refund, editable: [to], title: 'Refund to {{ input.to }}' }, { run: make asked }]`;
 const RESTRICTION = 'restrictions.restriction';
-const ANA = { by: 'ana' } as const;
 
 describeOnSharedDatabases('a search after pruning', (useDatabase) => {
   let world: CallWorld;
   let operator: Operator;
   let project: string;
+  // People sign everything, because Mandate saves the answer to each proof.
+  let token: string;
+  let eveToken: string;
+  let ana: Client;
   beforeAll(async () => {
     project = mkdtempSync(join(tmpdir(), 'mandate-erasure-'));
     mkdirSync(join(project, '.git'));
     writeFileSync(join(project, 'mandate.rules.yaml'), RULES);
-    const routes = 'routes: { effect_unknown: [ops], calls_denied: [ops] }';
+    const routes = 'routes: { effect_unknown: [ops], calls_denied: [ops], decision_refused: [ops] }';
     writeFileSync(join(project, 'config.yaml'), `approvals: { notify: [ops] }\n${routes}`);
     operator = await startOperator();
     world = await CallWorld.start({
@@ -37,6 +44,9 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
       env: { ...(await useDatabase()), ...operator.env, MANDATE_CONFIG: join(project, 'config.yaml') },
       server: { agentCalls: { hookSecret: HOOK_SECRET, user: 'ana' } },
     });
+    token = await tokenFor(world.mandate.store, 'ana');
+    eveToken = await tokenFor(world.mandate.store, 'eve');
+    ana = createMandate(world.mandate.client, { token });
   });
   afterAll(async () => {
     await world.stop();
@@ -59,6 +69,17 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
   async function accept(answer: Promise<{ readonly outcome: string }>): Promise<void> {
     expect(await answer).toMatchObject({ outcome: 'accepted' });
   }
+
+  type Decision = Parameters<typeof proveDecision>[2];
+
+  async function sign(id: string, decision: Decision, key = token): Promise<Decision> {
+    return proveDecision(key, id, { ...decision, digest: (await ana.request(id)).digest });
+  }
+
+  const vote = async (id: string, decision: Decision): Promise<void> => castVote(ana, id, await sign(id, decision));
+
+  const settle = (id: string, settlement: Parameters<typeof proveSettlement>[2]): Promise<void> =>
+    accept(ana.reconcile(id, proveSettlement(token, id, settlement)));
 
   async function sendHook(command: string): Promise<void> {
     const response = await fetch(`${world.url}/agent-calls`, {
@@ -91,32 +112,30 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
       for (const outcome of ['happened', 'did_not_happen'] as const) {
         const id = await execute(aCall('pay', marker), { outcome: 'unknown', error: marker });
         const url = outcome === 'happened' ? { url: `https://bank.example/${marker}` } : {};
-        await accept(world.client.reconcile(id, { ...ANA, outcome, reason: marker, ...url }));
+        await settle(id, { outcome, reason: marker, ...url });
       }
     },
     async 'an approval with an edit'(marker) {
       const [call, edits] = [{ ...aCall('refund', `${marker} 1`), context: { marker } }, { to: marker }];
       const id = await ask(call);
-      const denied = await world.client.decide(id, {
-        ...ANA,
-        verdict: 'approve',
-        reason: marker,
-        edits: { to: `${marker}!` },
-      });
-      const foreign = await world.client.decide(id, { by: 'eve', verdict: 'approve', reason: marker, edits });
+      const invalid = { verdict: 'approve', reason: marker, edits: { to: `${marker}!` } } as const;
+      const denied = await ana.decide(id, await sign(id, invalid));
+      const foreign = await ana.decide(id, await sign(id, { verdict: 'approve', reason: marker, edits }, eveToken));
       expect([denied.outcome, foreign.outcome]).toEqual(['Invalid', 'NotAnApprover']);
-      await castVote(world.client, id, { ...ANA, verdict: 'approve', reason: marker, edits });
+      await vote(id, { verdict: 'approve', reason: marker, edits });
       await execute({ ...call, edits });
     },
     async 'a rejection that was lifted'(marker) {
       const requestId = await ask(aCall('refund', marker));
-      await castVote(world.client, requestId, { ...ANA, verdict: 'reject', reason: marker });
-      await accept(world.client.askAgain({ ...ANA, requestId, reason: marker }));
+      await vote(requestId, { verdict: 'reject', reason: marker });
+      const refused = await ana.askAgain(signOrder(eveToken, 'askAgain', { requestId }));
+      expect(refused).toMatchObject({ outcome: 'NotAnApprover', message: expect.stringContaining(marker) });
+      await accept(ana.askAgain({ requestId, reason: marker }));
     },
     async 'an approval that was taken back'(marker) {
       const requestId = await ask(aCall('refund', marker));
-      await castVote(world.client, requestId, { ...ANA, verdict: 'approve' });
-      await accept(world.client.takeBack({ ...ANA, requestId, reason: marker }));
+      await vote(requestId, { verdict: 'approve' });
+      await accept(ana.takeBack({ requestId, reason: marker }));
     },
     async 'a withdrawn request'(marker) {
       await world.post(`/calls/${await ask(aCall('refund', marker))}/withdraw`, { reason: marker });
@@ -125,7 +144,7 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
     async 'the calls of hooks'(marker) {
       await sendHook(`make denied ${marker}`);
       const asked = sendHook(`make asked ${marker}`);
-      await castVote(world.client, await findRequest(), { ...ANA, verdict: 'approve', reason: marker });
+      await vote(await findRequest(), { verdict: 'approve', reason: marker });
       await asked;
     },
     async 'the calls of MCP clients'(marker) {
@@ -133,7 +152,7 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
       await askMcp(mcp, 'note', marker);
       await mcp.end(await askMcp(mcp, 'pay', marker), { outcome: 'happened', result: marker }, false);
       const id = await mcp.end(await askMcp(mcp, 'pay', `${marker} 2`), { outcome: 'unknown', error: marker });
-      await accept(world.client.reconcile(id, { ...ANA, outcome: 'happened', reason: marker }));
+      await settle(id, { outcome: 'happened', reason: marker });
     },
     async 'the file of an MCP call of 0.2.0'(marker) {
       const call = { key: 'old', scope: '["mcp","bank"]', digest: 'old', session: 's', tool: 'bank/pay', message: 'm' };
@@ -145,30 +164,36 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
   /** What people write into orders stays, in these columns. */
   const KEPT: Readonly<Record<string, readonly [(reason: string) => Promise<unknown>, ...string[]]>> = {
     'a pause': [
-      (reason) => accept(world.client.orderPause({ ...ANA, order: 'pause', tool: 'x', reason })),
+      (reason) => accept(ana.orderPause({ order: 'pause', tool: 'x', reason })),
       'pauses.reason',
       RESTRICTION,
     ],
-    'a reset of limits': [(reason) => accept(world.client.orderLimits({ ...ANA, order: 'reset', reason }))],
+    'a reset of limits': [(reason) => accept(ana.orderLimits({ order: 'reset', reason }))],
     'a revocation': [
-      (reason) => accept(world.client.orderAgent({ ...ANA, order: 'revoke', agent: 'support', reason })),
+      (reason) => accept(ana.orderAgent({ order: 'revoke', agent: 'support', reason })),
       'trust.revoked_because',
       RESTRICTION,
     ],
     'applied rules': [
-      (reason) =>
-        accept(
-          world.client.orderRules({ ...ANA, order: 'apply', agent: 'support', file: 'r', text: `# ${reason}`, reason }),
-        ),
+      (reason) => accept(ana.orderRules({ order: 'apply', agent: 'support', file: 'r', text: `# ${reason}`, reason })),
       'rule_versions.text',
       RESTRICTION,
     ],
-    'a global stop': [
-      (reason) => accept(world.client.orderAll({ ...ANA, order: 'stop', reason })),
-      'pauses.reason',
-      RESTRICTION,
-    ],
+    'a global stop': [(reason) => accept(ana.orderAll({ order: 'stop', reason })), 'pauses.reason', RESTRICTION],
   };
+
+  it('erases the answer to an order with its request, even if the order is recent', async () => {
+    const marker = randomUUID();
+    const requestId = await ask(aCall('refund', marker));
+    await vote(requestId, { verdict: 'reject', reason: marker });
+    const before = new Date(Date.now() + 1).toISOString();
+    await ana.askAgain(signOrder(eveToken, 'askAgain', { requestId }));
+    expect(await findColumns(world.mandate, marker)).toContain('used_proofs.answer');
+
+    await world.mandate.store.pruning.pruneRequests({ from: '', before }, { isDryRun: false, nowMs: Date.now() });
+
+    expect(await findColumns(world.mandate, marker)).not.toContain('used_proofs.answer');
+  });
 
   it('finds the texts of calls, decisions and orders only where the manual says', async () => {
     const { mandate } = world;
@@ -198,5 +223,16 @@ describeOnSharedDatabases('a search after pruning', (useDatabase) => {
       ),
     });
     expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it('does not apply an order again whose answer was erased', async () => {
+    const pause = signOrder(token, 'orderPause', { order: 'pause', tool: 'y', reason: 'a suspicion' });
+    await accept(ana.orderPause(pause));
+    await accept(ana.orderPause({ order: 'resume', tool: 'y', reason: 'checked' }));
+
+    await pruneContent(world.mandate);
+
+    expect(await ana.orderPause(pause)).toMatchObject({ outcome: 'accepted', message: REMOVED });
+    expect(await world.mandate.store.pauses.list()).not.toContainEqual(expect.objectContaining({ tool: 'y' }));
   });
 });

@@ -9,7 +9,7 @@ import { readConfig } from '../../src/config/config.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../src/policy/agent/record.ts';
 import type { Outcome } from '../../src/policy/dispatch/draft-state.ts';
-import { Retention } from '../../src/policy/retention.ts';
+import { REMOVED, Retention } from '../../src/policy/retention.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { TABLES } from '../../src/store/database/tables.ts';
 import type { Store } from '../../src/store/open.ts';
@@ -124,6 +124,37 @@ describeOnEachDatabase('retention', (fresh) => {
       expect([path, (await world.get(path, cookie)).status]).toEqual([path, 200]);
     const again = { from: 'ask', of: 'nightly:1', requester: 'gus' };
     await expect(new RunOnStore(store, 'again').open(again as never)).rejects.toThrow(/retention removed/);
+  });
+
+  it('erases what saved answers and attempts quote, also if their request is unknown', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    await store.migrate();
+    await addRun(store, 'ended');
+    const time = new Date().toISOString();
+    const pause = { by: 'olga', reason: SECRET, since: time };
+    await store.proofs.answerOnce('proof', 'order-1', async () => ({ outcome: 'accepted', message: SECRET, pause }));
+    const attempt = { id: 'a', subject: 'sent', name: 'notify', number: 1, elapsedMs: 1, time };
+    await store.calls.saveAttempt({ ...attempt, outcome: 'failed', error: SECRET });
+    await database.execute(`insert into proposals (agent_id, name, digest, answer, draft_id) values
+      ('agent/ended/work', 'a', '', '{"outcome":"accepted","draftId":"d","note":"${SECRET}"}', 'd'),
+      ('agent/ended/work', 'b', '', '{"outcome":"refused","reason":"${SECRET}"}', null)`);
+    const readTexts = () =>
+      database.query(`select answer from used_proofs union all select error from calls
+        union all select answer from proposals`);
+    const before = await readTexts();
+
+    await pruneIn(399, store, { sessions: 'never' });
+    await pruneIn(401, store, { sessions: 'never' }, true);
+    expect(await readTexts()).toEqual(before);
+    await pruneIn(401, store, { sessions: 'never' });
+
+    expect(await readTexts()).toEqual([
+      { answer: JSON.stringify({ outcome: 'accepted', message: REMOVED, pause: { ...pause, reason: REMOVED } }) },
+      { answer: REMOVED },
+      { answer: '{"outcome":"accepted","draftId":"d"}' },
+      { answer: `{"outcome":"refused","reason":"${REMOVED}"}` },
+    ]);
   });
 
   it('never removes open work, unknown outcomes, undelivered changes or what it does not know', async () => {

@@ -33,7 +33,9 @@ export async function applyOrder<Name extends OrderName>(
   const author = await verifyOperator(data, proven, { createdAtMs: 0, arrivedAtMs }, deps, () =>
     handler.forApprovers ? 'read' : 'operate',
   );
-  return store.proofs.answerOnce(author.genuine, data.orderId, async () => {
+  // The answer can quote the request, so retention must erase both together.
+  const subject = 'requestId' in data ? String(data.requestId) : data.orderId;
+  return store.proofs.answerOnce(author.genuine, subject, async () => {
     if (author.ok) {
       const { proof: _proof, ...order } = { ...data, by: author.by, time: new Date(localMs).toISOString() };
       return handler.apply(order as Verified<Name>, store);

@@ -379,6 +379,7 @@ export const TABLES = {
   /** Used proofs with their answers. A repeated proof gets the same answer. */
   used_proofs: {
     proof: asKey(text),
+    /** The request or run that the answer is about, or else the id of the order. */
     requestId: text,
     answer: text,
     usedAt: text,

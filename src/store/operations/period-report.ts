@@ -38,6 +38,8 @@ export async function readPeriodReport(database: Database, since: string, until:
       db
         .selectFrom('requests')
         .select(['id', 'decidedAt', 'state'])
+        // Databases do not infer this condition of the partial index from the next one.
+        .where('decidedAt', 'is not', null)
         .where(sql<boolean>`(decided_at, id) > (${last?.decidedAt ?? since}, ${last?.id ?? ''})`)
         .orderBy('decidedAt')
         .orderBy('id')

@@ -1,5 +1,4 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
-import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { Notification } from '../../contract/notification.ts';
@@ -7,6 +6,7 @@ import { quotesDeniedCall } from '../../policy/call/denial-text.ts';
 import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
+import { emptyAnswersAbout } from './prune-answers.ts';
 
 export interface ContentPlace {
   readonly position: number;
@@ -30,7 +30,7 @@ export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly s
   await tx.updateTable('later_calls').set({ content: '', error: null }).where('actionId', 'in', ids).execute();
   await deleteMcpCalls(tx, ids);
   await emptyClaims(tx, ids);
-  await emptyAnswers(tx, ids);
+  await emptyAnswersAbout(tx, ids);
   await deleteNotifications(tx, ids);
 }
 
@@ -97,17 +97,6 @@ async function emptyClaims(tx: Transaction<Tables>, ids: readonly string[]): Pro
       .set({ draft: emptied, receipt: receipt && '{}', error: error && REMOVED })
       .where('draftId', '=', draftId)
       .execute();
-  }
-}
-
-/** The refusal of a decision can quote its edits. Keeps the rows, which prevent that a proof is used again. */
-async function emptyAnswers(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
-  const used = await tx.selectFrom('used_proofs').select(['proof', 'answer']).where('requestId', 'in', ids).execute();
-  for (const { proof, answer } of used) {
-    const { message, ...kept } = JSON.parse(answer) as DecisionAnswer;
-    if (message === undefined) continue;
-    const emptied = JSON.stringify({ ...kept, message: REMOVED });
-    await tx.updateTable('used_proofs').set({ answer: emptied }).where('proof', '=', proof).execute();
   }
 }
 

@@ -9,6 +9,7 @@ import { emptyAgent, emptyRequest, emptyRunInput, emptyStage, type RetentionPeri
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
+import { emptyProposals } from './prune-answers.ts';
 import { eraseCalls, eraseQuotedCalls } from './prune-calls.ts';
 
 export interface PruneCursor {
@@ -128,8 +129,8 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
     const state = JSON.stringify(emptyAgent(JSON.parse(row.state) as AgentRecord));
     await tx.updateTable('agents').set({ state }).where('id', '=', row.id).execute();
   }
+  await emptyProposals(tx, ids);
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
-  await tx.updateTable('proposals').set({ request: null }).where('agentId', 'in', agents).execute();
   await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
   const entries = tx.selectFrom('ledger').select('position').where('run', 'in', ids);
   await tx.deleteFrom('ledger_contents').where('position', 'in', entries).execute();

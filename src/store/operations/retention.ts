@@ -1,7 +1,8 @@
 import { sql, type RawBuilder } from 'kysely';
-import type { RetentionPeriod } from '../../policy/retention.ts';
+import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
+import { emptyProofAnswers, listDueAnswers, type ProofRow } from './prune-answers.ts';
 import { eraseContents, HAS_NO_ACTION, listDueContents, type ContentPlace } from './prune-calls.ts';
 import {
   emptyRequests,
@@ -24,6 +25,15 @@ export interface PruneOptions {
 /** `kept`: the run is due, but has an open request, an unknown outcome or undelivered work. */
 export type RunRetention = 'due' | 'kept' | 'recent';
 
+interface DueRows {
+  readonly table: string;
+  /** Default: `id`. */
+  readonly key?: string;
+  readonly due: RawBuilder<unknown>;
+  /** Reads in the order of an index on `time`. In the order of the key, each pruning would read the whole table. */
+  readonly isByTime?: true;
+}
+
 // A proof is valid for a day and a sign-in for 12 hours. Removing a used proof earlier would allow it again.
 const CREDENTIALS_MS = 2 * 86_400_000;
 
@@ -39,32 +49,33 @@ export async function applyDefaultsToAll(database: Database): Promise<void> {
 
 /** Removes ended things in short transactions, which several processes can repeat. */
 export function createPruning(database: Database) {
-  const deleteRows = (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) =>
-    changeRows(sql`delete from ${sql.table(table)}`, table, key, due, options);
+  const deleteRows = (rows: DueRows, options: PruneOptions) =>
+    changeRows(sql`delete from ${sql.table(rows.table)}`, rows, options);
 
-  const changeRows = async (
-    change: RawBuilder<unknown>,
-    table: string,
-    key: string,
-    due: RawBuilder<unknown>,
-    options: PruneOptions,
-  ) => {
-    const [from, column] = [sql.table(table), sql.ref(key)];
-    const read = (last = { id: '' }) =>
-      sql<{
-        id: string;
-      }>`select ${column} as id from ${from} where ${column} > ${last.id} and ${due} order by 1 limit ${PAGE}`;
+  const changeRows = async (change: RawBuilder<unknown>, rows: DueRows, options: PruneOptions) => {
+    const key = sql.ref(rows.key ?? 'id');
     let count = 0;
-    for await (const page of readPages<{ id: string }>((last) =>
-      database.read(async (db) => (await read(last).execute(db)).rows),
+    for await (const page of readPages<PruneCursor>((last) =>
+      database.read(async (db) => (await selectDueRows(rows, last).execute(db)).rows),
     )) {
       options.signal?.throwIfAborted();
       const ids = sql.join(page.map(({ id }) => id));
       if (!options.isDryRun)
-        await database.write((tx) => sql`${change} where ${column} in (${ids}) and ${due}`.execute(tx));
+        await database.write((tx) => sql`${change} where ${key} in (${ids}) and ${rows.due}`.execute(tx));
       count += page.length;
     }
     return count;
+  };
+
+  /** Erases what saved answers and the errors of attempts quote. Both tables usually have only the last 30 days. */
+  const eraseQuotes = async (period: RetentionPeriod, options: PruneOptions): Promise<void> => {
+    if (options.isDryRun) return;
+    for await (const page of readPages<ProofRow>((last) => database.read((db) => listDueAnswers(db, period, last)))) {
+      options.signal?.throwIfAborted();
+      await database.write((tx) => emptyProofAnswers(tx, page));
+    }
+    const due = sql`time >= ${period.from} and time < ${period.before} and error <> ${REMOVED}`;
+    await changeRows(sql`update calls set error = ${REMOVED}`, { table: 'calls', due, isByTime: true }, options);
   };
 
   return {
@@ -111,9 +122,9 @@ export function createPruning(database: Database) {
         and not exists (select 1 from requests where run = 'session/' || agent_sessions.id and ended = 0)`;
       return {
         sessions:
-          (await deleteRows('agent_sessions', 'id', idle, options)) +
-          (await deleteRows('sessions', 'token', used, options)),
-        proofs: await deleteRows('used_proofs', 'proof', used, options),
+          (await deleteRows({ table: 'agent_sessions', due: idle }, options)) +
+          (await deleteRows({ table: 'sessions', key: 'token', due: used }, options)),
+        proofs: await deleteRows({ table: 'used_proofs', key: 'proof', due: used }, options),
       };
     },
 
@@ -122,25 +133,28 @@ export function createPruning(database: Database) {
       const sent = periods.map(({ from, before }) => sql`created_at >= ${from} and told_at < ${before}`);
       const due = sql`(${sql.join([sql`1 = 0`, ...sent], sql` or `)})
         and not exists (select 1 from requests where requests.id = notices.subject and ended = 0)`;
-      return deleteRows('notices', 'id', due, options);
+      return deleteRows({ table: 'notices', due }, options);
     },
 
     /** Erases the contents of ledger entries that no request or run takes with it, and denied and watched calls. */
     async pruneEntries(period: RetentionPeriod, options: PruneOptions): Promise<number> {
       const { isDryRun, signal } = options;
       const due = sql`time >= ${period.from} and time < ${period.before}`;
-      const isLogged = sql`${due} and request_id is null and content != ''`;
-      await changeRows(sql`update call_log set content = '', series = null`, 'call_log', 'id', isLogged, options);
+      // Literal conditions, because databases do not use a partial index for parameters.
+      const isLogged = sql`${due} and request_id is null and content <> ''`;
+      const logged: DueRows = { table: 'call_log', due: isLogged, isByTime: true };
+      await changeRows(sql`update call_log set content = '', series = null`, logged, options);
+      await eraseQuotes(period, options);
       const isOver = sql`changed_at >= ${period.from} and changed_at < ${period.before} and ${HAS_NO_ACTION}`;
-      await deleteRows('mcp_calls', 'id', isOver, options);
+      await deleteRows({ table: 'mcp_calls', due: isOver }, options);
       // Notifications of denials quote them, and belong to no request. Delivered ones are pruned like all others.
       const isUnsent = sql`id like '%-calls_denied' and told_at is null
         and created_at >= ${period.from} and created_at < ${period.before}`;
       const isIncluded = sql`told_with in (select id from notices where ${isUnsent})`;
-      await changeRows(sql`update notices set told_with = null`, 'notices', 'id', isIncluded, options);
-      await deleteRows('notices', 'id', isUnsent, options);
+      await changeRows(sql`update notices set told_with = null`, { table: 'notices', due: isIncluded }, options);
+      await deleteRows({ table: 'notices', due: isUnsent }, options);
       // A denied call counts by its entry in the ledger.
-      let count = await deleteRows('watched_calls', 'id', due, options);
+      let count = await deleteRows({ table: 'watched_calls', due, isByTime: true }, options);
       for await (const page of readPages<ContentPlace>((last) =>
         database.read((db) => listDueContents(db, period, last)),
       )) {
@@ -210,4 +224,16 @@ export function createPruning(database: Database) {
       await database.write((tx) => tx.deleteFrom('released_artifacts').where('digest', 'in', digests).execute());
     },
   };
+}
+
+function selectDueRows(
+  { table, key = 'id', due, isByTime }: DueRows,
+  last: PruneCursor = { id: '', time: '' },
+): RawBuilder<PruneCursor> {
+  const from = sql.table(table);
+  const id = sql.ref(key);
+  if (isByTime !== true)
+    return sql`select ${id} as id, '' as time from ${from} where ${id} > ${last.id} and ${due} order by 1 limit ${PAGE}`;
+  return sql`select ${id} as id, time from ${from}
+    where (time, ${id}) > (${last.time}, ${last.id}) and ${due} order by 2, 1 limit ${PAGE}`;
 }

@@ -1,5 +1,32 @@
-import { expect, it } from 'vitest';
+import { CompiledQuery, type KyselyPlugin } from 'kysely';
+import { expect, it, onTestFinished } from 'vitest';
+import { createRequestPageQueries } from '../../../src/store/approval/request-pages.ts';
+import { createToolCalls } from '../../../src/store/call/tool-calls.ts';
+import type { Database } from '../../../src/store/database/database.ts';
+import { openDatabase } from '../../../src/store/open.ts';
+import { readPeriodReport } from '../../../src/store/operations/period-report.ts';
+import { createPruning } from '../../../src/store/operations/retention.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
+
+const PERIOD = { from: '', before: '2020' };
+
+/** Returns the plans of all queries that `work` makes. */
+async function explain(database: Database, work: (watched: Database) => Promise<unknown>): Promise<string> {
+  const executor = await database.read(async (db) => db.getExecutor());
+  const queries: CompiledQuery[] = [];
+  const watcher: KyselyPlugin = {
+    transformQuery({ node, queryId }) {
+      queries.push(executor.compileQuery(node, queryId));
+      return node;
+    },
+    transformResult: async ({ result }) => result,
+  };
+  await work({ ...database, read: (read) => database.read((db) => read(db.withPlugin(watcher))) });
+  const plans = queries.map(({ sql, parameters }) =>
+    database.read((db) => db.executeQuery(CompiledQuery.raw(`explain query plan ${sql}`, [...parameters]))),
+  );
+  return JSON.stringify(await Promise.all(plans));
+}
 
 describeOnSqlite('the time that a list takes', (fresh) => {
   // SQLite searches an index or reads it in order. Without an index it scans the table.
@@ -24,5 +51,27 @@ describeOnSqlite('the time that a list takes', (fresh) => {
     const plan = await database.query(`explain query plan ${statement}`);
 
     expect(plan).toEqual([expect.objectContaining({ detail: expect.stringContaining(`USING INDEX ${index}`) })]);
+  });
+
+  const pruneEntries = (database: Database) =>
+    createPruning(database).pruneEntries(PERIOD, { isDryRun: true, nowMs: 0 });
+
+  it.each<[string, (database: Database) => Promise<unknown>]>([
+    ['call_log_to_prune', pruneEntries],
+    ['watched_calls_by_time', pruneEntries],
+    ['requests_decided', (database) => readPeriodReport(database, '2019', '2020')],
+    ['requests_decided', (database) => createRequestPageQueries(database).listClosed({ limit: 1 })],
+    [
+      'requests_decided_by_status',
+      (database) => createRequestPageQueries(database).listClosed({ statuses: ['rejected'], limit: 1 }),
+    ],
+    ['tool_calls_by_call', (database) => createToolCalls(database).listEqual('identity', 'call-1')],
+  ])('searches the index %s', async (index, work) => {
+    const created = await fresh();
+    await (await created.open()).migrate();
+    const database = await openDatabase(created.location);
+    onTestFinished(() => database.close());
+
+    expect(await explain(database, work)).toContain(`INDEX ${index} (`);
   });
 });

@@ -1,5 +1,6 @@
 import type { Migration } from 'kysely';
 import { expect, it } from 'vitest';
+import { MIGRATION_TABLE } from '../../../src/store/database/migration-table.ts';
 import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { createDatabase } from '../../../src/store/database/database.ts';
 import { migrate, SchemaMismatch } from '../../../src/store/database/migrate.ts';
@@ -112,6 +113,32 @@ describeOnEachDatabase('schema', (fresh) => {
 
     const rows = (await database.query('select request_id from rejections')) as { request_id: string }[];
     expect(rows.map((row) => row.request_id)).toEqual(kept);
+  });
+
+  it('empties the answers to the proposals of runs that an earlier release has pruned', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    await store.migrate();
+    for (const [run, prunedAt] of Object.entries({ kept: 'null', pruned: "'2020'" })) {
+      await database.execute(`
+        insert into runs (id, workflow_id, execution, version, last_call, last_answer, request, pipeline, status,
+          started_at, state, pruned_at) values ('${run}', '${run}', '', 1, '', '', '', '', '', '', '{}', ${prunedAt});
+        insert into agents (id, run, agent, stage, phase, status, version, last_change, state, started_at, is_halted)
+          values ('${run}', '${run}', '', '', '', '', 1, '', '{}', '', 0);
+        insert into proposals (agent_id, name, digest, answer, draft_id) values
+          ('${run}', 'a', '', '{"outcome":"accepted","draftId":"${run}","note":"text"}', '${run}'),
+          ('${run}', 'b', '', '{"outcome":"refused","reason":"text"}', null)`);
+    }
+    await database.execute(`delete from ${MIGRATION_TABLE} where name = '0049_pruned_proposals'`);
+
+    await store.migrate();
+
+    expect(await database.query('select answer from proposals order by agent_id, name')).toEqual([
+      { answer: '{"outcome":"accepted","draftId":"kept","note":"text"}' },
+      { answer: '{"outcome":"refused","reason":"text"}' },
+      { answer: '{"outcome":"accepted","draftId":"pruned"}' },
+      { answer: '{"outcome":"refused","reason":"Removed by retention"}' },
+    ]);
   });
 
   it('starts with the schema of the first released format', async () => {
