@@ -71,6 +71,9 @@ export async function bundleWorkflows(additions: Additions = {}): Promise<{ code
   const { code } = await bundleWorkflowCode({
     ...ENTRIES,
     ...additions,
+    // Otherwise, each workflow evaluates all modules again, and its copies take more than half of its memory. So all
+    // workflows share the modules, which must not have state.
+    preloadModules: Object.values(ENTRIES),
     logger: { log: ignoreLog, trace: ignoreLog, debug: ignoreLog, info: ignoreLog, warn: ignoreLog, error: ignoreLog },
   });
   // Newer SDKs read their version from the first line, which must stay first.

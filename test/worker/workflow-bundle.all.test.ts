@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -49,8 +49,24 @@ it('goes on without a cache when its folder cannot be made', async () => {
   expect(await ensureCachedBundle(folder, async () => ({ code: CODE }))).toEqual({ code: CODE });
 });
 
+let bundled: ReturnType<typeof bundleWorkflows> | undefined;
+const bundleOnce = (): ReturnType<typeof bundleWorkflows> => (bundled ??= bundleWorkflows());
+
+// A variable, or a collection that its type allows to change.
+const MODULE_STATE = /^(?:export )?(?:let |var |const \w+(?!\w|: [Rr]eadonly)[^=]*= (?:new |\[\]|\{\})).*/gm;
+
+it('loads the modules once for all workflows, so none of them has state', async () => {
+  const { code } = await bundleOnce();
+  const files = Array.from(code.matchAll(/^\/\*\*\*\/ "(\.\/src\/.+)"/gm), ([, file = '']) => file);
+  const sources = await Promise.all(files.map((file) => readFile(file, 'utf8')));
+
+  expect(/function preloadModules\(\) \{[^}]*/.exec(code)?.[0]).toContain('workflows/index.ts');
+  expect(files).toContain('./src/workflows/approval.ts');
+  expect(sources.flatMap((source) => source.match(MODULE_STATE) ?? [])).toEqual([]);
+});
+
 it('keeps the version note of the SDK in the first line', async () => {
-  const { code } = await bundleWorkflows();
+  const { code } = await bundleOnce();
 
   const [first = '', second = ''] = code.split('\n', 2);
   expect(first.startsWith('/* @temporalio') ? second : first).toMatch(/^Error\.stackTraceLimit = 1;/);
