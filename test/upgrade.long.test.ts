@@ -5,6 +5,8 @@ import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { createMandate } from '../src/client.ts';
 import { castVote } from './support/cast-vote.ts';
 import { startMandate, type Mandate } from './support/mandate.ts';
+import { aGate, aRunRequest } from './support/pipelines.ts';
+import { PlainRun } from './support/plain-run.ts';
 import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
 import { startTemplate, TEMPLATES, type TemplateRun } from './support/templates.ts';
@@ -42,6 +44,31 @@ it('runs that wait for people under the last release complete under the current 
 
   expect(reports).toHaveLength(TEMPLATES.length + 1);
   expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+});
+
+it('a signal that a run of the last release has ignored stays without effect, and the next one counts', async () => {
+  await mandate.rest();
+  await mandate.work(undefined, lastRelease);
+  const runs = await Promise.all([1, 2].map(() => PlainRun.start(mandate.client, aRunRequest([aGate()]))));
+  for (const run of runs) {
+    await run.waitForDetails('needs 1 more');
+    const [request] = await mandate.store.requests.listStates({ run: run.id, limit: 1 });
+    const ownWorkflow = new PlainRun(mandate.client.workflow.getHandle(request?.workflowId ?? ''));
+    await run.signal('approve', { by: 'ana' });
+    await ownWorkflow.signal('APPROVE', { by: 'ana' });
+    // A query is answered after the signals before it.
+    await Promise.all([run, ownWorkflow].map((each) => each.waitForDetails('needs 1 more')));
+  }
+
+  await mandate.rest();
+  await mandate.work(undefined, inject('workflowBundle'));
+  const [rejected, approved] = runs;
+  expect(await rejected?.listOpen()).toHaveLength(1);
+  await rejected?.signal('reject', { by: 'ana' });
+  await approved?.signal('approve', { by: 'ana', reason: 'now' });
+
+  const decisions = await Promise.all(runs.map(async (run) => (await run.result()).approvals[0]?.decisions));
+  expect(decisions).toMatchObject([[{ verdict: 'reject' }], [{ verdict: 'approve', reason: 'now' }]]);
 });
 
 it('a task that waits for its review under the last release gets another round, and is pushed', async () => {

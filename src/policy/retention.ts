@@ -75,6 +75,7 @@ function emptyQuestion({
   subject,
   approval,
   lastRefusal: _refusal,
+  passed: _passed,
   withdrawal: _withdrawal,
   ...question
 }: ApprovalQuestion): ApprovalQuestion {

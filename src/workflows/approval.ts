@@ -1,9 +1,17 @@
 import { CancellationScope, continueAsNew, setHandler } from '@temporalio/workflow';
 import type { ApprovalResult } from '../contract/approval/request.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
-import { approveSignal, decideUpdate, goOnSignal, reconcileUpdate, rejectSignal, supersedeSignal } from './messages.ts';
+import {
+  approveSignal,
+  decideUpdate,
+  goOnSignal,
+  openRequestsQuery,
+  reconcileUpdate,
+  rejectSignal,
+  supersedeSignal,
+} from './messages.ts';
 import { Request } from './request/request.ts';
-import { handleSignals } from './shared/signals.ts';
+import { handleSignals, takesAllSignals } from './shared/signals.ts';
 
 /**
  * Asks people to decide about one exact action, and waits until the request is approved, rejected, expired, cancelled
@@ -21,12 +29,18 @@ export async function runRequest(
   const outside = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const request = new Request();
-    handleSignals({
-      [approveSignal.name]: (payload) => request.receive('approve', payload),
-      [rejectSignal.name]: (payload) => request.receive('reject', payload),
-      [supersedeSignal.name]: (payload) => request.receive('supersede', payload),
-      [goOnSignal.name]: () => request.receive('changed'),
-    });
+    handleSignals(
+      {
+        [approveSignal.name]: (payload) => request.receive('approve', payload),
+        [rejectSignal.name]: (payload) => request.receive('reject', payload),
+        APPROVE: (payload) => takesAllSignals() && request.receive('approve', payload),
+        REJECT: (payload) => takesAllSignals() && request.receive('reject', payload),
+        [supersedeSignal.name]: (payload) => request.receive('supersede', payload),
+        [goOnSignal.name]: () => request.receive('changed'),
+      },
+      (signal) => takesAllSignals() && request.receive('unknown', signal),
+    );
+    setHandler(openRequestsQuery, () => request.listOpen(), OPEN_REQUESTS);
     // Signals of the first task were sent before its updates, so they are handled first.
     setHandler(decideUpdate, (payload) => request.decide(payload), DECIDE);
     void outside.cancelRequested.catch(() => request.receive('cancel'));
@@ -53,6 +67,7 @@ export async function runRequest(
   });
 }
 
+const OPEN_REQUESTS = { description: 'lists this request with its digest, while it waits for a decision' };
 const DECIDE = {
   description:
     'decides the request and returns the answer: {by, verdict, reason?, digest?, decisionId?, group?, edits?, proof?}',

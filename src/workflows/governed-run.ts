@@ -1,17 +1,21 @@
 import { CancellationScope, continueAsNew, setHandler, workflowInfo } from '@temporalio/workflow';
 import type { RunReport } from '../contract/run/run.ts';
 import {
+  approveSignal,
   cancelSignal,
   goOnSignal,
+  holdsDecisionsQuery,
+  openRequestsQuery,
   operateUpdate,
   pauseSignal,
   redirectSignal,
+  rejectSignal,
   resumeSignal,
   revokeSignal,
   waitingSignal,
 } from './messages.ts';
 import { Run } from './run/run.ts';
-import { judgeRun, openRun } from './shared/activities.ts';
+import { judgeRun, openRun, passDecisions } from './shared/activities.ts';
 import { handleSignals } from './shared/signals.ts';
 
 // The server rejects a continue-as-new when a message arrives with it, and the worker has to replay the history. So a
@@ -20,7 +24,8 @@ const QUIET_MS = 1_000;
 
 /**
  * Runs a pipeline and returns its report. Each stage is a child workflow. An activity judges their results and the
- * orders of operators, and decides which stages start or stop next.
+ * orders of operators, and decides which stages start or stop next. Another passes APPROVE and REJECT to the run's
+ * requests.
  *
  * Takes a `RunInput`. An invalid pipeline or input fails as InvalidInput before any stage starts.
  *
@@ -30,17 +35,26 @@ export async function governedRun(input: unknown): Promise<RunReport> {
   const outside = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const run = new Run();
-    handleSignals({
-      [pauseSignal.name]: (payload) => run.receive('pause', payload),
-      [resumeSignal.name]: (payload) => run.receive('resume', payload),
-      [revokeSignal.name]: (payload) => run.receive('revoke', payload),
-      [cancelSignal.name]: (payload) => run.receive('cancel', payload),
-      [redirectSignal.name]: (payload) => run.receive('redirect', payload),
-      [goOnSignal.name]: () => run.receive('goOn'),
-    });
+    handleSignals(
+      {
+        [approveSignal.name]: (payload) => run.receiveDecision('approve', payload),
+        [rejectSignal.name]: (payload) => run.receiveDecision('reject', payload),
+        APPROVE: (payload) => run.receiveDecision('approve', payload),
+        REJECT: (payload) => run.receiveDecision('reject', payload),
+        [pauseSignal.name]: (payload) => run.receive('pause', payload),
+        [resumeSignal.name]: (payload) => run.receive('resume', payload),
+        [revokeSignal.name]: (payload) => run.receive('revoke', payload),
+        [cancelSignal.name]: (payload) => run.receive('cancel', payload),
+        [redirectSignal.name]: (payload) => run.receive('redirect', payload),
+        [goOnSignal.name]: () => run.receive('goOn'),
+      },
+      (signal) => run.receiveUnknown(signal),
+    );
     // Signals of the first task were sent before its updates, so they are handled first.
     setHandler(operateUpdate, (payload) => run.operate(payload), OPERATE);
     setHandler(waitingSignal, (payload) => run.showRequest(payload));
+    setHandler(openRequestsQuery, () => run.listOpenRequests(), OPEN_REQUESTS);
+    setHandler(holdsDecisionsQuery, () => run.holdsDecisions);
     void outside.cancelRequested.catch(() => run.receive('withdrawn'));
 
     // Starts the first stages.
@@ -52,7 +66,11 @@ export async function governedRun(input: unknown): Promise<RunReport> {
         if (isQuiet && run.hasAnsweredAll) await continueAsNew();
       }
       await run.waitForChange();
-      if (run.hasWork) {
+      if (run.isDecisionNext) {
+        const decisions = run.nextDecisions();
+        // Passes each decision to its request, or records why it has none.
+        run.applyPassed(decisions, await passDecisions(decisions));
+      } else if (run.hasWork) {
         const batch = run.nextBatch();
         // Answers the orders, and starts or stops stages.
         run.apply(batch, await judgeRun(batch));
@@ -61,6 +79,7 @@ export async function governedRun(input: unknown): Promise<RunReport> {
   });
 }
 
+const OPEN_REQUESTS = { description: 'lists the requests that wait for a decision, with their digests' };
 const OPERATE = {
   description:
     'controls the run and returns the answer: {order: pause | resume | revoke | cancel | redirect, by, reason?, orderId?, proof?}',

@@ -1,19 +1,24 @@
-import { defineSignal, defineUpdate } from '@temporalio/workflow';
+import { defineQuery, defineSignal, defineUpdate } from '@temporalio/workflow';
+import type { OpenRequest } from '../contract/approval/request-progress.ts';
 import type { DecisionAnswer } from '../contract/approval/request.ts';
 import type { ReconcileAnswer } from '../contract/dispatch/dispatch.ts';
 import type { RunOrderAnswer } from '../contract/run/order.ts';
 
+export type { OpenRequest } from '../contract/approval/request-progress.ts';
+
 // Any Temporal client can send any payload, so arguments are `unknown` and handlers validate them.
 
 /**
- * Approves a request. Sent to its workflow, `approval` or `action`, whose id is the `workflowId` of the request. The
- * payload is `{by, reason?, digest?, decisionId?, group?, edits?, proof?}`, or the id of the approver.
+ * Approves a request. Sent to the `workflowId` of the request, or to its `governedRun`. The payload is
+ * `{by, requestId?, reason?, digest?, decisionId?, group?, edits?, proof?}`, or the id of the approver.
  */
 export const approveSignal = defineSignal<[unknown]>('approve');
-/** Rejects a request, with the same payload. A reason is required. */
+/** Rejects a request, with the same payload. */
 export const rejectSignal = defineSignal<[unknown]>('reject');
 /** Approves or rejects a request and returns the result. Takes the same fields and `verdict`. */
 export const decideUpdate = defineUpdate<DecisionAnswer, [unknown]>('decide');
+/** Lists the requests of a `governedRun` that wait for a decision. The workflow of a request lists itself. */
+export const openRequestsQuery = defineQuery<OpenRequest[]>('openRequests');
 /** Replaces a request by another one: `{by, requestId}`. */
 export const supersedeSignal = defineSignal<[unknown]>('supersede');
 
@@ -33,6 +38,9 @@ export const goOnSignal = defineSignal('goOn');
  * Tells a `governedRun` which request it waits for: `{requestId, text?}`. Without a text, it no longer waits for it.
  */
 export const waitingSignal = defineSignal<[unknown]>('waiting');
+
+/** Tells whether a `governedRun` has received decisions that it has not passed on yet. Its requests ask that. */
+export const holdsDecisionsQuery = defineQuery<boolean>('holdsDecisions');
 
 /** Settles the unknown outcome of an `action`: `{by, outcome: 'happened' | 'did_not_happen', url?, reason?}`. */
 export const reconcileUpdate = defineUpdate<ReconcileAnswer, [unknown]>('reconcile');

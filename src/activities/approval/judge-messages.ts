@@ -10,6 +10,8 @@ import { createFailure } from '../../failures.ts';
 import { preventDueAutoApproval } from '../../policy/approval/deadline.ts';
 import type { DecisionResult } from '../../policy/approval/decide.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
+import { applyObjections } from '../../policy/approval/objection.ts';
+import { describeRefusals, type RefusedMessage } from '../../policy/approval/refused-signal.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import {
   appendChanges,
@@ -20,7 +22,7 @@ import {
 import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import type { ActionFacts } from '../../policy/call/logged-call.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
+import type { StoredRequest } from '../../store/approval/requests.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { signalRunToContinue } from '../run/continue-run.ts';
 import { refuseCallEdit } from './call-edit.ts';
@@ -32,6 +34,8 @@ import { findEarlierRejections, type EarlierRejections } from './earlier-rejecti
 import { dependsOnArrivalTimes, replaceWithArrivalTimes } from './arrival-times.ts';
 import { findPathForUncoveredDraft, applyApprovalPath } from './approval-path.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
+import { readObjections, recordObjections } from './objections.ts';
+import { mergePassed, requireRunCaughtUp } from './passed-decisions.ts';
 import { prepareMessage, type PreparedMessage } from './prepare-message.ts';
 import {
   endRestoredRequest,
@@ -55,7 +59,9 @@ export async function judgeMessages(
   const { store } = deps;
   const { nowMs } = call;
   const existing = await store.requests.get(id);
-  const arrived = dependsOnArrivalTimes(messages, existing) ? await replaceWithArrivalTimes(messages) : messages;
+  if (existing?.version === seen) await requireRunCaughtUp(existing.state, messages, nowMs, store);
+  const own = dependsOnArrivalTimes(messages, existing) ? await replaceWithArrivalTimes(messages) : messages;
+  const arrived = mergePassed(own, existing?.state.question?.passed ?? []);
   const ready = await Promise.all(arrived.map((message) => prepareMessage(message, existing, call, deps)));
   const approvalPath = existing && (await findPathForUncoveredDraft(existing.state, nowMs, deps));
   const refusedBefore = await store.proofs.findAnswers(listPossiblyRefusedProofs(ready, existing));
@@ -69,6 +75,7 @@ export async function judgeMessages(
   const facts = hasFacts ? await store.callLog.getFacts(id) : undefined;
   const isConcerned = isSilent || ready.some(({ kind }) => kind === 'decision');
   const globalStop = isConcerned ? await store.globalStops.getGlobalStop() : undefined;
+  const heedObjections = await readObjections(approval, subject?.run, store);
   const requester = existing === undefined ? await readRequesterFromHistory(call.workflowId) : undefined;
   const judged = await store.requests.updateRequest<JudgedMessages | 'lost'>(
     { id, call: call.call, nowMs },
@@ -84,17 +91,17 @@ export async function judgeMessages(
         return { ...endRestoredClaim(current, seen, nowMs), createCallerAnswer: () => 'lost' };
       if (current.version < seen) return endRestoredRequest(current, seen, nowMs);
       if (current.version > seen) return buildRequestUpdate(current.state, undefined, nowMs);
-      return applyMessages(
-        current.state,
-        ready,
-        approvalPath,
-        { refusedBefore, globalStop, rejected, entitled, facts },
-        untilMs,
-        nowMs,
-      );
+      const circumstances = { refusedBefore, globalStop, rejected, entitled, facts, heedObjections };
+      const applied = applyMessages(current.state, ready, approvalPath, circumstances, untilMs, nowMs);
+      const { state, changes, answers, ...refused } = applied;
+      const update = buildRequestUpdate(state, changes, nowMs);
+      // The workflow expects answers only to its own messages.
+      const answered = { ...refused, answers: own.map((message) => answers[arrived.indexOf(message)] ?? null) };
+      return { ...update, createCallerAnswer: (version) => ({ ...update.createCallerAnswer(version), ...answered }) };
     },
   );
   if (judged !== 'lost') {
+    if (subject?.run !== undefined) await recordObjections(subject.run, judged.objectors ?? [], store);
     const hasStoppedAsking = approval !== undefined && judged.waiting?.found === undefined;
     if (subject?.run !== undefined && hasStoppedAsking && mayHoldRun(approval, nowMs))
       await signalRunToContinue(subject.run, store);
@@ -113,6 +120,12 @@ function mayHoldRun({ terms, deadlineMs }: ApprovalState, nowMs: number): boolea
   return terms.onTimeout === 'suspend' && deadlineMs <= nowMs;
 }
 
+interface AppliedMessages extends Pick<JudgedMessages, 'refusals' | 'objectors'> {
+  readonly state: RequestState;
+  readonly changes: RequestChanges;
+  readonly answers: readonly (DecisionAnswer | null)[];
+}
+
 function applyMessages(
   state: RequestState,
   messages: readonly PreparedMessage[],
@@ -120,15 +133,13 @@ function applyMessages(
   circumstances: Circumstances,
   untilMs: JudgeInput['untilMs'],
   nowMs: number,
-): RequestUpdate<JudgedMessages> {
+): AppliedMessages {
   const changes = createEmptyChanges();
   const { refusedBefore, globalStop, rejected } = circumstances;
-  const { question } = state;
   let now = repeatRejection(state, rejected, changes, nowMs);
-  if (now === state && question !== undefined && areDecisionsFrozen(globalStop)) {
-    now = { ...state, question: { ...question, approval: preventDueAutoApproval(question.approval, nowMs) } };
-  }
-  now = applyRights(now, circumstances.entitled, changes);
+  if (areDecisionsFrozen(globalStop)) now = changeApproval(now, (approval) => preventDueAutoApproval(approval, nowMs));
+  now = applyRights(changeApproval(removePassed(now), circumstances.heedObjections), circumstances.entitled, changes);
+  const objectors: string[] = [];
   const cancellation = messages.find(({ kind }) => kind === 'cancel');
   const answers = messages.map((message) => {
     const messageChanges = createEmptyChanges();
@@ -139,6 +150,11 @@ function applyMessages(
         : now;
       const judged = applyMessage(before, message, circumstances, messageChanges, nowMs);
       now = judged.state;
+      const objector = getObjector(message, judged.answer);
+      if (objector !== undefined) {
+        objectors.push(objector);
+        now = changeApproval(now, (approval) => applyObjections(approval, [objector]));
+      }
       appendChanges(changes, messageChanges);
       for (const { proof, answer } of messageChanges.refusedProofs) refusedBefore.set(proof, answer);
       return judged.answer;
@@ -161,8 +177,45 @@ function applyMessages(
   if (approvalPath !== undefined && now.draft?.status === 'pending' && now.question === undefined) {
     now = applyApprovalPath(now, new DraftLifecycle(now.draft, changes), approvalPath, changes);
   }
-  const { createCallerAnswer, ...change } = buildRequestUpdate(now, changes, nowMs);
-  return { ...change, createCallerAnswer: (version) => ({ ...createCallerAnswer(version), answers }) };
+  const refusals = describeRefusals(messages.flatMap((each, index) => listRefusal(state, each, answers[index])));
+  return {
+    state: now,
+    changes,
+    answers,
+    ...(refusals.length > 0 && { refusals }),
+    ...(objectors.length > 0 && { objectors }),
+  };
+}
+
+function removePassed(state: RequestState): RequestState {
+  if (state.question === undefined) return state;
+  const { passed: _passed, ...question } = state.question;
+  return { ...state, question };
+}
+
+function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {
+  const { question } = state;
+  return question === undefined ? state : { ...state, question: { ...question, approval: change(question.approval) } };
+}
+
+/** Returns the verified author of a signalled rejection that did not count, unless the request is rejected anyway. */
+function getObjector(message: PreparedMessage, answer: DecisionAnswer | null): string | undefined {
+  if (answer === null || answer.outcome === 'accepted' || answer.status === 'rejected') return undefined;
+  if (message.kind === 'unread') return message.objector;
+  if (message.kind !== 'decision' || !message.isSignal || message.wire.verdict !== 'reject') return undefined;
+  return message.verified.ok ? message.verified.by : undefined;
+}
+
+function listRefusal(
+  { requestId }: RequestState,
+  message: PreparedMessage,
+  answer?: DecisionAnswer | null,
+): RefusedMessage[] {
+  if (!answer || answer.outcome === 'accepted') return [];
+  const refusal = { requestId, outcome: answer.outcome, message: answer.message };
+  if (message.kind !== 'decision') return [{ ...refusal, name: message.kind === 'unread' ? message.name : undefined }];
+  const { wire, verified } = message;
+  return [{ ...refusal, name: wire.verdict, by: verified.ok ? verified.by : wire.by }];
 }
 
 function isCancellationBeforeDecision(
@@ -181,6 +234,8 @@ interface Circumstances {
   readonly entitled: Approver[][] | undefined;
   /** The facts that the request of a call shows. */
   readonly facts: Omit<ActionFacts, 'requestId'> | undefined;
+  /** Applies the rejections in the request's run that did not count. */
+  readonly heedObjections: (approval: ApprovalState) => ApprovalState;
 }
 
 function applyRights(state: RequestState, entitled: Circumstances['entitled'], changes: RequestChanges): RequestState {
@@ -263,16 +318,17 @@ function applyMessage(
 /** Applies a decision. If it counts, the facts on which it was made are kept, because later ones replace them. */
 function judgeDecision(
   asked: ApprovalLifecycle,
-  { wire, verified, atMs }: Extract<PreparedMessage, { kind: 'decision' }>,
+  { wire, verified, atMs, isSignal }: Extract<PreparedMessage, { kind: 'decision' }>,
   state: RequestState,
   circumstances: Circumstances,
   changes: RequestChanges,
 ): DecisionAnswer {
   const { question } = asked;
-  const answer = asked.applyDecision(wire, verified, atMs, {
-    check: (action) => vetEdit(action, state, circumstances),
-    describe: (action) => describeEdit(question, state.draft, action),
-  });
+  const editJudge = {
+    check: (action: Action) => vetEdit(action, state, circumstances),
+    describe: (action: Action) => describeEdit(question, state.draft, action),
+  };
+  const answer = asked.applyDecision(wire, verified, atMs, editJudge, isSignal);
   const { facts } = circumstances;
   if (facts !== undefined && verified.ok && answer.outcome === 'accepted' && answer.duplicate !== true)
     changes.judged.push({ facts: { ...facts, requestId: state.requestId, seenBy: verified.by } });

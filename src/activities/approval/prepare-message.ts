@@ -3,13 +3,16 @@ import { parseDecision, type IncomingDecision } from '../../contract/approval/de
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';
+import { resemblesRejection, type UnknownSignal } from '../../contract/approval/signal-names.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isRequester } from '../../policy/approval/quorum.ts';
+import { explainUnknownSignal } from '../../policy/approval/refused-signal.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { didRejectActionOf } from './earlier-rejections.ts';
+import { findObjector } from './objections.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { listAuthors } from './requester.ts';
 import { verifyDecider } from './verify-decision.ts';
@@ -21,8 +24,16 @@ export type PreparedMessage =
       readonly wire: IncomingDecision;
       readonly verified: AuthorVerification;
       readonly atMs: number;
+      /** The sender of a signal gets no answer. */
+      readonly isSignal: boolean;
     }
-  | { readonly kind: 'unread'; readonly message: string }
+  /** `objector` is the verified author of a malformed rejection. */
+  | {
+      readonly kind: 'unread';
+      readonly message: string;
+      readonly name?: string;
+      readonly objector?: string | undefined;
+    }
   | { readonly kind: 'supersede'; readonly by: Supersession; readonly atMs: number }
   /**
    * The same action was rejected in another request of the run. Nothing to do here, since rejections are checked before
@@ -42,7 +53,15 @@ export async function prepareMessage(
 ): Promise<PreparedMessage> {
   const { kind, payload } = message;
   const atMs = Math.min(message.atMs, call.nowMs);
+  const requestId = existing?.state.requestId ?? call.workflowId;
+  const findAuthor = (rejection: unknown): Promise<string | undefined> =>
+    findObjector(rejection, { requestId, arrivedAtMs: atMs }, deps);
   switch (kind) {
+    case 'unknown': {
+      const { name = '', payload: given } = payload as Partial<UnknownSignal>;
+      const objector = resemblesRejection(name) ? await findAuthor(given) : undefined;
+      return { kind: 'unread', message: explainUnknownSignal(name, ['approve', 'reject', 'supersede']), objector };
+    }
     case 'cancel':
       return { kind, atMs };
     case 'changed':
@@ -61,11 +80,20 @@ export async function prepareMessage(
     case 'reject':
     case 'decide': {
       const read = parseDecision(payload, kind === 'decide' ? undefined : kind);
-      if (!read.ok) return { kind: 'unread', message: read.message };
+      if (!read.ok || (read.requestId ?? requestId) !== requestId) {
+        const problem = read.ok ? explainOtherRequest(read.requestId, requestId) : read.message;
+        const objector = kind === 'reject' ? await findAuthor(payload) : undefined;
+        return { kind: 'unread', message: problem, name: kind, objector };
+      }
       const verified = await verifyOneDecision(read.wire, existing, atMs, call, deps);
-      return { kind: 'decision', wire: read.wire, verified: await refuseNewAuthor(verified, existing, deps), atMs };
+      const permitted = await refuseNewAuthor(verified, existing, deps);
+      return { kind: 'decision', wire: read.wire, verified: permitted, atMs, isSignal: kind !== 'decide' };
     }
   }
+}
+
+function explainOtherRequest(named: string | undefined, requestId: string): string {
+  return `The signal names request ${JSON.stringify(named)}, but was sent to request ${requestId}. Send it to the named request, or to its run.`;
 }
 
 /** An error refuses only this decision. An unavailable database is retried. */

@@ -1,14 +1,16 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import { nameCommit } from '../../policy/github/subject.ts';
 import { isApprovalReasonRequired, explainApprovalRuleViolation } from './approval-rules.ts';
+import { readObjections } from './objections.ts';
 import { prepareRequest } from './prepare-request.ts';
 import type { RequestDeps } from './request-deps.ts';
-import { listAuthors } from './requester.ts';
+import { findRunWarning, listAuthors } from './requester.ts';
 
 type QuestionResult =
   { readonly ok: true; readonly question: ApprovalQuestion } | { readonly ok: false; readonly message: string };
@@ -36,13 +38,25 @@ export async function prepareQuestion(
   if (!opened.ok) return { ok: false, message: `${opened.error}: ${opened.message}` };
   const ruleFault = await explainApprovalRuleViolation(request.action, opened.state.terms, deps);
   if (ruleFault !== undefined) return { ok: false, message: ruleFault };
+  const heedObjections = await readObjections(opened.state, run, deps.store);
   const subject = {
     title: nameCommit(title, origin?.sha ?? null),
-    context,
+    context: await addRunWarning(context, run, deps),
     priority,
     reminders,
     ...omitUndefined({ risk, run, stage, channels }),
   };
   const askedAs = [request.approvers, ...request.escalation.map(({ to }) => to)];
-  return { ok: true, question: { subject, approval: opened.state, askedAs, remindedAtMs: nowMs, refused: 0 } };
+  return {
+    ok: true,
+    question: { subject, approval: heedObjections(opened.state), askedAs, remindedAtMs: nowMs, refused: 0 },
+  };
+}
+
+/** Tells approvers that later actions of the run will be refused, before they spend time on it. */
+async function addRunWarning(context: JsonObject, run: string | undefined, deps: RequestDeps): Promise<JsonObject> {
+  const warning = run === undefined ? undefined : await findRunWarning(run, deps);
+  if (warning === undefined) return context;
+  const { found } = context;
+  return { ...context, found: typeof found === 'string' ? `${found} ${warning}` : warning };
 }

@@ -13,7 +13,7 @@ import { requireCallFromWorkflow, type ActivityCall } from './activity-call.ts';
 import { endDuplicateRequests } from './earlier-rejections.ts';
 import { judgeMessages } from './judge-messages.ts';
 import { buildRequestUpdate } from './request-change.ts';
-import { openActionRequest, openApprovalRequest, openCallRequest } from './open-request.ts';
+import { openActionRequest, openApprovalRequest, openCallRequest, type Opening } from './open-request.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { confirmHeldDraft } from '../dispatch/held-draft.ts';
 import { showOnRun } from './show-on-run.ts';
@@ -34,19 +34,13 @@ export interface RequestActivities {
 
 export function createRequestActivities(deps: RequestDeps): RequestActivities {
   return {
-    async open({ kind, given, execution }) {
-      const call = { ...requireCallFromWorkflow(), execution };
+    async open(input) {
+      const call = { ...requireCallFromWorkflow(), execution: input.execution };
       const requestId = requestIdOf(call.workflowId);
-      // A continued workflow does not check the request again, since people already decide about it.
-      const existing = await deps.store.requests.get(requestId);
-      if (existing?.execution === execution) {
-        const update = buildRequestUpdate(existing.state, undefined, call.nowMs);
-        return showOnRun(requestId, update.createCallerAnswer(existing.version), deps.store);
-      }
-      if (existing?.state.draft?.call !== undefined && existing.state.workflowId === call.workflowId)
-        return showOnRun(requestId, await openCallRequest(existing, call, deps), deps.store);
-      const open = kind === 'approval' ? openApprovalRequest : openActionRequest;
-      return showOnRun(requestId, await open(given, call, deps), deps.store);
+      const progress = await openRequest(input, requestId, call, deps);
+      const runWorkflowId = await deps.store.requests.findRunWorkflowId(requestId);
+      const findRun = (): Promise<string | undefined> => Promise.resolve(runWorkflowId);
+      return showOnRun({ ...progress, ...omitUndefined({ runWorkflowId }) }, { requestId, findRun });
     },
 
     async judge(input) {
@@ -56,7 +50,8 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
       if (judged.next.do === 'end' && judged.next.result.status === 'rejected') {
         await endDuplicateRequests(requestId, deps.store);
       }
-      return showOnRun(requestId, judged, deps.store, input.shownOn);
+      const findRun = (): Promise<string | undefined> => deps.store.requests.findRunWorkflowId(requestId);
+      return showOnRun(judged, { requestId, shownOn: input.shownOn, findRun });
     },
 
     async settle({ payload }) {
@@ -64,6 +59,21 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
       return reconcileAction(payload, requestIdOf(call.workflowId), call, deps);
     },
   };
+}
+
+async function openRequest(
+  { kind, given }: OpenInput,
+  id: string,
+  call: Opening,
+  deps: RequestDeps,
+): Promise<RequestProgress> {
+  const existing = await deps.store.requests.get(id);
+  // A continued workflow does not check the request again, since people already decide about it.
+  if (existing?.execution === call.execution)
+    return buildRequestUpdate(existing.state, undefined, call.nowMs).createCallerAnswer(existing.version);
+  if (existing?.state.draft?.call !== undefined && existing.state.workflowId === call.workflowId)
+    return openCallRequest(existing, call, deps);
+  return kind === 'approval' ? openApprovalRequest(given, call, deps) : openActionRequest(given, call, deps);
 }
 
 async function reconcileAction(

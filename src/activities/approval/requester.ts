@@ -2,6 +2,7 @@ import { digestOf, canCanonicalize } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { createFailure } from '../../failures.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
+import { warnOfUnprovenStart } from '../../policy/run/unproven-start.ts';
 import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-login.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
@@ -87,6 +88,15 @@ export async function isRunRequesterTrusted(run: string, { store, trustNamespace
   return trustNamespace || (await store.runs.get(run))?.isRequesterProven === true;
 }
 
+/** Returns a warning if actions of a run will be refused, because its requester is not proven. */
+export async function findRunWarning(
+  runId: string,
+  { store, trustNamespace }: RequesterDeps,
+): Promise<string | undefined> {
+  const run = trustNamespace ? undefined : await store.runs.get(runId);
+  return run && warnOfUnprovenStart(run);
+}
+
 /**
  * Returns the others who count as the requester: the person who is linked with the requester's login, and the authors
  * of the run's commit, pull request or issue. A login without a link keeps its name.
@@ -119,7 +129,7 @@ const HOW_TO_PROVE =
 
 /** Returns why an irreversible action is refused: its unproven requester could approve it under another name. */
 export function explainMissingProof({ requester, action }: Pick<DispatchInput, 'requester' | 'action'>): string {
-  return `${action.kind} cannot be undone, but nothing proves that ${requester} requested it. ${HOW_TO_PROVE}`;
+  return `${action.kind} cannot be undone, but nothing proves that ${requester} requested it. ${HOW_TO_PROVE} For another Temporal client, sign the start with: mandate prove start`;
 }
 
 /** Returns why an unproven request for a standing approval or a promotion is refused. */

@@ -1,40 +1,46 @@
 import { Context } from '@temporalio/activity';
-import type { RequestProgress } from '../../contract/approval/request-progress.ts';
-import { runWorkflowId } from '../../contract/ids.ts';
+import type { JudgedMessages } from '../../contract/approval/request-progress.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
-import type { Store } from '../../store/open.ts';
+import { toWaitingMessage } from '../../policy/approval/waiting.ts';
 
 const ANSWER_WITHIN_MS = 2_000;
 
-/**
- * Shows on a run's workflow which decisions a request needs, and removes them when it needs none. The request's
- * workflow could send these signals too, but each would cost it another step. It still sends the rare other texts.
- * `shownOn` is the run that shows the request.
- */
-export async function showOnRun<Progress extends RequestProgress>(
-  requestId: string,
-  progress: Progress,
-  { runs }: Pick<Store, 'runs'>,
-  shownOn?: string,
-): Promise<Progress> {
-  const { waiting } = progress;
-  if (waiting?.found === undefined) {
-    if (shownOn !== undefined) await signalWaitingText(shownOn, { requestId });
-    return progress;
-  }
-  const { run, ...rest } = waiting;
-  // Sessions and the runs that other programs name have no workflow. Asking the database is cheaper than a failed signal.
-  const isShown =
-    run !== undefined && (await runs.has(run)) && (await signalWaitingText(run, { requestId, text: waiting.text }));
-  return { ...progress, waiting: { ...rest, ...(isShown && { shownOn: run }) } };
+interface ShownRequestIds {
+  readonly requestId: string;
+  /** The run that shows the request. */
+  readonly shownOn?: string | undefined;
+  /** Returns the id of the run's workflow. Sessions and the runs that other programs name have none. */
+  readonly findRun: () => Promise<string | undefined>;
 }
 
-/** Returns false if there is no such run. Decisions do not wait for a text, so no failure is thrown. */
-async function signalWaitingText(run: string, message: WaitingMessage): Promise<boolean> {
+/**
+ * Shows on a run's workflow which decisions a request needs and has refused, and removes it when it needs none. The
+ * request's workflow could send these signals too, but each would cost it another step. It still sends the rare other
+ * texts.
+ */
+export async function showOnRun<Progress extends JudgedMessages>(
+  progress: Progress,
+  { requestId, shownOn, findRun }: ShownRequestIds,
+): Promise<Progress> {
+  const { waiting, refusals } = progress;
+  const asking = waiting?.found === undefined ? undefined : waiting;
+  if (asking === undefined && shownOn === undefined) return progress;
+  const workflowId = await findRun();
+  const message = { ...toWaitingMessage(requestId, asking), ...omitUndefined({ refusals }) };
+  // Without the signal, the run's query would miss the request. So the request's workflow then sends it.
+  if (workflowId !== undefined && !(await signalWaitingText(workflowId, message))) return progress;
+  if (asking === undefined) return progress;
+  const { run, ...rest } = asking;
+  return { ...progress, waiting: { ...rest, ...(workflowId !== undefined && omitUndefined({ shownOn: run })) } };
+}
+
+/** Returns whether the run has the signal. Decisions do not wait for a text, so no failure is thrown. */
+async function signalWaitingText(workflowId: string, message: WaitingMessage): Promise<boolean> {
   const { client } = Context.current();
   try {
     await client.withDeadline(Date.now() + ANSWER_WITHIN_MS, () =>
-      client.workflow.getHandle(runWorkflowId(run)).signal('waiting', message),
+      client.workflow.getHandle(workflowId).signal('waiting', message),
     );
     return true;
   } catch {

@@ -1,6 +1,6 @@
 import { actionWorkflowId } from '../../contract/ids.ts';
 import type { OrderName } from '../../contract/orders.ts';
-import { signalRunWorkflowToContinue } from '../run/continue-run.ts';
+import { signalToContinue } from '../run/continue-run.ts';
 import { applyRules } from './apply-rules.ts';
 import { askAgain } from './ask-again.ts';
 import type { OrderHandler } from './handler.ts';
@@ -15,7 +15,7 @@ export const HANDLERS: { readonly [Name in OrderName]: OrderHandler<Name> } = {
     async apply(order, store) {
       const answer = await takeBack(order, store);
       // The workflow ends with the rejection, so that Temporal has it for a restored database.
-      if (answer.outcome === 'accepted') await signalRunWorkflowToContinue(actionWorkflowId(order.requestId));
+      if (answer.outcome === 'accepted') await signalToContinue(actionWorkflowId(order.requestId));
       return answer;
     },
     forApprovers: true,

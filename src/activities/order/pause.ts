@@ -9,7 +9,7 @@ import {
   type Pause,
 } from '../../policy/pause.ts';
 import type { Store } from '../../store/open.ts';
-import { signalRunWorkflowToContinue } from '../run/continue-run.ts';
+import { signalToContinue } from '../run/continue-run.ts';
 import type { Verified } from './handler.ts';
 
 /** Pauses or resumes actions in all runs. */
@@ -79,7 +79,7 @@ async function wakeOpenRuns({ runs }: Store): Promise<void> {
   const before = new Date().toISOString();
   for (let after = ''; ;) {
     const some = await runs.listOpen({ afterId: after, createdBefore: before, limit: PAGE });
-    await Promise.all(some.map(({ workflowId }) => signalRunWorkflowToContinue(workflowId)));
+    await Promise.all(some.map(({ workflowId }) => signalToContinue(workflowId)));
     const last = some.at(-1);
     if (last === undefined || some.length < PAGE) return;
     after = last.id;

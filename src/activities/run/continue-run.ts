@@ -5,13 +5,16 @@ import type { Store } from '../../store/open.ts';
 /** Lets a run start stages that had to wait. Safe to repeat, and without effect if the run has ended. */
 export async function signalRunToContinue(runId: string, { runs }: Pick<Store, 'runs'>): Promise<void> {
   const run = await runs.get(runId);
-  if (run !== undefined) await signalRunWorkflowToContinue(run.workflowId);
+  if (run !== undefined) await signalToContinue(run.workflowId);
 }
 
-export async function signalRunWorkflowToContinue(workflowId: string): Promise<void> {
+/** Has a run or a request read its state again. Returns false if its workflow has ended. */
+export async function signalToContinue(workflowId: string): Promise<boolean> {
   try {
     await Context.current().client.workflow.getHandle(workflowId).signal('goOn');
+    return true;
   } catch (error) {
-    if (!(error instanceof WorkflowNotFoundError)) throw error;
+    if (error instanceof WorkflowNotFoundError) return false;
+    throw error;
   }
 }

@@ -19,6 +19,7 @@ import {
 } from '../../contract/run/order.ts';
 import type { RunReport } from '../../contract/run/run.ts';
 import { createFailure } from '../../failures.ts';
+import { describeRefusals, type RefusedMessage } from '../../policy/approval/refused-signal.ts';
 import { findStageByPath } from '../../policy/run/stage-paths.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import {
@@ -58,19 +59,7 @@ export async function tryAdvanceRun(
   deps: RunDeps,
 ): Promise<JudgedRunMessages> {
   const { store } = deps;
-  const existing = await store.runs.get(runId);
-  if (existing === undefined) {
-    throw createFailure(
-      'RequestLost',
-      `Run ${runId} not found: the database was restored from an older backup. Check whether actions of the run happened before you start it again.`,
-    );
-  }
-  if (existing.workflowId !== call.workflowId) {
-    throw createFailure(
-      'InvalidInput',
-      `Workflow ${call.workflowId} cannot change run ${runId}, which belongs to workflow ${existing.workflowId}. Send messages for the run to that workflow.`,
-    );
-  }
+  const existing = await requireOwnRun(runId, call, store);
   const ready = await Promise.all(messages.map((message) => prepareRunMessage(message, existing, deps)));
   const keys = ready.flatMap((each) => (each.kind === 'order' ? (identifyOrder(runId, each) ?? []) : []));
   // The keys of orders never equal the proofs of decisions, which share their table.
@@ -97,7 +86,31 @@ export async function tryAdvanceRun(
   const answers = answer.map((each) => each && { ...each, goesOn: each.outcome === 'accepted' ? goesOn : [] });
   const ended = messages.flatMap(({ kind, payload }) => (kind === 'ended' ? [(payload as StepEnd).path] : []));
   const startedPaths = atWork.filter((path) => !ended.includes(path));
-  return { ...(await planStageSteps(run, startedPaths, store)), answers };
+  const refusals = describeRefusals(messages.flatMap(({ kind }, index) => listRefusal(kind, answers[index])));
+  return { ...(await planStageSteps(run, startedPaths, store)), answers, ...(refusals.length > 0 && { refusals }) };
+}
+
+/** Returns the run of the calling workflow. */
+export async function requireOwnRun(runId: string, call: ActivityCall, { runs }: Store): Promise<RunRecord> {
+  const existing = await runs.get(runId);
+  if (existing === undefined) {
+    throw createFailure(
+      'RequestLost',
+      `Run ${runId} not found: the database was restored from an older backup. Check whether actions of the run happened before you start it again.`,
+    );
+  }
+  if (existing.workflowId !== call.workflowId) {
+    throw createFailure(
+      'InvalidInput',
+      `Workflow ${call.workflowId} cannot change run ${runId}, which belongs to workflow ${existing.workflowId}. Send messages for the run to that workflow.`,
+    );
+  }
+  return existing;
+}
+
+function listRefusal(name: RunMessage['kind'], answer?: RunOrderAnswer | null): RefusedMessage[] {
+  if (answer?.outcome !== 'Invalid' && answer?.outcome !== 'NotAnOperator') return [];
+  return [{ name, outcome: answer.outcome, message: answer.message }];
 }
 
 export async function buildRunReportWithinLimits(runId: string, { ledger }: Pick<Store, 'ledger'>): Promise<RunReport> {

@@ -7,7 +7,7 @@ import { Line } from '../../contract/text.ts';
 import { createFailure } from '../../failures.ts';
 import { validateRunRequest, type RunValidationResult } from '../../policy/run/admission.ts';
 import { listPossibleApprovals, findUnapprovedActions } from '../../policy/run/approvals.ts';
-import { describeWaitReason } from '../../policy/approval/waiting.ts';
+import { describeWaitReason, toWaitingMessage } from '../../policy/approval/waiting.ts';
 import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { findUnknownActionKinds } from '../../policy/run/unknown-kinds.ts';
@@ -46,8 +46,8 @@ export async function openRun(
   if (existing?.execution === name.execution) {
     const requests = await store.requests.listStates({ run: runId, limit: MAX_REQUESTS });
     const waiting = requests.flatMap((state) => {
-      const text = describeWaitReason(state)?.text;
-      return text === undefined ? [] : [{ requestId: state.requestId, text }];
+      const reason = describeWaitReason(state);
+      return reason === undefined ? [] : [toWaitingMessage(state.requestId, reason)];
     });
     return { ...(await planStageSteps(existing, [], store)), ...(waiting.length > 0 && { waiting }) };
   }

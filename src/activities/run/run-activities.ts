@@ -2,17 +2,28 @@ import { Context } from '@temporalio/activity';
 import { WorkflowFailedError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { runIdOf } from '../../contract/ids.ts';
-import type { RunProgress, JudgedRunMessages, RunJudgeInput, StageOutcome } from '../../contract/run/run-progress.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type {
+  JudgedRunMessages,
+  PassInput,
+  PassResult,
+  RunJudgeInput,
+  RunProgress,
+  StageOutcome,
+} from '../../contract/run/run-progress.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
+import { findRunWarning } from '../approval/requester.ts';
 import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import { newId } from '../../lib/new-id.ts';
 import { tryAdvanceRun, type RunDeps } from './judge-run.ts';
 import { openRun } from './open-run.ts';
+import { passDecisions } from './pass-decisions.ts';
 
 export interface RunActivities {
   /** `execution` is the id of the workflow's first execution. */
   openRun(input: { readonly given: unknown; readonly execution: string }): Promise<RunProgress>;
   judgeRun(input: RunJudgeInput): Promise<JudgedRunMessages>;
+  passDecisions(input: PassInput): Promise<PassResult>;
   /** Returns the result of a child workflow that an earlier execution started. Fails while the child is running. */
   endOfChild(input: { readonly workflowId: string }): Promise<StageOutcome>;
   drawRequestId(): Promise<string>;
@@ -22,12 +33,19 @@ export function createRunActivities(deps: RunDeps): RunActivities {
   return {
     async openRun({ given, execution }) {
       const call = requireCallFromWorkflow();
-      return openRun(given, { runId: runIdOf(call.workflowId), execution }, call, deps);
+      const runId = runIdOf(call.workflowId);
+      const progress = await openRun(given, { runId, execution }, call, deps);
+      return { ...progress, ...omitUndefined({ warning: await findRunWarning(runId, deps) }) };
     },
 
     async judgeRun(input) {
       const call = requireCallFromWorkflow();
       return tryAdvanceRun(input, runIdOf(call.workflowId), call, deps);
+    },
+
+    async passDecisions(input) {
+      const call = requireCallFromWorkflow();
+      return passDecisions(input, runIdOf(call.workflowId), call, deps);
     },
 
     async endOfChild({ workflowId }) {

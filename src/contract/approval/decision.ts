@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { Digest } from '../canonical.ts';
 import { summarizeIssues } from '../issues.ts';
+import { omitUndefined } from '../omit-undefined.ts';
 import { Text } from '../text.ts';
 import { Edits, Verdict } from './terms.ts';
 
@@ -40,10 +41,14 @@ export type IncomingDecision = z.infer<typeof IncomingDecision>;
 /** The payload of the signals `approve` and `reject`, whose name is the verdict. */
 export const DecisionWithoutVerdict = z.strictObject(FIELDS).superRefine(validateAttribution);
 
+/** A signal can go to a run, so it may name its request. */
+const SignalledDecision = z.strictObject({ ...FIELDS, requestId: Id.exactOptional() }).superRefine(validateAttribution);
+
 const Undecoded = z.strictObject({ undecodable: z.string() });
 
 export type ReadDecision =
-  { readonly ok: true; readonly wire: IncomingDecision } | { readonly ok: false; readonly message: string };
+  | { readonly ok: true; readonly wire: IncomingDecision; readonly requestId?: string }
+  | { readonly ok: false; readonly message: string };
 
 /**
  * Returns the decision in the payload of `decide`, or of the signal named like `verdictFromSignal`, which may be only the text
@@ -66,13 +71,29 @@ export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): Re
       message: `The decision has ${bytes} bytes; at most ${MAX_BYTES} are allowed. Shorten its fields "edits" and "reason", and send the decision again.`,
     };
   }
-  const parsed =
-    verdictFromSignal === undefined ? IncomingDecision.safeParse(given) : DecisionWithoutVerdict.safeParse(given);
-  if (!parsed.success) return { ok: false, message: summarizeIssues(parsed.error, given) };
-  return {
-    ok: true,
-    wire: { ...parsed.data, ...(verdictFromSignal && { verdict: verdictFromSignal }) } as IncomingDecision,
-  };
+  if (verdictFromSignal === undefined) {
+    const { data, error } = IncomingDecision.safeParse(given);
+    return error === undefined ? { ok: true, wire: data } : { ok: false, message: summarizeIssues(error, given) };
+  }
+  if (given === undefined || given === null) return { ok: false, message: NO_PAYLOAD };
+  const { data, error } = SignalledDecision.safeParse(given);
+  if (error !== undefined) return { ok: false, message: summarizeIssues(error, given) };
+  const { requestId, ...fields } = data;
+  return { ok: true, wire: { ...fields, verdict: verdictFromSignal }, ...omitUndefined({ requestId }) };
+}
+
+const NO_PAYLOAD = 'The signal has no input. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
+
+/** Returns the valid fields of a rejection that may be malformed, so that its author can still be verified. */
+export function salvageRejection(payload: unknown): Extract<ReadDecision, { ok: true }> {
+  const given: Record<string, unknown> = typeof payload === 'string' ? { by: payload } : { ...(payload as object) };
+  const { edits: _edits, ...fields } = SignalledDecision.shape;
+  const valid = Object.entries(fields).flatMap(([name, schema]) => {
+    const { data } = schema.safeParse(given[name]);
+    return data === undefined ? [] : [[name, data]];
+  });
+  const { requestId, ...wire } = Object.fromEntries(valid) as z.infer<typeof SignalledDecision>;
+  return { ok: true, wire: { ...wire, verdict: 'reject' }, ...omitUndefined({ requestId }) };
 }
 
 /** Returns the size as JSON in bytes, or undefined if the value is nested too deeply to serialize. */

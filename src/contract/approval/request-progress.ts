@@ -1,6 +1,9 @@
 import type { DispatchOutcome } from '../dispatch/dispatch.ts';
 import type { ApprovalRequestInput, ApprovalResult, DecisionAnswer } from './request.ts';
 
+/** The number of refused messages that the current details of a workflow show. The ledger has the earlier ones. */
+export const MAX_SHOWN_REFUSALS = 10;
+
 /** An effect to execute, or whose outcome must be determined. Times are in milliseconds since 1970. */
 export interface EffectStep {
   readonly do: 'carry out' | 'look up';
@@ -19,10 +22,27 @@ export type NextRequestStep =
   | EffectStep
   | { readonly do: 'end'; readonly result: ApprovalResult | DispatchOutcome };
 
+/** A request that waits for a decision, as the query `openRequests` lists it. */
+export interface OpenRequest {
+  readonly requestId: string;
+  /** The title, the missing approvers and the deadline, for people. */
+  readonly text: string;
+  // A request that 0.3.0 has opened lacks the other fields until it changes.
+  readonly workflowId?: string;
+  /** The digest of the action as it is now. A signed decision must contain it. */
+  readonly digest?: string;
+  readonly title?: string;
+  readonly stage?: string;
+}
+
+/** What the query lists besides id and text. Null if the request waits for something else than a decision. */
+export type OpenDetails = Omit<OpenRequest, 'requestId' | 'text'> | null;
+
 /** What Temporal's web interface shows about a waiting request. */
 export interface WaitingRequest {
   /** One line with the title, the approvers and the deadline. */
   readonly text: string;
+  readonly open?: OpenDetails;
   /** The run whose workflow must still be told. */
   readonly run?: string;
   /** The run whose workflow shows the text. */
@@ -36,11 +56,13 @@ export interface RequestProgress {
   readonly version: number;
   readonly next: NextRequestStep;
   readonly waiting?: WaitingRequest;
+  /** Set at the opening if the request belongs to a run that has a workflow. */
+  readonly runWorkflowId?: string;
 }
 
 /** A message to a request. `atMs` is the time at which its workflow received it. */
 export interface RequestMessage {
-  readonly kind: 'approve' | 'reject' | 'decide' | 'supersede' | 'cancel' | 'lost' | 'changed';
+  readonly kind: 'approve' | 'reject' | 'decide' | 'supersede' | 'cancel' | 'lost' | 'changed' | 'unknown';
   readonly payload?: unknown;
   readonly atMs: number;
 }
@@ -66,4 +88,8 @@ export interface JudgeInput {
 export interface JudgedMessages extends RequestProgress {
   /** One per message. Undefined if the row was newer than the workflow knew, in which case nothing was judged. */
   readonly answers?: readonly (DecisionAnswer | null)[];
+  /** The latest decisions that this call has refused, one line each. */
+  readonly refusals?: readonly string[];
+  /** The authors of the signalled rejections that this call has refused. */
+  readonly objectors?: readonly string[];
 }

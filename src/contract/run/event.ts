@@ -55,7 +55,13 @@ interface Bodies {
   'approval.refused': { readonly outcome: string; readonly message?: string; readonly by?: string };
   'approval.escalated': { readonly requestId: string; readonly approvers: readonly string[] };
   'approval.suspended': { readonly requestId: string };
-  'approval.ended': { readonly requestId: string; readonly status: ApprovalStatus; readonly default?: string };
+  /** `objection` says why the timeout did not approve a request with `onTimeout: approve`. */
+  'approval.ended': {
+    readonly requestId: string;
+    readonly status: ApprovalStatus;
+    readonly default?: string;
+    readonly objection?: string;
+  };
   'draft.created': {
     readonly draftId: string;
     readonly kind: string;

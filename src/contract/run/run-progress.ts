@@ -1,5 +1,7 @@
 import type { AgentOutcome } from '../agent/agent.ts';
+import type { OpenDetails } from '../approval/request-progress.ts';
 import type { ApprovalRequestInput } from '../approval/request.ts';
+import type { Verdict } from '../approval/terms.ts';
 import type { RunOrder, RunOrderAnswer } from './order.ts';
 import type { RunReport } from './run.ts';
 
@@ -36,6 +38,25 @@ export interface RunMessage {
   readonly atMs: number;
 }
 
+/** A signal that a run passes to one of its requests, or refuses. */
+export interface RunSignal {
+  readonly kind: Verdict | 'unknown';
+  readonly payload?: unknown;
+  readonly atMs: number;
+}
+
+export interface PassInput {
+  /** In order of arrival. */
+  readonly signals: readonly RunSignal[];
+  /** The number of earlier decisions in this history, by which the activity finds the events of these. */
+  readonly earlierDecisions: number;
+}
+
+export interface PassResult {
+  /** The latest signals that were refused, one line each. */
+  readonly refusals: readonly string[];
+}
+
 export interface RunJudgeInput {
   /** The version that the workflow knows. */
   readonly seen: number;
@@ -56,6 +77,9 @@ export interface RunTermination {
 export interface WaitingMessage {
   readonly requestId: string;
   readonly text?: string;
+  readonly open?: OpenDetails;
+  /** Decisions that the request has just refused. */
+  readonly refusals?: readonly string[];
 }
 
 /** What activities return to a run's workflow. */
@@ -71,9 +95,13 @@ export interface RunProgress {
   readonly report?: RunReport;
   /** Open requests that were reported to an earlier execution of the workflow. */
   readonly waiting?: readonly WaitingMessage[];
+  /** Set at the opening if actions of the run will be refused, because nothing proves who started it. */
+  readonly warning?: string;
 }
 
 export interface JudgedRunMessages extends RunProgress {
   /** One per message, or null if it needs no answer. Undefined if the row was newer than the workflow knew. */
   readonly answers?: readonly (RunOrderAnswer | null)[];
+  /** The latest orders that this call has refused, one line each. */
+  readonly refusals?: readonly string[];
 }

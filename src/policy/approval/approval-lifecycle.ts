@@ -13,6 +13,7 @@ import { nextReminderMs, nextDueMs, advanceRequest, eligibleApproversWithoutVote
 import { cancelRequest, completeDecision, applyDecision, supersedeRequest, type DecisionResult } from './decide.ts';
 import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
+import { objectionSuffix } from './objection.ts';
 import { eligibleApprovers } from './quorum.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded, type ApprovalState, type Vote } from './state.ts';
@@ -30,6 +31,7 @@ import {
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;
 
+const NO_REASON = 'no reason given';
 const TAKEN_BACK = 'the approval was taken back';
 
 type RestoredEnd = Omit<ApprovalResult, 'requestId'>;
@@ -99,7 +101,13 @@ export class ApprovalLifecycle {
   }
 
   /** Judges a decision as of its arrival and returns the answer. */
-  applyDecision(wire: IncomingDecision, verified: AuthorVerification, atMs: number, edit: EditJudge): DecisionAnswer {
+  applyDecision(
+    wire: IncomingDecision,
+    verified: AuthorVerification,
+    atMs: number,
+    edit: EditJudge,
+    isSignal = false,
+  ): DecisionAnswer {
     if (!verified.ok) {
       this.advanceTo(atMs);
       return this.countRefusal({ ...verified, status: this.approval.status }, wire);
@@ -107,7 +115,10 @@ export class ApprovalLifecycle {
     const before = this.approval;
     const { proof: _proof, by: _said, ...said } = wire;
     const { by, decisionId = said.decisionId, digest = said.digest, attestedAt } = verified;
-    const message = completeDecision(before, { ...said, by, ...omitUndefined({ decisionId, digest }) });
+    // The sender of a signal gets no answer, so she would not learn that a reason is missing.
+    const lacksReason = isSignal && said.verdict === 'reject' && !/\S/.test(said.reason ?? '');
+    const reason = lacksReason ? NO_REASON : said.reason;
+    const message = completeDecision(before, { ...said, by, ...omitUndefined({ decisionId, digest, reason }) });
     const attestedAtMs = Math.min(attestedAt === undefined ? atMs : Date.parse(attestedAt), atMs);
     let admitted: EditAdmission | undefined;
     const { state, answer } = applyDecision(before, message, Math.max(atMs, before.clockMs), {
@@ -296,7 +307,7 @@ export class ApprovalLifecycle {
     }
     if (next.status === 'expired') {
       this.notifyOfDelay(
-        `${title}: nobody decided in time. The request has ended as ${requestStatusText(next)}. Create a new request if you still need a decision.`,
+        `${title}: nobody decided in time. The request has ended as ${requestStatusText(next)}.${objectionSuffix(next)} Create a new request if you still need a decision.`,
       );
     }
     if (isEnded(next)) {
@@ -306,6 +317,7 @@ export class ApprovalLifecycle {
         status: next.status,
         digest: next.digest,
         ...omitUndefined({ default: next.default, rejectedIn: this.question.rejectedIn }),
+        ...(next.status === 'expired' && omitUndefined({ objection: next.objection })),
         ...(refused > MAX_RECORDED_REFUSALS ? { refusedMessages: refused } : {}),
       });
       this.notifyOfEnd();

@@ -7,6 +7,8 @@ export interface ApprovalState {
   readonly status: ApprovalStatus;
   /** The effect of the deadline. Set with the status `expired`. */
   readonly default?: 'reject' | 'approve' | 'cancelRun';
+  /** Says why the timeout rejects, although the request was made with `onTimeout: approve`. */
+  readonly objection?: string;
   /** The current action. An approver's edit replaces it. */
   readonly action: Action;
   readonly digest: string;

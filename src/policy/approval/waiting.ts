@@ -1,5 +1,7 @@
 import type { WaitingRequest } from '../../contract/approval/request-progress.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { WaitingMessage } from '../../contract/run/run-progress.ts';
+import { truncate } from '../../contract/text.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
 import { escapeControls } from '../plain-text.ts';
 import { nextDueMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
@@ -8,25 +10,34 @@ import type { ApprovalQuestion, RequestState } from './request-state.ts';
 import { timeoutEffectText, missingVotesText, titleText } from './request-text.ts';
 import { isEnded } from './state.ts';
 
-// Limits the length of the line.
+// A run shows 1,000 characters of the line, and its end must not be cut off.
 const MOST_NAMES = 10;
+const MAX_QUESTION = 600;
 
 /** Returns the text that Temporal's web interface shows for a request that needs attention, or undefined. */
 export function describeWaitReason(state: RequestState): WaitingRequest | undefined {
   const { requestId, question, draft } = state;
   if (draft !== undefined && isFinalStatus(draft.status)) return undefined;
-  if (question !== undefined && !isEnded(question.approval)) return describeOpenQuestion(question);
+  if (question !== undefined && !isEnded(question.approval)) return describeOpenQuestion(state, question);
   const text =
     draft?.status === 'needs_reconciliation'
       ? `The outcome of ${draft.request.action.kind} is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${requestId}`
       : draft?.deferred &&
         `${draft.request.action.kind} is approved and waits: ${escapeControls(draft.deferred.reason)}`;
-  return text === undefined ? undefined : { text, ...omitUndefined({ run: draft?.request.run }) };
+  return text === undefined ? undefined : { text, open: null, ...omitUndefined({ run: draft?.request.run }) };
 }
 
-function describeOpenQuestion({ subject, approval }: ApprovalQuestion): WaitingRequest {
-  const { title, run, priority, context } = subject;
-  const { deadlineMs, approvers, status } = approval;
+/** Returns what a request reports to its run. */
+export function toWaitingMessage(requestId: string, waiting: WaitingRequest | undefined): WaitingMessage {
+  return { requestId, ...omitUndefined({ text: waiting?.text, open: waiting?.open }) };
+}
+
+function describeOpenQuestion(
+  { requestId, workflowId }: RequestState,
+  { subject, approval }: ApprovalQuestion,
+): WaitingRequest {
+  const { title, run, stage, priority, context } = subject;
+  const { deadlineMs, approvers, status, digest } = approval;
   const people = eligibleApproversWithoutVote(approval).map(escapeControls);
   const more = people.length > MOST_NAMES ? ` and ${people.length - MOST_NAMES} others` : '';
   const proposer = typeof context['titledBy'] === 'string' ? context['titledBy'] : undefined;
@@ -37,8 +48,10 @@ function describeOpenQuestion({ subject, approval }: ApprovalQuestion): WaitingR
   const from = needs.sets === undefined ? ` from ${people.slice(0, MOST_NAMES).join(', ')}${more}` : '';
   const missing = `needs ${missingVotesText({ needs })}${from}`;
   const groups = [...new Set(approvers.flatMap((each) => each.groups))];
+  const question = truncate(`${titleText(title, proposer)}: ${missing}`, MAX_QUESTION);
   return {
-    text: `${titleText(title, proposer)}: ${missing}; ${deadline}`,
+    text: `${question}; ${deadline}; request ${escapeControls(requestId)}, digest ${digest}`,
+    open: { workflowId, digest, title, ...omitUndefined({ stage }) },
     found: { priority, approvers: [...approvers.map(({ id }) => ({ id })), ...groups.map((group) => ({ group }))] },
     ...omitUndefined({ run }),
   };

@@ -9,6 +9,7 @@ import type { NotificationClass } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestChanges } from '../approval/request-state.ts';
+import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import {
   currentDigest,
@@ -88,7 +89,7 @@ export class DraftLifecycle {
           });
         return this.endWithoutExecution(
           'expired',
-          'No approver decided about the action before the deadline. Propose the action again if you still need it.',
+          `No approver decided about the action before the deadline.${objectionSuffix(approval)} Propose the action again if you still need it.`,
           applied,
         );
       case 'rejected':

@@ -4,6 +4,7 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunOrderAnswer, Redirection } from '../../contract/run/order.ts';
 import type { RunReport } from '../../contract/run/run.ts';
+import type { RefusedMessage } from '../approval/refused-signal.ts';
 import type { Fact } from '../approval/request-state.ts';
 import { appendNewReasonWithinLimit, type Pause } from '../pause.ts';
 import { evaluateStageBeforeStart } from './stage-start.ts';
@@ -196,10 +197,18 @@ export class RunLifecycle {
 
   /** Records a message that cannot be applied. */
   refuseMessage(message: string, reason: string, outcome: RunOrderAnswer['outcome'] = 'Invalid', by?: string): void {
+    this.countRefusal('message.refused', { message, outcome, reason, ...omitUndefined({ by }) });
+  }
+
+  /** Records a signal that could not be passed to a request. */
+  refuseDecision({ name: verdict, outcome, message, by, requestId }: RefusedMessage): void {
+    this.countRefusal('approval.refused', { outcome, ...omitUndefined({ message, by, verdict, requestId }) });
+  }
+
+  private countRefusal(type: LedgerEntryType, body: JsonObject): void {
     const refused = this.run.refused + 1;
     this.run = { ...this.run, refused };
-    if (refused <= MAX_RECORDED_REFUSALS)
-      this.addFact('message.refused', { message, outcome, reason, ...omitUndefined({ by }) });
+    if (refused <= MAX_RECORDED_REFUSALS) this.addFact(type, body);
   }
 
   private applyStep(move: StageChange): void {

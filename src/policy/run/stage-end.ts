@@ -1,5 +1,6 @@
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { StepEnd } from '../../contract/run/run-progress.ts';
+import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
 
@@ -39,7 +40,7 @@ export function toRequestStageEnd(
       if (endedApproval.default === 'approve') return { status: 'completed' };
       return createFailedEnd(
         endedApproval.default === 'cancelRun' ? 'cancelled' : 'rejected',
-        `No approver decided before the deadline.${restartStageHint(runId)}`,
+        `No approver decided before the deadline.${objectionSuffix(endedApproval)}${restartStageHint(runId)}`,
       );
     case 'superseded':
       return createFailedEnd(

@@ -11,7 +11,7 @@ export interface RejectedAction {
   readonly request: RequestState;
 }
 
-/** The rejected actions of each run. */
+/** The rejected actions of each run, and the rejections that did not count. */
 export function createRejectionStore(database: Database) {
   return {
     /** Returns the requests of a run in which these actions were rejected, the newest first. */
@@ -38,6 +38,25 @@ export function createRejectionStore(database: Database) {
           tx,
           rows.map((row) => ({ ...row, run: to })),
         );
+      }),
+
+    async listObjectors(run: string): Promise<string[]> {
+      const rows = await database.read((db) =>
+        db.selectFrom('objections').select('person').where('run', '=', run).orderBy('person').execute(),
+      );
+      return rows.map(({ person }) => person);
+    },
+
+    /** Returns whether one of the people had not objected before. */
+    addObjectors: (run: string, people: readonly string[]): Promise<boolean> =>
+      database.write(async (tx) => {
+        const added = await tx
+          .insertInto('objections')
+          .values([...new Set(people)].map((person) => ({ run, person })))
+          .onConflict((conflict) => conflict.doNothing())
+          .returning('person')
+          .execute();
+        return added.length > 0;
       }),
 
     /** Removes the rejections of these requests and appends `fact` to the ledger. */

@@ -3,6 +3,7 @@ import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import type { OpenedRequest } from '../../policy/run/place-decision.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
@@ -182,6 +183,38 @@ export function createRequestListQueries(database: Database) {
           .execute(),
       );
       return rows.map(({ state }) => JSON.parse(state) as RequestState);
+    },
+
+    /** Returns the requests of a run in which people were asked, the newest first. */
+    async listOpened(run: string): Promise<OpenedRequest[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('requests')
+          .select(['id', 'createdAt', 'decidedAt', 'status'])
+          .where('run', '=', run)
+          .where('summary', 'is not', null)
+          .orderBy('createdAt', 'desc')
+          .execute(),
+      );
+      return rows.map(({ id, createdAt, decidedAt, status }) => {
+        const isOpen = decidedAt === null && (status === 'pending' || status === 'suspended');
+        // An inherited approval has no time of decision, and was never open.
+        const end = isOpen ? {} : { endedAtMs: Date.parse(decidedAt ?? createdAt) };
+        return { requestId: id, askedAtMs: Date.parse(createdAt), ...end };
+      });
+    },
+
+    /** Returns undefined unless the request belongs to a run that has a workflow. Sessions have none. */
+    async findRunWorkflowId(requestId: string): Promise<string | undefined> {
+      const row = await database.read((db) =>
+        db
+          .selectFrom('requests')
+          .innerJoin('runs', 'runs.id', 'requests.run')
+          .select('runs.workflowId')
+          .where('requests.id', '=', requestId)
+          .executeTakeFirst(),
+      );
+      return row?.workflowId;
     },
 
     countLists: (person: string): Promise<RequestCounts> =>

@@ -615,6 +615,12 @@ export const TABLES = {
     requestId: asKey(text),
   },
 
+  /** People whose signalled rejection did not count. No timeout approves their requests in that run. */
+  objections: {
+    run: asKey(text),
+    person: asKey(text),
+  },
+
   /** The signed-in API user who requested a workflow. */
   requesters: {
     workflowId: asKey(text),

@@ -1,7 +1,9 @@
 import { allHandlersFinished, CancellationScope, condition, workflowInfo } from '@temporalio/workflow';
 import type {
   EffectStep,
+  JudgedMessages,
   NextRequestStep,
+  OpenRequest,
   RequestMessage,
   RequestProgress,
 } from '../../contract/approval/request-progress.ts';
@@ -10,7 +12,7 @@ import type { ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
 import { judge, open, settle } from '../shared/activities.ts';
 import { MessageQueue } from '../shared/message-queue.ts';
-import { ShownRequest } from '../shared/waiting.ts';
+import { listIfOpen, ShownRequest } from '../shared/waiting.ts';
 import { dispatchOnce } from './dispatch-once.ts';
 
 // A worker whose clock is slow finds nothing due yet, so the workflow asks it again after this delay.
@@ -19,7 +21,8 @@ const TOO_EARLY_MS = 250;
 /** What the workflow of a request knows between its steps. */
 export class Request {
   private readonly messages = new MessageQueue<RequestMessage['kind'], DecisionAnswer>();
-  private readonly shown = new ShownRequest(requestIdOf(workflowInfo().workflowId));
+  private readonly requestId = requestIdOf(workflowInfo().workflowId);
+  private readonly shown = new ShownRequest(this.requestId);
   private progress: RequestProgress = { version: -1, next: { do: 'wait' } };
   private isOpen = false;
   private attempt: Promise<void> | undefined;
@@ -44,6 +47,10 @@ export class Request {
     return this.messages.ask('decide', payload);
   }
 
+  listOpen(): OpenRequest[] {
+    return listIfOpen({ requestId: this.requestId, ...this.progress.waiting });
+  }
+
   /** Settles an unknown outcome as a person reports it, also after a cancellation. */
   settle(payload: unknown): Promise<ReconcileAnswer> {
     return CancellationScope.nonCancellable(async () => {
@@ -57,6 +64,7 @@ export class Request {
   async open(kind: 'approval' | 'action', input: unknown): Promise<void> {
     this.progress = await open({ kind, given: toSerializable(input), execution: workflowInfo().firstExecutionRunId });
     this.isOpen = true;
+    this.shown.runWorkflowId = this.progress.runWorkflowId;
   }
 
   /** Returns the next step, and shows in Temporal's web interface what it waits for. */
@@ -77,13 +85,13 @@ export class Request {
       ...(messages.length === this.messages.length && { untilMs: Date.now() }),
       ...(mayHaveBegun && { mayHaveBegun }),
     });
-    this.apply(judged);
+    this.applyJudged(judged);
     if (judged.answers !== undefined) this.messages.answerBatch(judged.answers);
   }
 
   /** Sends a reminder, asks further approvers, or applies `onTimeout`: whichever is due. */
   async applyDeadline(): Promise<void> {
-    this.apply(await judge({ ...this.known, messages: [], untilMs: Date.now() }));
+    this.applyJudged(await judge({ ...this.known, messages: [], untilMs: Date.now() }));
     this.minTimerMs = (dueAtMs(this.progress.next) ?? Infinity) > Date.now() ? 1 : TOO_EARLY_MS;
   }
 
@@ -125,6 +133,11 @@ export class Request {
   private get known(): { readonly seen: number; readonly shownOn?: string } {
     const { version: seen, waiting } = this.progress;
     return waiting?.shownOn === undefined ? { seen } : { seen, shownOn: waiting.shownOn };
+  }
+
+  private applyJudged(judged: JudgedMessages): void {
+    this.apply(judged);
+    this.shown.addRefusals(judged.refusals);
   }
 
   /** Ignores an older answer, because answers can arrive in another order than they were given. */

@@ -1,17 +1,27 @@
 import { allHandlersFinished, condition, patched, workflowInfo } from '@temporalio/workflow';
+import type { OpenRequest } from '../../contract/approval/request-progress.ts';
+import type { UnknownSignal } from '../../contract/approval/signal-names.ts';
+import type { Verdict } from '../../contract/approval/terms.ts';
 import type { RunOrderAnswer } from '../../contract/run/order.ts';
 import type {
   JudgedRunMessages,
+  PassInput,
+  PassResult,
   RunJudgeInput,
   RunMessage,
   RunProgress,
+  RunSignal,
   Step,
   StepEnd,
 } from '../../contract/run/run-progress.ts';
 import type { RunReport } from '../../contract/run/run.ts';
+import { waitingSignal } from '../messages.ts';
 import { MessageQueue } from '../shared/message-queue.ts';
+import { takesAllSignals } from '../shared/signals.ts';
 import { ShownRun } from '../shared/waiting.ts';
 import { startStage, type StageHandle } from './start-stage.ts';
+
+type Kind = RunMessage['kind'] | RunSignal['kind'];
 
 /**
  * What the workflow of a run knows between its steps.
@@ -20,10 +30,12 @@ import { startStage, type StageHandle } from './start-stage.ts';
  * first, and existing histories would not replay.
  */
 export class Run {
-  private readonly messages = new MessageQueue<RunMessage['kind'], RunOrderAnswer>();
+  private readonly messages = new MessageQueue<Kind, RunOrderAnswer>();
   private readonly shown = new ShownRun();
   private readonly stages = new Map<string, StageHandle>();
   private progress: RunProgress = { version: -1, begin: [], stop: [] };
+  /** The decisions in this history that were passed on, refused, or ignored by an earlier version. */
+  private handledDecisions = 0;
 
   /** Set when the run has ended. */
   get report(): RunReport | undefined {
@@ -33,6 +45,15 @@ export class Run {
   /** Whether messages wait to be judged, or more stages to be started. */
   get hasWork(): boolean {
     return this.messages.length > 0 || this.progress.hasMore === true;
+  }
+
+  get isDecisionNext(): boolean {
+    const kind = this.messages.firstKind;
+    return kind !== undefined && isForRequests(kind);
+  }
+
+  get holdsDecisions(): boolean {
+    return this.messages.has(isForRequests);
   }
 
   /** Updates complete after their answer, so the workflow waits for them before it ends or continues as new. */
@@ -48,6 +69,20 @@ export class Run {
     this.messages.receive(kind, payload);
   }
 
+  receiveDecision(verdict: Verdict, payload: unknown): void {
+    if (takesAllSignals()) this.messages.receive(verdict, payload);
+    else this.handledDecisions += 1;
+  }
+
+  receiveUnknown(signal: UnknownSignal): void {
+    // A request may report itself before the run has a handler for that. The opening reads it from the database.
+    if (signal.name !== waitingSignal.name && takesAllSignals()) this.messages.receive('unknown', signal);
+  }
+
+  listOpenRequests(): OpenRequest[] {
+    return this.report === undefined ? this.shown.listOpen() : [];
+  }
+
   operate(payload: unknown): Promise<RunOrderAnswer> {
     return this.messages.ask('operate', payload);
   }
@@ -58,6 +93,7 @@ export class Run {
   }
 
   open(progress: RunProgress): void {
+    if (progress.warning !== undefined) this.shown.warn(progress.warning);
     if (progress.waiting !== undefined) this.shown.showAll(progress.waiting);
     this.advance(progress);
   }
@@ -79,15 +115,28 @@ export class Run {
 
   /** Returns the first messages, with what the workflow knows. They stay queued until they are answered. */
   nextBatch(): RunJudgeInput {
-    return { seen: this.progress.version, messages: this.messages.peekBatch(), atWork: [...this.stages.keys()] };
+    const messages = this.messages.peekBatch(isForRun);
+    return { seen: this.progress.version, messages, atWork: [...this.stages.keys()] };
   }
 
-  apply(batch: RunJudgeInput, { answers, ...progress }: JudgedRunMessages): void {
+  /** Returns the first decisions. They end before an order, because a later approval must not overtake a pause. */
+  nextDecisions(): PassInput {
+    return { signals: this.messages.peekBatch(isForRequests), earlierDecisions: this.handledDecisions };
+  }
+
+  applyPassed({ signals }: PassInput, { refusals }: PassResult): void {
+    this.handledDecisions += signals.filter(({ kind }) => kind !== 'unknown').length;
+    this.messages.answerBatch(signals.map(() => null));
+    this.shown.addRefusals(refusals);
+  }
+
+  apply(batch: RunJudgeInput, { answers, refusals, ...progress }: JudgedRunMessages): void {
     if (answers !== undefined) {
       for (const { kind, payload } of batch.messages)
         if (kind === 'ended') this.stages.delete((payload as StepEnd).path);
       this.messages.answerBatch(answers);
     }
+    this.shown.addRefusals(refusals);
     this.advance(progress);
   }
 
@@ -104,4 +153,12 @@ export class Run {
     });
     this.stages.set(step.path, stage);
   }
+}
+
+function isForRequests(kind: Kind): kind is RunSignal['kind'] {
+  return kind === 'approve' || kind === 'reject' || kind === 'unknown';
+}
+
+function isForRun(kind: Kind): kind is RunMessage['kind'] {
+  return !isForRequests(kind);
 }

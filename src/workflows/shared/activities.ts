@@ -45,6 +45,11 @@ export const { openRun, judgeRun } = proxy<RunActivities>({
   summary: 'check and record the orders and ended stages of a run',
 });
 
+export const { passDecisions } = proxy<RunActivities>({
+  ...JUDGE,
+  summary: 'pass the decisions that were sent to a run to its requests',
+});
+
 /**
  * Waits for a child workflow that an earlier execution of this workflow has started. The activity fails while the child
  * is running. Otherwise it would occupy a worker for days.

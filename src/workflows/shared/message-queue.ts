@@ -26,6 +26,14 @@ export class MessageQueue<Kind extends string, Answer> {
     return this.waiting.length;
   }
 
+  has(isWanted: (kind: Kind) => boolean): boolean {
+    return this.waiting.some(({ message }) => isWanted(message.kind));
+  }
+
+  get firstKind(): Kind | undefined {
+    return this.waiting[0]?.message.kind;
+  }
+
   /** Adds a message from outside. A payload that no activity could take is replaced by one that is refused. */
   receive(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
     try {
@@ -55,13 +63,16 @@ export class MessageQueue<Kind extends string, Answer> {
     return waiting.answer;
   }
 
-  /** Returns the first messages, as many as one activity call takes. */
-  peekBatch(): readonly Message<Kind>[] {
-    let length = 0;
-    const end = this.waiting.findIndex(
-      (each, index) => index >= BATCH.messages || ((length += each.length) > BATCH.length && index > 0),
-    );
-    return this.waiting.slice(0, end === -1 ? undefined : end).map(({ message }) => message);
+  /** Returns the first messages, as many as one activity call takes. Ends before one that is not wanted. */
+  peekBatch<Wanted extends Kind = Kind>(isWanted?: (kind: Kind) => kind is Wanted): readonly Message<Wanted>[] {
+    const batch: Message<Wanted>[] = [];
+    let total = 0;
+    for (const { message, length } of this.waiting.slice(0, BATCH.messages)) {
+      total += length;
+      if (isWanted?.(message.kind) === false || (total > BATCH.length && batch.length > 0)) break;
+      batch.push(message as Message<Wanted>);
+    }
+    return batch;
   }
 
   /** Answers the first messages and removes them. */

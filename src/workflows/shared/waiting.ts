@@ -6,19 +6,50 @@ import {
   upsertSearchAttributes,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { WaitingRequest } from '../../contract/approval/request-progress.ts';
+import {
+  MAX_SHOWN_REFUSALS,
+  type OpenDetails,
+  type OpenRequest,
+  type WaitingRequest,
+} from '../../contract/approval/request-progress.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { waitingSignal } from '../messages.ts';
 import { createSearchAttributes } from './search-attributes.ts';
 
 // Histories of the first release lack these commands. The text is the id of a patch and must not change.
 const SHOWS_WAITING = 'shows what it waits for';
 
-/** Shows why this workflow waits, in Temporal's web interface and in `temporal workflow describe`. */
-export function showWaiting(text: string | undefined): void {
-  setCurrentDetails(text ?? '');
+/** Shows why this workflow waits in its memo, which `temporal workflow describe` prints. */
+function showInMemo(text: string | undefined): void {
   if (text !== readShownText() && patched(SHOWS_WAITING)) upsertMemo({ waitsFor: text ?? null });
+}
+
+/** Returns the entry of the query `openRequests`, if the request waits for a decision. */
+export function listIfOpen({ requestId, text, open }: WaitingMessage): OpenRequest[] {
+  return text === undefined || open === null ? [] : [{ ...open, requestId, text }];
+}
+
+/** The current details in Temporal's web interface. They add nothing to the history, so a flood cannot fill it. */
+class CurrentDetails {
+  warning: string | undefined;
+  private waitsFor: string | undefined;
+  private refusals: readonly string[] = [];
+
+  show(waitsFor: string | undefined): void {
+    this.waitsFor = waitsFor;
+    const refused = this.refusals.map((line) => `- ${line}`).join('\n');
+    const parts = [this.warning, waitsFor, refused && `Refused:\n\n${refused}`];
+    setCurrentDetails(parts.filter(Boolean).join('\n\n'));
+  }
+
+  addRefusals(added: readonly string[] = []): void {
+    if (added.length === 0) return;
+    const earlier = this.refusals.filter((line) => !added.includes(line));
+    this.refusals = [...earlier, ...added].slice(-MAX_SHOWN_REFUSALS);
+    this.show(this.waitsFor);
+  }
 }
 
 function readShownText(): string | undefined {
@@ -28,7 +59,10 @@ function readShownText(): string | undefined {
 
 /** Shows the missing decisions of a request, on the workflows of the request and its run. */
 export class ShownRequest {
+  /** Histories of earlier versions lack it. Their runs have the usual id. */
+  runWorkflowId: string | undefined;
   private readonly requestId: string;
+  private readonly details = new CurrentDetails();
   /** An earlier execution of this workflow may have shown it already. */
   private text = readShownText();
   private run: string | undefined;
@@ -40,27 +74,35 @@ export class ShownRequest {
   }
 
   show(waiting: WaitingRequest | undefined): void {
-    setCurrentDetails(waiting?.text ?? '');
+    this.details.show(waiting?.text);
     this.run = waiting?.run ?? this.run;
     if (waiting?.text === this.text || !patched(SHOWS_WAITING)) return;
-    showWaiting(waiting?.text);
+    showInMemo(waiting?.text);
     if (waiting?.found !== undefined) addSearchAttributes({ ...waiting, ...waiting.found });
     this.text = waiting?.text;
-    if (this.run !== undefined) this.notifyRun(this.run);
+    if (this.run !== undefined) this.notifyRun(this.run, waiting);
+  }
+
+  addRefusals(refusals: readonly string[] | undefined): void {
+    this.details.addRefusals(refusals);
   }
 
   /** Removes the request from its run. A run that started the request notices its end. */
   async remove(): Promise<void> {
-    if (this.run === undefined || workflowInfo().parent?.workflowId === runWorkflowId(this.run)) return;
+    if (this.run === undefined || workflowInfo().parent?.workflowId === this.workflowIdOf(this.run)) return;
     this.show(undefined);
     await this.told;
   }
 
-  private notifyRun(run: string): void {
+  private workflowIdOf(run: string): string {
+    return this.runWorkflowId ?? runWorkflowId(run);
+  }
+
+  private notifyRun(run: string, waiting: WaitingRequest | undefined): void {
     const { requestId, text } = this;
-    const handle = getExternalWorkflowHandle(runWorkflowId(run));
+    const handle = getExternalWorkflowHandle(this.workflowIdOf(run));
     // Fails when the run has ended, or belongs to another program.
-    const telling = handle.signal(waitingSignal, { requestId, text }).catch(() => undefined);
+    const telling = handle.signal(waitingSignal, { requestId, text, open: waiting?.open }).catch(() => undefined);
     this.told = Promise.all([this.told, telling]);
   }
 }
@@ -74,26 +116,64 @@ function addSearchAttributes(request: Parameters<typeof createSearchAttributes>[
   if (missing.length > 0) upsertSearchAttributes(missing);
 }
 
-/** Shows the open requests of a run. */
+/** Shows the open requests of a run, and the decisions that did not count. */
 export class ShownRun {
-  private readonly texts = new Map<string, string>();
+  private readonly waiting = new Map<string, WaitingMessage>();
+  private readonly details = new CurrentDetails();
+
+  warn(warning: string): void {
+    this.details.warning = warning;
+    upsertMemo({ warning });
+    this.details.show(undefined);
+  }
 
   /** Restores the requests that an earlier execution of this workflow knew. */
   showAll(waiting: readonly WaitingMessage[]): void {
     for (const each of waiting) this.update(each);
-    if (waiting.length === 0) showWaiting(undefined);
+    if (waiting.length === 0) this.show();
   }
 
   /** Shows or removes a request. Ignores invalid payloads, because any client can send them. */
   update(payload: unknown): void {
-    const { requestId, text } = (payload ?? {}) as Partial<Record<keyof WaitingMessage, unknown>>;
+    const { requestId, text, open, refusals } = (payload ?? {}) as Partial<Record<keyof WaitingMessage, unknown>>;
     if (typeof requestId !== 'string') return;
-    if (typeof text === 'string') this.texts.set(requestId, text.slice(0, MAX_TEXT));
-    else if (!this.texts.delete(requestId)) return;
-    const lines = [...this.texts.values()];
-    const more = lines.length > MOST_LINES ? [`and ${lines.length - MOST_LINES} more`] : [];
-    showWaiting(lines.length === 0 ? undefined : [...lines.slice(0, MOST_LINES), ...more].join('\n\n'));
+    if (Array.isArray(refusals)) this.addRefusals(refusals.flatMap((line) => readText(line) ?? []));
+    if (typeof text === 'string')
+      this.waiting.set(requestId, { requestId, text: text.slice(0, MAX_TEXT), open: readOpenDetails(open) });
+    else if (!this.waiting.delete(requestId)) return;
+    this.show();
   }
+
+  addRefusals(refusals: readonly string[] | undefined): void {
+    this.details.addRefusals(refusals);
+  }
+
+  listOpen(): OpenRequest[] {
+    return [...this.waiting.values()].flatMap(listIfOpen);
+  }
+
+  private show(): void {
+    const lines = [...this.waiting.values()].map(({ text }) => text);
+    const more = lines.length > MOST_LINES ? [`and ${lines.length - MOST_LINES} more`] : [];
+    const text = lines.length === 0 ? undefined : [...lines.slice(0, MOST_LINES), ...more].join('\n\n');
+    this.details.show(text);
+    showInMemo(text);
+  }
+}
+
+function readOpenDetails(given: unknown): OpenDetails {
+  if (given === null) return null;
+  const { workflowId, digest, title, stage } = (given ?? {}) as Record<string, unknown>;
+  return omitUndefined({
+    workflowId: readText(workflowId),
+    digest: readText(digest),
+    title: readText(title),
+    stage: readText(stage),
+  });
+}
+
+function readText(value: unknown): string | undefined {
+  return typeof value === 'string' ? value.slice(0, MAX_TEXT) : undefined;
 }
 
 // The server limits the size of a memo.

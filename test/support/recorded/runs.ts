@@ -6,6 +6,7 @@ import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { castVote } from '../cast-vote.ts';
 import { aDispatch, approve, startDispatch } from '../dispatches.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest } from '../pipelines.ts';
+import { PlainRun } from '../plain-run.ts';
 import { createShop } from '../shop.ts';
 import { until } from '../until.ts';
 import type { Path, Recorded, Surroundings } from './path.ts';
@@ -65,7 +66,22 @@ async function showAction({ mandate, receiver }: Surroundings): Promise<Recorded
   return [{ workflowId: runWorkflowId(runId) }, action];
 }
 
+/** A run that refuses an early approval and an unknown signal, and passes on the next approval. */
+async function signalRun({ mandate }: Surroundings): Promise<Recorded[]> {
+  const run = await PlainRun.start(mandate.client, aRunRequest([aGate()]), ['approve', 'ana']);
+  const { workflowId } = await run.waitForRequest();
+  await mandate.client.workflow.getHandle(workflowId).signal('APPROVE', 'ben');
+  await mandate.client.workflow.getHandle(workflowId).signal('approved', 'ana');
+  await run.waitForDetails('"approved" is unknown');
+  await run.signal('Approve', 'ana');
+  await run.waitForDetails('"Approve" is unknown');
+  await run.signal('APPROVE', 'ana');
+  await run.result();
+  return [{ workflowId: run.id }, { workflowId }];
+}
+
 export const RUNS: Record<string, Path> = {
+  'run-signalled': signalRun,
   'run-completed': path([agent(PROPOSES, RULE), aGate()], (client, runId) => decide(client, runId, 'approve')),
   'run-with-plan': path([agent(PLANS, PLAN)], (client, runId) => decide(client, runId, 'approve')),
   'run-with-refused-plan': path([agent(PLANS, PLAN)], (client, runId) => decide(client, runId, 'reject')),

@@ -123,7 +123,8 @@ describe('an unreadable message', () => {
 
     for (const each of payloads) await signalRaw(mandate.client, handle.workflowId, 'approve', each);
     for (const name of ['__temporal_x', 'toString', '__proto__', 'aprove']) await handle.signal(name, 'ana');
-    await until('their refusals', async () => (await mandate.recorded(handle.workflowId)).length === 7);
+    // The request itself, and each signal but the one whose name Temporal reserves.
+    await until('their refusals', async () => (await mandate.recorded(handle.workflowId)).length === 10);
     await handle.signal('approve', { by: 'ana', reason: 'x'.repeat(1_000_000) });
     await handle.signal('approve', 'ana');
 

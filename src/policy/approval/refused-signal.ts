@@ -1,0 +1,32 @@
+import { MAX_SHOWN_REFUSALS } from '../../contract/approval/request-progress.ts';
+import { truncate } from '../../contract/text.ts';
+import { escapeControls } from '../plain-text.ts';
+
+/** A decision or an order that did not count, as far as it could be read. */
+export interface RefusedMessage {
+  /** The verdict or the order. Undefined if the message could not be read. */
+  readonly name?: string | undefined;
+  /** The person whom the message names. */
+  readonly by?: string | undefined;
+  readonly requestId?: string | undefined;
+  readonly outcome: string;
+  readonly message?: string | undefined;
+}
+
+const MAX_LINE = 700;
+
+/** Returns the latest refusals as lines for Temporal's web interface, whose senders get no other answer. */
+export function describeRefusals(refusals: readonly RefusedMessage[]): string[] {
+  const lines = refusals.map(({ name = 'a message', by, requestId, outcome, message = '' }) => {
+    const from = by === undefined ? '' : ` from ${by}`;
+    const about = requestId === undefined ? '' : ` for request ${requestId}`;
+    const line = escapeControls(truncate(`${name}${from}${about} (${outcome}): ${message}`, MAX_LINE));
+    // The interface renders Markdown, and senders choose parts of the line.
+    return line.replaceAll(/[\\[<]/g, '\\$&');
+  });
+  return [...new Set(lines)].slice(-MAX_SHOWN_REFUSALS);
+}
+
+export function explainUnknownSignal(name: string, known: readonly string[]): string {
+  return `The signal ${JSON.stringify(name)} is unknown; allowed: ${known.join(', ')}.`;
+}

@@ -1,0 +1,48 @@
+import type { Verdict } from '../../contract/approval/terms.ts';
+
+/** A request of a run in which people were asked. */
+export interface OpenedRequest {
+  readonly requestId: string;
+  readonly askedAtMs: number;
+  /** Undefined while people can decide. */
+  readonly endedAtMs?: number;
+}
+
+export interface SentDecision {
+  readonly verdict: Verdict;
+  readonly requestId: string | undefined;
+  /** When the decision reached the server. Undefined if a reset of the run has repeated it. */
+  readonly arrivedAtMs: number | undefined;
+}
+
+/** The request that a decision is for, or why it has none. */
+export type Placement = { readonly requestId: string } | { readonly refusal: string };
+
+const NAME_IT = 'Send it again with the "requestId" from the query openRequests.';
+
+/**
+ * Chooses the request of a decision that was sent to a run. The choice depends on the moment of arrival, so a delayed
+ * worker or a repeated activity never gives the decision to a request that its sender could not have seen.
+ */
+export function placeDecision(decision: SentDecision, requests: readonly OpenedRequest[]): Placement {
+  const { verdict, requestId, arrivedAtMs } = decision;
+  if (requestId !== undefined) {
+    if (requests.some((each) => each.requestId === requestId)) return { requestId };
+    return { refusal: `This run has no request ${JSON.stringify(requestId)}. List them with the query openRequests.` };
+  }
+  if (arrivedAtMs === undefined)
+    return { refusal: `The signal names no request, and a reset of the run has repeated it. ${NAME_IT}` };
+  const opened = requests.filter(({ askedAtMs }) => askedAtMs <= arrivedAtMs);
+  const [first] = opened;
+  if (first === undefined)
+    return { refusal: 'The signal came before the run had opened a request. Send it again when the run waits.' };
+  // The request itself explains a late decision, and recognizes a repeated one.
+  if (opened.length === 1) return { requestId: first.requestId };
+  // A repeated approval of the first gate must not open the second.
+  if (verdict === 'approve')
+    return { refusal: `The approval names no request, but the run has opened ${opened.length} so far. ${NAME_IT}` };
+  const open = opened.filter(({ endedAtMs = Infinity }) => arrivedAtMs <= endedAtMs);
+  const [only] = open;
+  if (only !== undefined && open.length === 1) return { requestId: only.requestId };
+  return { refusal: `The rejection names no request, and ${open.length} were open. ${NAME_IT}` };
+}

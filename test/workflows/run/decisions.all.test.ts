@@ -1,0 +1,341 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createMandate, proveDecision, type RunRequest } from '../../../src/client.ts';
+import { signRequest } from '../../../src/client/sign-request.ts';
+import type { OpenRequest } from '../../../src/workflows/messages.ts';
+import { withEnoughTime } from '../../support/enough-time.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
+import { PlainRun } from '../../support/plain-run.ts';
+import { reset, resetPoints } from '../../support/resets.ts';
+import { tokenFor } from '../../support/tokens.ts';
+import { until } from '../../support/until.ts';
+
+type Stage = RunRequest['pipeline']['stages'][number];
+type Approval = Parameters<typeof aGate>[0];
+
+const ANA = { by: 'ana' };
+const BOTH = { approvers: [{ id: 'ana' }, { id: 'ben' }] };
+const SOON_APPROVED = { timeoutSeconds: 1, onTimeout: 'approve' } as const;
+
+let mandate: Mandate;
+
+const gate = (name: string, approval: Approval = {}): Stage => ({ ...aGate(approval), name });
+const together = (...stages: Stage[]): Stage => ({
+  kind: 'parallel',
+  name: 'all',
+  branches: stages.map((each) => [each]),
+});
+const start = (stages: Stage[], early?: [string, unknown]) =>
+  PlainRun.start(mandate.client, aRunRequest(stages, { items: ['one'] }), early);
+const ownWorkflow = ({ workflowId = '' }: OpenRequest) => new PlainRun(mandate.client.workflow.getHandle(workflowId));
+
+async function listRefused({ id }: PlainRun): Promise<unknown[]> {
+  const entries = await mandate.store.ledger.listEntries({ run: id });
+  return entries.filter(({ type }) => type === 'approval.refused').map(({ body }) => body);
+}
+
+describe('in a trusted namespace', () => {
+  beforeAll(async () => {
+    mandate = await startMandate();
+  });
+  afterAll(() => mandate.stop());
+
+  describe.concurrent('a decision', () => {
+    it.each([
+      ['approve', 'run', ANA, 'completed'],
+      ['APPROVE', 'run', 'ana', 'completed'],
+      ['APPROVE', 'request', ANA, 'completed'],
+      ['reject', 'run', ANA, 'rejected'],
+      ['REJECT', 'run', { ...ANA, reason: ' ' }, 'rejected'],
+      ['reject', 'request', 'ana', 'rejected'],
+      ['REJECT', 'request', ANA, 'rejected'],
+    ])('counts as the signal %s to the %s, with %j', async (name, receiver, payload, status) => {
+      const run = await start([gate('ask', { onTimeout: 'approve' })]);
+      const request = await run.waitForRequest();
+
+      await (receiver === 'run' ? run : ownWorkflow(request)).signal(name, payload);
+
+      const decisions = [{ by: 'ana', verdict: name.toLowerCase() }];
+      expect(await run.result()).toMatchObject({ status, approvals: [{ decisions }] });
+      expect(await run.listOpen()).toEqual([]);
+    });
+
+    it("releases an agent's action, whose digest the query and the memo show after an edit too", async () => {
+      const approval = { ...BOTH, rule: { quorum: 2 }, editable: ['note'] };
+      const run = await start([anAgentStage([aProposal(), DONE], { actions: [{ kind: 'ledger_done', approval }] })]);
+      const request = await run.waitForRequest('work');
+      const { requestId, digest } = request;
+      expect(await ownWorkflow(request).listOpen()).toEqual([request]);
+      expect((await run.handle.describe()).memo?.['waitsFor']).toContain(`request ${requestId}, digest ${digest}`);
+
+      await run.signal('approve', { ...ANA, edits: { note: 'checked' } });
+      const edited = await until('the edit', async () => (await run.listOpen()).find((each) => each.digest !== digest));
+      await run.signal('approve', { by: 'ben', digest });
+      await run.waitForDetails(`approve from ben for request ${requestId} (DigestMismatch)`);
+      await run.signal('approve', { by: 'ben', digest: edited.digest });
+
+      expect(await run.result()).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
+    });
+
+    it('that comes early, twice or late releases no other gate', async () => {
+      const run = await start([gate('ask'), gate('next')], ['approve', ANA]);
+      const first = await run.waitForRequest();
+      await run.waitForDetails('before the run had opened a request');
+      expect(await run.listOpen()).toEqual([first]);
+
+      await Promise.all([run.signal('approve', ANA), run.signal('approve', ANA)]);
+      const next = await run.waitForRequest('next');
+      await run.signal('approve', { ...ANA, requestId: first.requestId });
+      await run.signal('approve', { by: 'ben', requestId: first.requestId });
+      await run.waitForDetails('(AlreadyDecided)');
+      await run.signal('approve', ANA);
+      await run.waitForDetails('the run has opened 2 so far');
+      expect(await run.listOpen()).toEqual([next]);
+      await run.signal('reject', ANA);
+
+      const approvals = [{ status: 'approved', decisions: [ANA] }, { status: 'rejected' }];
+      expect(await run.result()).toMatchObject({ status: 'rejected', approvals });
+      const late = { by: 'ben', verdict: 'approve', outcome: 'AlreadyDecided', requestId: first.requestId };
+      expect(await listRefused(run)).toContainEqual(expect.objectContaining(late));
+    });
+
+    it('must name one of two open gates, and only one of its own run', async () => {
+      const [run, other] = await Promise.all([start([together(gate('left'), gate('right'))]), start([gate('ask')])]);
+      const [left, right] = await Promise.all([run.waitForRequest('left'), run.waitForRequest('right')]);
+      const foreign = await other.waitForRequest();
+
+      await run.signal('approve', ANA);
+      await run.signal('reject', ANA);
+      await run.signal('approve', { ...ANA, requestId: foreign.requestId });
+      await ownWorkflow(left).signal('approve', { ...ANA, requestId: right.requestId });
+      await run.signal('approve', { ...ANA, requestId: right.requestId });
+      await until('four refusals', async () => (await listRefused(run)).length === 4);
+      await until('the right gate to close', async () => (await run.listOpen()).length === 1);
+
+      expect([await run.listOpen(), await other.listOpen()]).toEqual([[left], [foreign]]);
+      await Promise.all([run, other].map((each) => each.signal('cancel', ANA)));
+    });
+
+    it('without a request id is refused if a reset repeats it', async () => {
+      const run = await start([gate('ask', { rule: { quorum: 2 }, ...BOTH })]);
+      const request = await run.waitForRequest();
+      await run.signal('approve', { by: 'mal' });
+      await run.waitForDetails('(NotAnApprover)');
+      const [point = 0] = await resetPoints(run.handle);
+
+      const again = await reset(mandate, run.handle, (await run.handle.describe()).runId, point);
+
+      await run.waitForDetails('a reset of the run has repeated it');
+      await run.signal('approve', ANA);
+      await run.signal('approve', { by: 'ben' });
+      expect(await again.result()).toMatchObject({
+        status: 'completed',
+        approvals: [{ requestId: request.requestId }],
+      });
+    });
+  });
+
+  describe.concurrent('a refused signal', () => {
+    it('is in the ledger and in the details with its cause, as text', async () => {
+      const run = await start([gate('ask')]);
+      const request = await run.waitForRequest();
+
+      await run.signal('approve', { by: '[mal](https://example.org)' });
+      await run.signal('approved', ANA);
+      await run.signal('approve');
+      await run.signal('pause', { who: 'ana' });
+      await ownWorkflow(request).signal('Approve', ANA);
+      await run.signal('__temporal_reserved');
+
+      for (const cause of ['"approved" is unknown', 'no input', 'pause (Invalid)', '"Approve" is unknown'])
+        await run.waitForDetails(cause);
+      expect(await run.waitForDetails('(NotAnApprover)')).toContain('from \\[mal](https');
+      expect(await ownWorkflow(request).waitForDetails('(NotAnApprover)')).toContain(request.text);
+      expect(await listRefused(run)).toHaveLength(4);
+      await run.signal('approve', ANA);
+      expect((await run.result()).status).toBe('completed');
+    });
+
+    it('is shown only among the latest ten, and recorded up to 200', async () => {
+      const run = await start([gate('ask')]);
+      await run.waitForRequest();
+
+      await Promise.all(
+        Array.from({ length: 210 }, (_, index) => run.signal('approve', { ...ANA, requestId: `${index}` })),
+      );
+      await run.signal('approve', { ...ANA, requestId: 'last' });
+
+      expect((await run.waitForDetails('"last"')).match(/^- /gm)).toHaveLength(10);
+      expect(await listRefused(run)).toHaveLength(200);
+      await run.signal('cancel', ANA);
+    });
+  });
+
+  describe.concurrent('a rejection that does not count', () => {
+    it.each([
+      ['comes early', 'reject', ANA, 'from ana'],
+      ['names an unknown request', 'reject', { ...ANA, requestId: 'typo' }, 'from ana'],
+      ['has an unknown field', 'REJECT', { ...ANA, comment: 'no' }, 'from ana'],
+      ['has a misspelt name', 'Rejected', 'ana', 'from ana'],
+      ['names no approver', 'reject', {}, 'without an author'],
+    ])('keeps a later timeout from approving, if it %s', async (_title, name, payload, author) => {
+      const run = await start([gate('ask', SOON_APPROVED)], [name, payload]);
+
+      const error = expect.stringContaining(`a rejection ${author} did not count`);
+      expect(await run.result()).toMatchObject({ status: 'rejected', stages: [{ error }] });
+    });
+
+    it("leaves the timeouts of other approvers' requests alone", async () => {
+      const run = await start([gate('ask', SOON_APPROVED)], ['reject', { by: 'ben' }]);
+
+      expect(await run.result()).toMatchObject({ status: 'completed', approvals: [{ default: 'approve' }] });
+    });
+
+    it.each([
+      ['the run', () => ANA],
+      ['one of them', () => ({ ...ANA, digest: `sha256:${'0'.repeat(64)}` })],
+    ])('changes the timeouts of her open requests at once, if she sent it to %s', async (receiver, payload) => {
+      const hers = { onTimeout: 'approve' } as const;
+      const his = { ...hers, approvers: [{ id: 'ben' }] };
+      const run = await start([together(gate('left', hers), gate('right', hers), gate('his', his))]);
+      const [left] = await Promise.all([
+        run.waitForRequest('left'),
+        run.waitForRequest('right'),
+        run.waitForRequest('his'),
+      ]);
+
+      await (receiver === 'the run' ? run : ownWorkflow(left)).signal('reject', payload());
+
+      const listRejecting = async () => (await run.listOpen()).filter(({ text }) => text.includes('is rejected'));
+      await until('two changes', async () => (await listRejecting()).length >= 2);
+      const inbox = await createMandate(mandate.client).inbox({ run: run.id });
+      const outcomes = Object.fromEntries(inbox.map(({ stage, onTimeout }) => [stage, onTimeout]));
+      expect(outcomes).toEqual({ left: 'reject', right: 'reject', his: 'approve' });
+      await run.signal('cancel', ANA);
+    });
+  });
+
+  it('counts decisions by their arrival, although no worker ran until after the deadline', async () => {
+    await withEnoughTime(async (seconds) => {
+      const timeoutSeconds = 2 * seconds;
+      const deadlineMs = Date.now() + timeoutSeconds * 1_000;
+      const approvals = (['approve', 'reject', 'reject', 'reject', 'reject'] as const).map((onTimeout) => ({
+        ...BOTH,
+        timeoutSeconds,
+        onTimeout,
+      }));
+      const runs = await Promise.all(approvals.map((approval) => start([gate('ask', approval)])));
+      const requests = await Promise.all(
+        runs.map(({ id }) =>
+          until('a request', async () => (await mandate.store.requests.listStates({ run: id, limit: 1 }))[0]),
+        ),
+      );
+      const openedAtMs = Date.now();
+      const [rejected, approved, toRunFirst, toRequestFirst, late] = runs;
+      const direct = (index: number) => mandate.client.workflow.getHandle(requests[index]?.workflowId ?? '');
+      await mandate.rest();
+      const isInTime = await (async () => {
+        await rejected?.signal('reject', ANA);
+        await approved?.signal('approve', ANA);
+        await toRunFirst?.signal('reject', ANA);
+        await direct(3).signal('reject', ANA);
+        // Times of arrival are compared in milliseconds.
+        await sleep(5);
+        await direct(2).signal('approve', { by: 'ben' });
+        await toRequestFirst?.signal('approve', { by: 'ben' });
+        return Date.now() < deadlineMs;
+      })().catch(() => false);
+      await sleep(openedAtMs + timeoutSeconds * 1_000 + 100 - Date.now());
+      await late?.signal('approve', ANA).catch(() => undefined);
+      await mandate.work();
+      const reports = await Promise.all(runs.map((run) => run.result()));
+      if (!isInTime) return false;
+
+      const statuses = reports.map(({ approvals: [request] }) => request?.status);
+      expect(statuses).toEqual(['rejected', 'approved', 'rejected', 'rejected', 'expired']);
+      return true;
+    });
+  });
+});
+
+describe('where decisions need a proof', () => {
+  let token: string;
+  beforeAll(async () => {
+    mandate = await startMandate({ env: { MANDATE_TRUST_NAMESPACE: 'no' } });
+    token = await tokenFor(mandate.store, 'ana');
+  });
+  afterAll(() => mandate.stop());
+
+  function sign(
+    { requestId, digest }: Required<OpenRequest>,
+    decision: { verdict: 'approve' | 'reject'; reason?: string },
+  ) {
+    const { verdict: _verdict, ...payload } = proveDecision(token, requestId, { ...decision, digest });
+    return payload;
+  }
+
+  it.concurrent('a name decides nothing, and a proof finds its request among two', async () => {
+    const run = await start([together(gate('left'), gate('right'))]);
+    const [left, right] = await Promise.all([run.waitForRequest('left'), run.waitForRequest('right')]);
+    const signed = sign(right, { verdict: 'approve' });
+
+    await run.signal('approve', { ...ANA, requestId: left.requestId });
+    await run.waitForDetails('has no proof that it is from ana');
+    await run.signal('approve', { ...signed, requestId: left.requestId });
+    await run.waitForDetails('The proof does not match');
+    await run.signal('approve', signed);
+    await until('the right gate to close', async () => (await run.listOpen()).length === 1);
+    await run.signal('approve', signed);
+    await run.signal('reject', sign(left, { verdict: 'reject', reason: 'no' }));
+
+    const { approvals } = await run.result();
+    const statuses = Object.fromEntries(approvals.map(({ requestId, status }) => [requestId, status]));
+    expect(statuses).toEqual({ [left.requestId]: 'rejected', [right.requestId]: 'approved' });
+  });
+
+  it.concurrent.each([ANA, {}])(
+    'the rejection %j has no proof, and keeps no timeout from approving',
+    async (payload) => {
+      const run = await start([gate('ask', SOON_APPROVED)], ['reject', payload]);
+
+      expect((await run.result()).status).toBe('completed');
+      expect(await listRefused(run)).toHaveLength(1);
+    },
+  );
+
+  it.concurrent('a signed rejection with an unknown field keeps a later timeout from approving', async () => {
+    const run = await start([gate('ask'), gate('next', SOON_APPROVED)]);
+    const request = await run.waitForRequest();
+
+    await run.signal('reject', { ...sign(request, { verdict: 'reject', reason: 'no' }), verdict: 'reject' });
+    await run.signal('approve', sign(request, { verdict: 'approve' }));
+
+    expect(await run.result()).toMatchObject({ status: 'rejected', approvals: [{}, { default: 'reject' }] });
+  });
+
+  it.concurrent('an unsigned run says at once that its irreversible actions will be refused, and goes on', async () => {
+    const actions = [{ kind: 'webhook' as const, approval: BOTH }];
+    const input = aRunRequest([aGate(), anAgentStage([DONE], { actions })]);
+    const unsigned = await PlainRun.start(mandate.client, input);
+    const args = [signRequest(await tokenFor(mandate.store, 'gus'), 'signed', input)];
+    const signed = new PlainRun(
+      await mandate.client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: 'signed', args }),
+    );
+    const readWarnings = async (run: PlainRun) => {
+      const request = await run.waitForRequest();
+      const item = await mandate.store.requests.get(request.requestId);
+      const details = await run.waitForDetails(request.text);
+      const { memo } = await run.handle.describe();
+      await run.signal('approve', sign(request, { verdict: 'approve' }));
+      const texts = [memo?.['warning'], details, item?.state.question?.subject.context['found']];
+      return [
+        ...texts.map((text) => /\(webhook\).*mandate prove start/.test(String(text))),
+        (await run.result()).status,
+      ];
+    };
+
+    expect(await readWarnings(unsigned)).toEqual([true, true, true, 'completed']);
+    expect(await readWarnings(signed)).toEqual([false, false, false, 'completed']);
+  });
+});
