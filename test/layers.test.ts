@@ -49,6 +49,7 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   server: [/^@temporalio\/(worker|workflow)$/],
   worker: [],
   dev: [],
+  testing: [],
   cli: [],
   // Loaded by every agent, and copied into projects without Mandate.
   agent: [/^(?!node:)/],

@@ -100,9 +100,9 @@ const KNOWN = new Set([...Object.keys(Variables.shape), 'MANDATE_CACHE', 'MANDAT
 
 /**
  * Reads the environment and the configuration file. `NAME_FILE` names a file that contains the secret `NAME`, as
- * containers provide secrets. Throws {@link BadConfiguration}.
+ * containers provide secrets. `file` replaces the configuration file. Throws {@link BadConfiguration}.
  */
-export function readConfig(env: Environment): Config {
+export function readConfig(env: Environment, file?: ConfigFile): Config {
   const given = addSecretsFromFiles(env);
   const unknown = Object.keys(given).filter(
     (name) => name.startsWith('MANDATE_') && !KNOWN.has(name) && !isServiceVariable(name, given[name]),
@@ -121,7 +121,7 @@ export function readConfig(env: Environment): Config {
     if (variables.MANDATE_DRAFT_KEYS !== undefined) parseDraftKeys(variables.MANDATE_DRAFT_KEYS);
     if (variables.MANDATE_FOUNDER_KEYS !== undefined) parseFounderKeys(variables.MANDATE_FOUNDER_KEYS);
     if (variables.MANDATE_PAYLOAD_KEYS !== undefined) parsePayloadKeys(variables.MANDATE_PAYLOAD_KEYS);
-    return createConfig(variables, loadConfigFile(variables.MANDATE_CONFIG), env);
+    return createConfig(variables, file ?? loadConfigFile(variables.MANDATE_CONFIG), env);
   });
 }
 

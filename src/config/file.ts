@@ -6,7 +6,7 @@ import { Kind } from '../contract/dispatch/kinds.ts';
 import { AlertChannels, Hardening } from '../contract/dispatch/limits.ts';
 import { StandingApprovalApprovers } from '../contract/standing-approval.ts';
 import { createSecondsSchema } from '../contract/duration.ts';
-import { listFaults } from '../contract/issues.ts';
+import { listFaults, summarizeIssues } from '../contract/issues.ts';
 import { ChannelName, Priority, RouteName } from '../contract/notification.ts';
 import { Operators } from '../contract/run/order.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -95,7 +95,7 @@ export function readConfigFile(file: string): ConfigFile {
   // A file with only comments is valid.
   const parsed = ConfigFile.safeParse(read.value ?? {});
   if (parsed.success) {
-    const settings = resolvePathsInConfigFile(file, parsed.data);
+    const settings = resolvePaths(path.dirname(file), parsed.data);
     return OnlyAlertsInHardening.safeParse(read.value).success ? { ...settings, hasImplicitLimits: true } : settings;
   }
   const lines = listFaults(parsed.error, read.value).map(
@@ -104,18 +104,28 @@ export function readConfigFile(file: string): ConfigFile {
   throw new Error(lines.join('\n'));
 }
 
+/** The content of a configuration file, as a program writes it. */
+export type WrittenConfig = z.input<typeof Sections>;
+
+/** Parses the content of a configuration file whose paths are relative to `folder`. Throws an Error with the mistakes. */
+export function parseWrittenConfig(written: WrittenConfig, folder: string): ConfigFile {
+  const parsed = ConfigFile.safeParse(written);
+  if (!parsed.success) throw new Error(summarizeIssues(parsed.error, written));
+  return resolvePaths(folder, parsed.data);
+}
+
 /** Resolves paths against the folder of the configuration file. Modules that are no files are names of packages. */
-function resolvePathsInConfigFile(file: string, { enforcement, kinds, events, ...others }: ConfigFile): ConfigFile {
+function resolvePaths(folder: string, { enforcement, kinds, events, ...others }: ConfigFile): ConfigFile {
   const resolveModule = <Each extends PlugIn>(plugIn: Each): Each => {
     const module = expandHome(plugIn.module);
-    const location = path.resolve(path.dirname(file), module);
+    const location = path.resolve(folder, module);
     const isFile = /^[./]/.test(module) || existsSync(location);
     return isFile ? { ...plugIn, module: pathToFileURL(location).href } : plugIn;
   };
   const handlers = enforcement.handlers.map(resolveModule);
   const github = events.github.map((each) => ({
     ...each,
-    run: path.resolve(path.dirname(file), expandHome(each.run)),
+    run: path.resolve(folder, expandHome(each.run)),
   }));
   return {
     ...others,

@@ -20,13 +20,15 @@ export async function loadConfiguredKinds({ kinds }: Pick<Config, 'kinds'>): Pro
 }
 
 // Roles in one process start in sequence, and the first one empties the environment.
-const taken = new Map<string, string>();
+const takenByEnv = new WeakMap<NodeJS.ProcessEnv, Map<string, string>>();
 
 /**
  * Removes credentials from the environment and returns them, so that programs started later do not inherit them.
  * `NAME_FILE` names a file that contains `NAME`.
  */
 export function takeCredentials(env: NodeJS.ProcessEnv, names: readonly string[]): Readonly<Record<string, string>> {
+  const taken = takenByEnv.get(env) ?? new Map<string, string>();
+  takenByEnv.set(env, taken);
   for (const name of names) {
     const { [name]: value, [`${name}_FILE`]: file } = env;
     delete env[name];

@@ -8,13 +8,15 @@ import { registerDirectReads } from '../client/read-from-worker.ts';
 import { getStoreLocation, type Config } from '../config/config.ts';
 import { createLog, type LogSettings } from '../config/log.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
-import { openStore } from '../store/open.ts';
+import type { ReadActivities } from '../contract/read-activities.ts';
+import { openStore, type Store } from '../store/open.ts';
 import { registerSearchAttributes } from '../temporal/registration.ts';
 import { ROLES } from '../worker/required-settings.ts';
 import { createWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
-import { describeHost } from '../worker/host.ts';
+import { describeHost, type Host } from '../worker/host.ts';
 import { getMetricsOptions, startMonitoring } from '../worker/monitoring.ts';
 import type { BackgroundTask } from '../worker/role-worker.ts';
+import type { WorkflowBundle } from '../worker/workflow-bundle.ts';
 import type { TemporalConnection } from './connect.ts';
 import type { TemporalServer } from './temporal-server.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
@@ -29,6 +31,22 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
     // The command line decides when to stop, so that running work can finish.
     shutdownSignals: [],
   });
+  return startLocalWorkers(server, config, describeHost(process.env, process.cwd()));
+}
+
+export interface LocalWorkers extends TemporalConnection {
+  readonly store: Store;
+  /** Answers the reads of a client from the store, without a worker. */
+  readonly reads: ReadActivities;
+}
+
+/** Does the same in the runtime of Temporal that the caller has installed. */
+export async function startLocalWorkers(
+  server: TemporalServer,
+  config: Config,
+  host: Host,
+  bundle?: WorkflowBundle,
+): Promise<LocalWorkers> {
   const { address } = server;
   const connection = await server.connectWhenReady(() => NativeConnection.connect({ address }));
   const store = await openStore(
@@ -46,13 +64,15 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
       connection,
       namespace: NAMESPACE,
       config,
-      host: describeHost(process.env, process.cwd()),
+      host,
       store,
       roles: ROLES,
       makeDraftKey: true,
+      ...(bundle && { bundle }),
     });
     // Starting the workflow thread takes as long as everything else, so both run in parallel.
-    await Promise.race([once(process, 'worker'), making]);
+    const threadWait = new AbortController();
+    await Promise.race([once(process, 'worker', threadWait), making]).finally(() => threadWait.abort());
     const preparing = Promise.all([
       registerSearchAttributes(connection, NAMESPACE, SEARCH_ATTRIBUTES),
       import('../client.ts'),
@@ -86,6 +106,8 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
       client,
       connection,
       namespace: NAMESPACE,
+      store,
+      reads,
       async close() {
         isEnding = true;
         for (const worker of workers) worker.shutdown();

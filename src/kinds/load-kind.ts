@@ -11,19 +11,20 @@ export interface LoadedKind {
   readonly definition: AnyDefinition;
 }
 
-/** Loads the module of a kind. Throws an Error that names the kind, the module and the problem. */
-export async function loadKind({
-  name,
-  module,
-}: {
+export interface KindSource {
   readonly name: Kind;
   readonly module: string;
-}): Promise<LoadedKind> {
+  /** Replaces the export of the module, for a test that has imported it. */
+  readonly definition?: unknown;
+}
+
+/** Loads the module of a kind. Throws an Error that names the kind, the module and the problem. */
+export async function loadKind({ name, module, definition: given }: KindSource): Promise<LoadedKind> {
   const createLoadError = (why: string, cause?: unknown): Error =>
     new Error(`The kind ${name} cannot be loaded from ${module} (see docs/reference/kinds.md): ${why}`, { cause });
   let exported: unknown;
   try {
-    exported = (await importUserModule(module))['kind'];
+    exported = given ?? (await importUserModule(module))['kind'];
   } catch (error) {
     throw createLoadError(errorMessage(error), error);
   }

@@ -1,5 +1,12 @@
 import type { Action } from '../contract/action.ts';
-import { findBuiltIn, listKindNames, setConfiguredKinds, type BuiltInKind } from '../contract/dispatch/kinds.ts';
+import {
+  findBuiltIn,
+  getKindScope,
+  listKindNames,
+  setConfiguredKinds,
+  type BuiltInKind,
+  type KindScope,
+} from '../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
 import { errorMessage } from '../contract/text.ts';
 import { listRestrictedClasses, type Restriction } from '../policy/classify/restriction.ts';
@@ -52,18 +59,19 @@ const BUILT_IN: Record<BuiltInKind, ActionParser> = {
   webhook: createBuiltInActionParser(webhook),
 };
 
-let configured: ReadonlyMap<string, ActionParser> = new Map();
+const configured = new WeakMap<KindScope, ReadonlyMap<string, ActionParser>>();
 
 /** Replaces the configured kinds of this process. Only built-in and configured kinds can be executed. */
 export function replaceConfiguredKinds(kinds: readonly LoadedKind[]): void {
-  configured = new Map(kinds.map(({ name, definition }) => [name, createConfiguredActionParser(definition)]));
+  const parsers = new Map(kinds.map(({ name, definition }) => [name, createConfiguredActionParser(definition)]));
+  configured.set(getKindScope(), parsers);
   setConfiguredKinds(new Map(kinds.map(({ name, undo }) => [name, undo])));
 }
 
 /** Finds the kind of an action and parses its target and payload. Returns the reason if one of them is invalid. */
 export function parseActionWithItsKind(action: Action): ReturnType<ActionParser> {
   const builtIn = findBuiltIn(action.kind);
-  const read = builtIn === undefined ? configured.get(action.kind) : BUILT_IN[builtIn];
+  const read = builtIn === undefined ? configured.get(getKindScope())?.get(action.kind) : BUILT_IN[builtIn];
   if (read !== undefined) return read(action);
   const reason = `Unknown kind "${action.kind}"; known: ${listKindNames().join(', ')}. Add its module to "kinds" in the configuration file.`;
   return { ok: false, reason };

@@ -28,6 +28,8 @@ export interface ChannelSettings {
   /** The ntfy server of this deployment. Phones can be linked without one, over the public server. */
   readonly ntfy?: NtfySetting | undefined;
   readonly slack?: SlackSetting | undefined;
+  /** Channels that replace those of the same name, so that a test notifies no real person. */
+  readonly standIns?: readonly Channel[];
   /** Default channels for notifications to operators. */
   readonly defaults: readonly string[];
   /** Routes of the configuration file, which override the defaults. */
@@ -87,6 +89,10 @@ const CHANNEL_TYPES: readonly ChannelType[] = [
   {
     mapToHosts: ({ mail }) => (mail === undefined ? {} : { [MAIL_CHANNEL]: mail }),
     createChannels: ({ mailServer }) => (mailServer === undefined ? [] : [createMailChannel(mailServer)]),
+  },
+  {
+    mapToHosts: ({ standIns = [] }) => Object.fromEntries(standIns.map(({ name, host }) => [name, host])),
+    createChannels: ({ standIns = [] }) => standIns,
   },
 ];
 

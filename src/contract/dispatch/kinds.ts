@@ -56,21 +56,35 @@ export function formatReversibility({ possible, how }: Reversibility): string {
   return how === '' ? possible : `${possible}: ${how}`;
 }
 
-// Set once per process. Kinds whose module is not loaded here have a name but no definition.
-let configured: ReadonlyMap<Kind, Reversibility | undefined> = new Map();
+/** Holds configured kinds. Those whose module is not loaded here have a name but no definition. */
+export interface KindScope {
+  configured: ReadonlyMap<Kind, Reversibility | undefined>;
+}
+
+const PROCESS_SCOPE: KindScope = { configured: new Map() };
+let findScope: (() => KindScope | undefined) | undefined;
+
+/** Lets several Mandates in one process, as in parallel tests, each have kinds of their own. */
+export function setKindScopeFinder(find: () => KindScope | undefined): void {
+  findScope = find;
+}
+
+export function getKindScope(): KindScope {
+  return findScope?.() ?? PROCESS_SCOPE;
+}
 
 export function setConfiguredKinds(kinds: ReadonlyMap<Kind, Reversibility | undefined>): void {
-  configured = kinds;
+  getKindScope().configured = kinds;
 }
 
 /** Returns the built-in kind of this name, unless a configured kind replaces it. */
 export function findBuiltIn(kind: string): BuiltInKind | undefined {
-  return configured.has(kind) ? undefined : BuiltInKind.safeParse(kind).data;
+  return getKindScope().configured.has(kind) ? undefined : BuiltInKind.safeParse(kind).data;
 }
 
 /** Returns the names of all built-in and configured kinds. */
 export function listKindNames(): readonly Kind[] {
-  return [...new Set([...BuiltInKind.options, ...configured.keys()])];
+  return [...new Set([...BuiltInKind.options, ...getKindScope().configured.keys()])];
 }
 
 export function isKnownKind(kind: string): boolean {
@@ -80,7 +94,7 @@ export function isKnownKind(kind: string): boolean {
 /** Returns undefined for a kind whose definition is not loaded in this process. */
 export function getReversibility(kind: string): Reversibility | undefined {
   const builtIn = findBuiltIn(kind);
-  return builtIn === undefined ? configured.get(kind) : parseReversibility(BUILT_IN_UNDO[builtIn]);
+  return builtIn === undefined ? getKindScope().configured.get(kind) : parseReversibility(BUILT_IN_UNDO[builtIn]);
 }
 
 /** Returns whether the effects of a kind can be undone completely; false if unknown. */
