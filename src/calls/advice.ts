@@ -16,7 +16,7 @@ export async function addAdvice({ given }: Call, answer: CallAnswer, store: Stor
   return {
     ...answer,
     note: `A later call of ${given.tool} may have replaced that result.`,
-    warning: `${given.tool} was not executed again, although it has run with other arguments since. If it sets a value, such as a seat, set the option repeatable.`,
+    warning: `${given.tool} was not executed again, although it has run with other arguments since. If it sets a value, such as a seat, set the option repeatable. Never set it for a payment, which would then run twice.`,
   };
 }
 

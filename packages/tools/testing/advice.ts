@@ -20,7 +20,7 @@ export function addAdvice(actions: readonly Action[], call: ToolCall, answer: Ca
   return {
     ...answer,
     note: `A later call of ${tool} may have replaced that result.`,
-    warning: `${tool} was not executed again, although it has run with other arguments since. If it sets a value, such as a seat, set the option repeatable.`,
+    warning: `${tool} was not executed again, although it has run with other arguments since. If it sets a value, such as a seat, set the option repeatable. Never set it for a payment, which would then run twice.`,
   };
 }
 

@@ -28,7 +28,7 @@ def add_advice(state: State, call: ToolCall, answer: Fields) -> Fields:
         return answer
     warning = (
         f"{call.tool} was not executed again, although it has run with other arguments since. If it sets a value, such "
-        "as a seat, set the option repeatable."
+        "as a seat, set the option repeatable. Never set it for a payment, which would then run twice."
     )
     return {**answer, "note": f"A later call of {call.tool} may have replaced that result.", "warning": warning}
 
