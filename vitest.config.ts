@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { ONLINE } from './test/support/registries.ts';
 import { FileOrder } from './test/support/file-order.ts';
+import { CODE_CACHE, LONG_LIVED_V8 } from './test/support/node-options.ts';
 import { selectTier } from './test/support/tiers.ts';
 
 const ENV = {
@@ -22,8 +23,7 @@ export default defineConfig(({ mode }) => ({
     // Workers have native threads, which forks keep apart. Each waits for a server or a program for half of its time.
     pool: 'forks',
     maxWorkers: 4,
-    // All cores are busy, so fewer garbage collections in one thread are cheaper.
-    execArgv: ['--max-semi-space-size=64', '--single-threaded-gc'],
+    execArgv: [...LONG_LIVED_V8, '--require', CODE_CACHE],
     sequence: { sequencer: FileOrder },
     // To load Temporal and the schemas takes seconds, more than most files need for their tests: a process does it once
     // for all its files. A file leaves behind no workers, no fake clock and no settings.

@@ -1,9 +1,11 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { execa } from 'execa';
 import type { TestProject } from 'vitest/node';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
+import { CODE_CACHE, LONG_LIVED_V8, SHORT_LIVED_V8 } from './node-options.ts';
 import { writeLauncher } from './temporal-launcher.ts';
 import { startTemporalServer } from './temporal-server.ts';
 import { isStale } from '../cli/support/built.ts';
@@ -21,7 +23,7 @@ declare module 'vitest' {
 
 // One namespace per vitest process. The spare ones are for files that need several, or that run tests in parallel. Each
 // belongs to one file, since any two files may run at the same time.
-const POOLS = ['pool-1', 'pool-2', 'pool-3', 'pool-4', 'pool-5'];
+const POOLS = ['pool-1', 'pool-2', 'pool-3', 'pool-4', 'pool-5', 'pool-6', 'pool-7'];
 const KILLED = ['kill-1', 'kill-2', 'kill-3', 'kill-4', 'kill-5', 'kill-6', 'kill-7', 'kill-8', 'kill-9'];
 // For tests with workers in other processes. Workflows that they leave open must not reach the next file's workers.
 const SPARE = [
@@ -60,9 +62,11 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
       // Each file starts new workers, which would poll four partitions of each queue.
       'matching.numTaskqueueReadPartitions=1',
       'matching.numTaskqueueWritePartitions=1',
+      // Each second, the server goes through all its metrics, which it would keep for each task queue.
+      'metrics.breakdownByTaskQueue=false',
     ],
   });
-  const [server, code] = await Promise.all([starting, loadWorkflows()]);
+  const [server, code] = await Promise.all([starting, loadWorkflows(), writeCodeCaches()]);
   process.stderr.write(`Temporal (${binary.source}) at ${server.address}\n`);
   const bundle = path.join(folder, 'workflow-bundle.js');
   await writeFile(bundle, code);
@@ -73,6 +77,12 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     await server.stop();
     await rm(folder, { recursive: true, force: true });
   };
+}
+
+async function writeCodeCaches(): Promise<void> {
+  await Promise.all(
+    [LONG_LIVED_V8, SHORT_LIVED_V8].map((options) => execa(process.execPath, [...options, CODE_CACHE])),
+  );
 }
 
 /** Returns the workflows of the build if it is current, because bundling takes seconds. */

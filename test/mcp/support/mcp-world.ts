@@ -20,7 +20,6 @@ import { built, temporalSettings } from '../../cli/support/built.ts';
 import { runHosted } from '../../cli/support/hosts.ts';
 import { openCli, type Cli, type Running } from '../../cli/support/mandate-cli.ts';
 import { startProcess, type Ended } from '../../cli/support/running.ts';
-import { SHORT_LIVED } from '../../support/node-options.ts';
 import { until } from '../../support/until.ts';
 
 export const BANK = fileURLToPath(new URL('../fixtures/bank.mjs', import.meta.url));
@@ -152,7 +151,7 @@ export class Project {
     env: Record<string, string> = {},
     options: ClientOptions = {},
   ): Promise<Session> {
-    const pipe = { command: process.execPath, args: [...SHORT_LIVED, await built(), 'mcp', ...args], cwd: this.folder };
+    const pipe = { command: process.execPath, args: [await built(), 'mcp', ...args], cwd: this.folder };
     return this.open(
       new StdioClientTransport({ ...pipe, env: this.createEnv(env), maxBufferSize: MAX_MESSAGE_BYTES }),
       options,
@@ -161,7 +160,7 @@ export class Project {
 
   /** Starts a pipe for a client that writes its lines itself. */
   async startPipe(args: readonly string[] = FOR_BANK): Promise<RawPipe> {
-    const pipe = spawn(process.execPath, [...SHORT_LIVED, await built(), 'mcp', ...args, '--no-start'], {
+    const pipe = spawn(process.execPath, [await built(), 'mcp', ...args, '--no-start'], {
       cwd: this.folder,
       env: this.createEnv({}),
     });
