@@ -111,8 +111,9 @@ test ! -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     );
 
     expect(refused.stderr).toContain('belongs to Mandate');
+    // If the task fails, only its report says why.
+    expect(exitCode, `${stderr}\n${stdout}`).toBe(0);
     expect(stderr).toMatch(/can read api\/\.env, ~\/\.npmrc, DATABASE_URL\..*tool already fails on main.*tool passed/s);
-    expect(exitCode).toBe(0);
     const branch = gitIn(shop.remote, 'for-each-ref', '--format=%(refname)', 'refs/heads/mandate');
     expect(gitIn(shop.remote, 'diff', '--name-only', 'main', branch)).toBe('done.txt');
     await mandate(['dev', '--stop']);
