@@ -11,6 +11,7 @@ import { until } from '../support/until.ts';
 import { startServer } from '../tools/support.ts';
 import { createFrameworkProject, type FrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
+import { selectHosts } from './support/selected.ts';
 
 const RULES = `
 approvers: [ana]
@@ -144,9 +145,15 @@ async function runLater(given: { host: string }, situations: Planned[]): Promise
   return afterwards;
 }
 
+function isPlayed(host: string, situation: string): boolean {
+  // Only Claude adds a note to a returned error, so each tier has that situation.
+  if (!HOSTS.includes(host)) return situation === 'returnedError';
+  return ONLY_IN[situation]?.(host) ?? true;
+}
+
 /** Runs each situation with Mandate, and without it unless it needs a person, in one process. */
 async function runAll(host: string): Promise<{ bare: Endings; governed: Endings; warnings: string }> {
-  const rows = Object.entries<Situation>(SITUATIONS).filter(([name]) => ONLY_IN[name]?.(host) ?? true);
+  const rows = Object.entries<Situation>(SITUATIONS).filter(([name]) => isPlayed(host, name));
   const situations = [
     ...rows
       .filter(([, { person, later }]) => person === undefined && later !== true)
@@ -197,8 +204,8 @@ const saying = (text: string): unknown => expect.stringContaining(text);
 const ignoreLastRequest = (host: string): object => (host === 'claude' ? { told: expect.any(Array) } : {});
 const ONCE = [{ amount: 5, currency: 'EUR' }];
 
-const PYTHON_HOSTS = ['python-langchain', 'python-openai', 'python-pydantic', 'python-pydantic-toolset'];
-const TYPESCRIPT_HOSTS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude'];
+const PYTHON_HOSTS = selectHosts(['python-langchain', 'python-openai', 'python-pydantic', 'python-pydantic-toolset']);
+const TYPESCRIPT_HOSTS = selectHosts(['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude']);
 const HOSTS = [...TYPESCRIPT_HOSTS, ...PYTHON_HOSTS];
 const runs = new Map<string, ReturnType<typeof runAll>>();
 
@@ -264,7 +271,7 @@ it.each(PYTHON_HOSTS)("%s keeps the application's handling of errors, and quotes
 });
 
 // OpenAI Agents and Pydantic AI have no way to return an error.
-it.each(['ai7', 'ai6', 'langgraph', 'mastra', 'python-langchain'])(
+it.each(selectHosts(['ai7', 'ai6', 'langgraph', 'mastra', 'python-langchain']))(
   '%s passes a returned error on, and records it',
   async (host) => {
     const { bare, governed } = await endingsOf(host);
@@ -274,26 +281,35 @@ it.each(['ai7', 'ai6', 'langgraph', 'mastra', 'python-langchain'])(
   },
 );
 
-it.each(['openai', 'langgraph'])("%s keeps the application's handling of errors, also for a retry", async (host) => {
-  const { bare, governed } = await endingsOf(host);
+it.each(selectHosts(['openai', 'langgraph']))(
+  "%s keeps the application's handling of errors, also for a retry",
+  async (host) => {
+    const { bare, governed } = await endingsOf(host);
 
-  expect(bare.hiddenError.told).toEqual([saying('Sorry.'), saying('Sorry.')]);
-  expect(governed.hiddenError).toEqual({ ...bare.hiddenError, inputs: ONCE });
-});
+    expect(bare.hiddenError.told).toEqual([saying('Sorry.'), saying('Sorry.')]);
+    expect(governed.hiddenError).toEqual({ ...bare.hiddenError, inputs: ONCE });
+  },
+);
 
-it.each(['openai', 'langgraph', 'claude', ...PYTHON_HOSTS])('%s keeps the parts of a repeated result', async (host) => {
-  const { bare, governed } = await endingsOf(host);
+it.each(selectHosts(['openai', 'langgraph', 'claude', ...PYTHON_HOSTS]))(
+  '%s keeps the parts of a repeated result',
+  async (host) => {
+    const { bare, governed } = await endingsOf(host);
 
-  expect(governed.parts.told).toEqual([bare.parts.told[0], saying('already executed')]);
-  expect(governed.parts.told[1]).not.toContain('note');
-});
+    expect(governed.parts.told).toEqual([bare.parts.told[0], saying('already executed')]);
+    expect(governed.parts.told[1]).not.toContain('note');
+  },
+);
 
-it.each(['openai', 'mastra', ...PYTHON_HOSTS])('%s denies a tool by the name that the model used', async (host) => {
-  const { bare, governed } = await endingsOf(host);
+it.each(selectHosts(['openai', 'mastra', ...PYTHON_HOSTS]))(
+  '%s denies a tool by the name that the model used',
+  async (host) => {
+    const { bare, governed } = await endingsOf(host);
 
-  expect(bare.renamed.inputs).toEqual(ONCE);
-  expect(governed.renamed).toMatchObject({ inputs: [], told: [saying('it is forbidden')] });
-});
+    expect(bare.renamed.inputs).toEqual(ONCE);
+    expect(governed.renamed).toMatchObject({ inputs: [], told: [saying('it is forbidden')] });
+  },
+);
 
 it("ai7 fails a call with the cause if the application's own toolApproval prevents its pause", async () => {
   const { governed, warnings } = await endingsOf('ai7');

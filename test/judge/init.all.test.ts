@@ -17,6 +17,7 @@ import { parse } from 'jsonc-parser';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createHookCommand } from '../../src/adapters/shared/hook-command.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
+import { isSelected } from '../agents/support/selected.ts';
 import { built } from '../cli/support/built.ts';
 import { runHosted } from '../cli/support/hosts.ts';
 import type { Ended } from '../cli/support/running.ts';
@@ -332,6 +333,10 @@ describe.each(['claude', 'codex', 'gemini', 'opencode'])('while Mandate is not r
   it('refuses a call that it cannot read', () => {
     expect(callHook(client, message('npm test').slice(0, -9))).toContain(refused);
     expect(callHook(client, '')).toContain(refused);
+  });
+
+  // The shell needs seconds for such a call.
+  it.each([client].filter(isSelected))('refuses a call of %s that is too large', () => {
     expect(callHook(client, message(`echo ${'x'.repeat(20_000_000)}`))).toContain(refused);
   });
 

@@ -14,7 +14,6 @@ import {
   onPostgresql,
   TEST_DATABASE_URL,
 } from './reused-databases.ts';
-import { isCoreFile } from './tiers.ts';
 
 export { TEST_DATABASE_URL };
 
@@ -63,12 +62,18 @@ function describeOn(databases: typeof DATABASES, title: string, define: (fresh: 
 
 function describeDatabase(name: string, title: string, define: () => void): void {
   const isPostgresql = name === 'PostgreSQL';
-  if (name === inject('omittedDatabase') && isCoreFile(expect.getState().testPath ?? '')) return;
+  if (isOmitted(name)) return;
   // postgres-notice.ts reports a missing server.
   const isMissing = isPostgresql && (inject('postgresqlTemplate') as string | undefined) === undefined;
   describe.skipIf(isMissing)(`${title} (${name})`, () => {
     define();
   });
+}
+
+function isOmitted(database: string): boolean {
+  const omitted = inject('omittedCases');
+  const { testPath = '' } = expect.getState();
+  return omitted?.database === database && omitted.files.some((file) => testPath.endsWith(`/${file}`));
 }
 
 /** Opens a store with its schema in a new database. */

@@ -4,10 +4,10 @@ import type { TestUserConfig } from 'vitest/config';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** The database whose cases the files of `npm test` leave to another run. */
-    omittedDatabase?: 'SQLite' | 'PostgreSQL';
-    /** Whether Claude Code stands for all coding agents. */
-    hasOneCodingAgent?: boolean;
+    /** Whether one coding agent, framework or screen stands for the others, which `npm run test:release` adds. */
+    omitsRepetitions?: boolean;
+    /** The files whose cases on one database are left to another run. */
+    omittedCases?: { readonly database: 'SQLite' | 'PostgreSQL'; readonly files: readonly string[] };
   }
 }
 
@@ -18,6 +18,23 @@ const ALL = 'test/**/*.all.test.ts';
 const LONG = 'test/**/*.long.test.ts';
 const RELEASE = 'test/**/*.release.test.ts';
 const CLIENTS = 'test/**/*.clients.test.ts';
+
+// These repeat many cases with workers on both databases, and other files of CI cover their subjects on SQLite. So CI runs
+// them on PostgreSQL, and `npm run test:release` on SQLite.
+const SQLITE_AT_RELEASE = [
+  'test/operations/restrictions.all.test.ts',
+  'test/operations/unused-approvals.all.test.ts',
+  'test/server/approval/review.all.test.ts',
+  'test/server/calls/context.all.test.ts',
+  'test/server/calls/gap.all.test.ts',
+  'test/server/calls/later.all.test.ts',
+  'test/server/calls/repeats.all.test.ts',
+  'test/server/calls/restored.all.test.ts',
+  'test/server/page.all.test.ts',
+  'test/server/rules/rules.all.test.ts',
+];
+// The files outside test/agents that read `omitsRepetitions`.
+const WITH_REPETITIONS = ['test/judge/init.all.test.ts', 'test/server/approval/deciding.long.test.ts'];
 
 const toSetup = (...names: string[]): string[] => names.map((name) => `test/support/${name}.ts`);
 const CORE_SETUP = toSetup('temporal-setup', 'sandbox-notice');
@@ -36,23 +53,31 @@ export function selectTier(mode: string): TestUserConfig {
         exclude: [ALL, LONG, RELEASE, CLIENTS],
         // Set-ups end in reverse order, so the first one prints the last lines.
         globalSetup: [...toSetup('tier-notice'), ...CORE_SETUP],
-        provide: { omittedDatabase: 'PostgreSQL' },
+        provide: { omittedCases: { database: 'PostgreSQL', files: listCoreFilesOnPostgresql() } },
       };
     case 'all':
       return { include: [EVERY], exclude: [LONG, RELEASE, CLIENTS], globalSetup: ALL_SETUP };
     case 'long':
-      return { ...PATIENT, include: [LONG], provide: { hasOneCodingAgent: true } };
+      return { ...PATIENT, include: [LONG], provide: { omitsRepetitions: true } };
     // What CI runs after `npm test`. In one run, other files use the processor while a long test waits for a timer.
     case 'ci':
       return {
         // Some systems refuse the sandbox to an ordinary user, whose `npm test` then skips it.
         include: [ALL, LONG, 'test/agent-runtime/sandbox*.test.ts', ...listCoreFilesOnPostgresql()],
         globalSetup: LONG_SETUP,
-        maxWorkers: 5,
-        provide: { omittedDatabase: 'SQLite', hasOneCodingAgent: true },
+        // Several files may wait at the same time. temporal-setup.ts has a namespace for each process.
+        maxWorkers: 7,
+        provide: {
+          omittedCases: { database: 'SQLite', files: [...listCoreFilesOnPostgresql(), ...SQLITE_AT_RELEASE] },
+          omitsRepetitions: true,
+        },
       };
     case 'release':
-      return { ...PATIENT, include: [RELEASE] };
+      return {
+        ...PATIENT,
+        include: [RELEASE, ...WITH_REPETITIONS, ...SQLITE_AT_RELEASE],
+        provide: { omittedCases: { database: 'PostgreSQL', files: SQLITE_AT_RELEASE } },
+      };
     // Several real coding agents take so much of the machine that further tests would time out beside them.
     case 'clients':
       return { ...PATIENT, include: ['test/agents/**/*.test.ts'], maxWorkers: 2 };
@@ -62,7 +87,7 @@ export function selectTier(mode: string): TestUserConfig {
 }
 
 /** Returns whether a file belongs to `npm test`. */
-export function isCoreFile(file: string): boolean {
+function isCoreFile(file: string): boolean {
   return /(?<!\.(?:all|long|release|clients))\.test\.ts$/.test(file);
 }
 

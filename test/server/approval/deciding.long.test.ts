@@ -138,7 +138,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     for (const id of ids) expect((await requestOf(id)).votes).toMatchObject([{ reason: 'Get a second quote' }]);
   });
 
-  describe.each(LOOKS)('at %s', (_, look) => {
+  describe.each(LOOKS)('the layout at %s', (_, look) => {
     it('does not approve the next request with a second tap, or tick its options', async () => {
       const ana = await newPerson();
       const first = await ask(ana, { title: 'First' });
@@ -171,6 +171,84 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       await page.getByLabel('To approve, type approve').waitFor();
     });
 
+    it('keeps the buttons on the screen under a long address', async () => {
+      const ana = await newPerson();
+      const title = `Send a web hook to https://example.org/${'hooks'.repeat(30)}`;
+      const page = await show(await ask(ana, { title }), ana, look);
+
+      const box = (await page.getByRole('button', { name: /^Approve/ }).boundingBox())!;
+
+      expect(box.x + box.width).toBeLessThanOrEqual(look.viewport?.width ?? 0);
+      expect(box.y + box.height).toBeLessThanOrEqual(look.viewport?.height ?? 0);
+    });
+
+    it('shows the paragraphs of a mail, folds a long one, and lists objects in a table', async () => {
+      const ana = await newPerson();
+      const payload = {
+        body: 'One.\n\nTwo.\n\nThree.',
+        terms: Array.from({ length: 60 }, (_line, index) => `Rule ${index + 1}`).join('\n'),
+        orders: Array.from({ length: 240 }, (_order, index) => ({ order: `A-${index + 1}`, amount: index })),
+      };
+      const page = await show(await ask(ana, { action: { kind: 'mail', target: {}, payload } }), ana, look);
+      const main = page.locator('.request-body section').first();
+
+      expect(await main.innerText()).toContain('One.\n\nTwo.\n\nThree.');
+      expect(await main.locator('tbody tr:visible').count()).toBe(10);
+      await main.getByText('Show all 240').click();
+      expect(await main.locator('tbody tr:visible').count()).toBe(240);
+      const folded = (await main.locator('.fold-text').boundingBox())!.height;
+      await main.getByText('Show all 60 lines').click();
+      expect((await main.locator('.fold-text').boundingBox())!.height).toBeGreaterThan(folded * 2);
+    });
+
+    it('opens the next request of the list, and decides several with one press', async () => {
+      const ana = await newPerson();
+      const refund = (order: number) => ({
+        title: `Refund ${order}`,
+        action: { kind: 'refund', target: { order }, payload: { amount: `${order}.50`, currency: 'EUR' } },
+        priority: 'P0' as const,
+      });
+      const ids: string[] = [];
+      // Sorted by their deadlines.
+      for (const order of [1, 2, 3, 4]) {
+        ids.push(await ask(ana, { ...refund(order), timeoutSeconds: 10_000 + order * 60 }));
+      }
+      const page = await show(ids[1] ?? '', ana, look);
+
+      await approve(page);
+      await page.getByRole('heading', { name: 'Refund 3' }).waitFor();
+      await page.goto(`${world.url}/inbox`);
+      await page.getByText('and 2 similar').click();
+      await page.getByText('Total 9.50 EUR').waitFor();
+      await page.getByRole('checkbox', { name: 'Refund 3' }).uncheck();
+      await page.getByText('Total 6.00 EUR').waitFor();
+      await page.getByRole('button', { name: 'Approve 2' }).click();
+      await page.getByText('You approved 2 requests.').waitFor();
+
+      expect(await page.locator('.tabs .count').first().innerText()).toBe('1');
+      // A reload sends no form again.
+      await page.reload();
+      expect((await requestOf(ids[2] ?? '')).status).toBe('pending');
+    });
+
+    it('keeps enlarged text apart, and has no accessibility fault', async () => {
+      const ana = await newPerson();
+      const payload = { body: 'Hello Zoe,\n\nsee you.', orders: [{ order: 1 }, { order: 2 }] };
+      const action = { kind: 'mail', target: { to: 'zoe@example.org' }, payload };
+      const id = await ask(ana, { action, editable: ['body'], rule: { quorum: 2 }, priority: 'P0' });
+      const call = await ask(ana, anAgentCall({ approvers: [{ id: ana }] }));
+      const page = await world.signIn(ana, look);
+      for (const path of ['/inbox', `/requests/${id}`, `/requests/${call}`, '/inbox?tab=decided', '/stop', '/me']) {
+        await page.goto(`${world.url}${path}`);
+        const faults = await findPageFaults(page);
+        await page.evaluate("document.documentElement.style.fontSize = '200%'");
+
+        expect([path, faults, await page.evaluate(OVERLAPS)]).toEqual([path, [], []]);
+      }
+    });
+  });
+
+  describe.each(inject('omitsRepetitions') === true ? LOOKS.slice(0, 1) : LOOKS)('at %s', (_, look) => {
     it('approves the text on the screen, with the changes marked, or undone', async () => {
       const ana = await newPerson();
       const action = { kind: 'mail', target: { to: 'zoe@example.org' }, payload: { body: 'Hello Zoe,\n\nsee you.' } };
@@ -327,82 +405,6 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
 
       // A slow machine shows the page after the deadline, without buttons.
       expect(await page.locator('#decide button:enabled').count()).toBe(0);
-    });
-
-    it('keeps the buttons on the screen under a long address', async () => {
-      const ana = await newPerson();
-      const title = `Send a web hook to https://example.org/${'hooks'.repeat(30)}`;
-      const page = await show(await ask(ana, { title }), ana, look);
-
-      const box = (await page.getByRole('button', { name: /^Approve/ }).boundingBox())!;
-
-      expect(box.x + box.width).toBeLessThanOrEqual(look.viewport?.width ?? 0);
-      expect(box.y + box.height).toBeLessThanOrEqual(look.viewport?.height ?? 0);
-    });
-
-    it('shows the paragraphs of a mail, folds a long one, and lists objects in a table', async () => {
-      const ana = await newPerson();
-      const payload = {
-        body: 'One.\n\nTwo.\n\nThree.',
-        terms: Array.from({ length: 60 }, (_line, index) => `Rule ${index + 1}`).join('\n'),
-        orders: Array.from({ length: 240 }, (_order, index) => ({ order: `A-${index + 1}`, amount: index })),
-      };
-      const page = await show(await ask(ana, { action: { kind: 'mail', target: {}, payload } }), ana, look);
-      const main = page.locator('.request-body section').first();
-
-      expect(await main.innerText()).toContain('One.\n\nTwo.\n\nThree.');
-      expect(await main.locator('tbody tr:visible').count()).toBe(10);
-      await main.getByText('Show all 240').click();
-      expect(await main.locator('tbody tr:visible').count()).toBe(240);
-      const folded = (await main.locator('.fold-text').boundingBox())!.height;
-      await main.getByText('Show all 60 lines').click();
-      expect((await main.locator('.fold-text').boundingBox())!.height).toBeGreaterThan(folded * 2);
-    });
-
-    it('opens the next request of the list, and decides several with one press', async () => {
-      const ana = await newPerson();
-      const refund = (order: number) => ({
-        title: `Refund ${order}`,
-        action: { kind: 'refund', target: { order }, payload: { amount: `${order}.50`, currency: 'EUR' } },
-        priority: 'P0' as const,
-      });
-      const ids: string[] = [];
-      // Sorted by their deadlines.
-      for (const order of [1, 2, 3, 4]) {
-        ids.push(await ask(ana, { ...refund(order), timeoutSeconds: 10_000 + order * 60 }));
-      }
-      const page = await show(ids[1] ?? '', ana, look);
-
-      await approve(page);
-      await page.getByRole('heading', { name: 'Refund 3' }).waitFor();
-      await page.goto(`${world.url}/inbox`);
-      await page.getByText('and 2 similar').click();
-      await page.getByText('Total 9.50 EUR').waitFor();
-      await page.getByRole('checkbox', { name: 'Refund 3' }).uncheck();
-      await page.getByText('Total 6.00 EUR').waitFor();
-      await page.getByRole('button', { name: 'Approve 2' }).click();
-      await page.getByText('You approved 2 requests.').waitFor();
-
-      expect(await page.locator('.tabs .count').first().innerText()).toBe('1');
-      // A reload sends no form again.
-      await page.reload();
-      expect((await requestOf(ids[2] ?? '')).status).toBe('pending');
-    });
-
-    it('keeps enlarged text apart, and has no accessibility fault', async () => {
-      const ana = await newPerson();
-      const payload = { body: 'Hello Zoe,\n\nsee you.', orders: [{ order: 1 }, { order: 2 }] };
-      const action = { kind: 'mail', target: { to: 'zoe@example.org' }, payload };
-      const id = await ask(ana, { action, editable: ['body'], rule: { quorum: 2 }, priority: 'P0' });
-      const call = await ask(ana, anAgentCall({ approvers: [{ id: ana }] }));
-      const page = await world.signIn(ana, look);
-      for (const path of ['/inbox', `/requests/${id}`, `/requests/${call}`, '/inbox?tab=decided', '/stop', '/me']) {
-        await page.goto(`${world.url}${path}`);
-        const faults = await findPageFaults(page);
-        await page.evaluate("document.documentElement.style.fontSize = '200%'");
-
-        expect([path, faults, await page.evaluate(OVERLAPS)]).toEqual([path, [], []]);
-      }
     });
 
     it('finds decided requests by their text and result', async () => {
