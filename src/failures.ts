@@ -1,6 +1,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { z } from 'zod';
 import { summarizeIssues } from './contract/issues.ts';
+import { explainUndecodable } from './contract/undecodable.ts';
 
 /** All failure types. docs/reference/errors.md describes what each means and what to do. */
 export const FAILURES = {
@@ -8,6 +9,8 @@ export const FAILURES = {
   InvalidInput: { retryable: false },
   /** An approval request that no decision could satisfy, or whose timeout would approve something forbidden. */
   InvalidRequest: { retryable: false },
+  /** The requester lacks the permission. Nothing was started. */
+  NotAllowed: { retryable: false },
   /** A request that is missing after the database was restored from a backup. Its action is not executed. */
   RequestLost: { retryable: false },
   /** A global stop. Nothing starts until an operator resumes. */
@@ -43,8 +46,15 @@ export function createFailure(
   });
 }
 
+/** Throws `InvalidInput` if a workflow could not decode its input. */
+export function requireDecoded(input: unknown, subject: string): void {
+  const problem = explainUndecodable(input);
+  if (problem !== undefined) throw createFailure('InvalidInput', `${subject}: ${problem}`);
+}
+
 /** Parses external input. Throws `InvalidInput` with each field, the given value and what is allowed. */
 export function parseExternalInput<S extends z.ZodType>(schema: S, value: unknown, subject: string): z.output<S> {
+  requireDecoded(value, subject);
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   throw createFailure('InvalidInput', `${subject}: ${summarizeIssues(parsed.error, value)}`);

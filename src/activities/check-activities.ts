@@ -1,10 +1,12 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { Fault } from '../contract/issues.ts';
-import type { FailureType } from '../failures.ts';
+import { provenScheduleChange } from '../contract/run/schedule.ts';
+import { createFailure, type FailureType } from '../failures.ts';
 import { requireCanOpen } from './approval/open-request.ts';
 import type { RequestDeps } from './approval/request-deps.ts';
 import { requireCanStart } from './run/open-run.ts';
 import type { RunDeps } from './run/judge-run.ts';
+import { verifyOperator } from './run/verify-order.ts';
 
 /** The reason why a run or request would be refused. */
 export interface StartRefusal {
@@ -20,13 +22,29 @@ export interface StartRefusal {
 export interface CheckActivities {
   checkRun(input: { readonly runId: string; readonly request: unknown }): Promise<StartRefusal | null>;
   checkRequest(input: { readonly requestId: string; readonly request: unknown }): Promise<StartRefusal | null>;
+  /** Checks that an operator changes a schedule. Temporal itself applies the change. */
+  checkSchedule(input: ScheduleChange): Promise<StartRefusal | null>;
+}
+
+/** The author of a change, as a name or as a proof. */
+export interface ScheduleChange {
+  readonly name: string;
+  readonly by?: string;
+  readonly proof?: string;
 }
 
 export function createCheckActivities(deps: RequestDeps & RunDeps): CheckActivities {
   return {
     checkRun: ({ runId, request }) => catchRefusal(requireCanStart(request, runId, deps)),
     checkRequest: ({ requestId, request }) => catchRefusal(requireCanOpen(request, requestId, deps)),
+    checkSchedule: (change) => catchRefusal(requireMayChangeSchedule(change, deps)),
   };
+}
+
+async function requireMayChangeSchedule({ name, ...author }: ScheduleChange, deps: RunDeps): Promise<void> {
+  const times = { createdAtMs: 0, arrivedAtMs: Date.now() };
+  const verified = await verifyOperator(author, provenScheduleChange(name), times, deps);
+  if (!verified.ok) throw createFailure('NotAllowed', verified.message);
 }
 
 async function catchRefusal(check: Promise<void>): Promise<StartRefusal | null> {

@@ -89,6 +89,8 @@ export function createReadActivities({
       };
     },
 
+    readRunWorkflowId: async ({ runId }) => (await store.runs.get(runId))?.workflowId ?? null,
+
     async readAgents(query) {
       return limitToAnswerSize(await store.roster.listById(query));
     },

@@ -1,7 +1,6 @@
 import { MandateError } from '../client/error.ts';
 import { readConfig } from '../config/config.ts';
 import { MAX_FOUND_IDS, type FoundId, type IdKind } from '../contract/found-id.ts';
-import { runWorkflowId } from '../contract/ids.ts';
 import { NoServer } from '../dev/environment.ts';
 import { formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
@@ -131,13 +130,14 @@ async function hasWorkflow(id: string, kinds: readonly IdKind[]): Promise<boolea
   const session = await connectToRunningServer(readConfig(process.env)).catch(() => undefined);
   if (session === undefined) return false;
   try {
-    const answers = wanted.map((kind) => lookUp(kind, id, session).then(() => true, isOfKnownId));
+    const answers = wanted.map((kind) => lookUp(kind, id, session).then((found) => found !== null, isOfKnownId));
     return (await Promise.all(answers)).includes(true);
   } finally {
     await session.close();
   }
 }
 
+/** Returns null or throws if the id is unknown. */
 async function lookUp(
   kind: 'run' | 'request',
   id: string,
@@ -145,7 +145,8 @@ async function lookUp(
 ): Promise<unknown> {
   if (environment.source === 'api') return kind === 'run' ? mandate.show(id) : mandate.request(id);
   // Asks Temporal itself, which answers without a worker.
-  if (kind === 'run') return environment.client.workflow.getHandle(runWorkflowId(id)).describe();
+  if (kind === 'run')
+    return (await (await import('../client/run/find-workflow.ts')).findRunWorkflow(environment.client, id)) ?? null;
   return (await import('../client/approval/look-up-request.ts')).findRequestWorkflow(environment.client, id);
 }
 

@@ -2,7 +2,6 @@ import type { Command } from 'commander';
 import type { Workers } from '../activities/order/direct-orders.ts';
 import { createOrders, toSender, type Orders } from '../client/orders.ts';
 import { readConfig } from '../config/config.ts';
-import { runWorkflowId } from '../contract/ids.ts';
 import { isTaken } from '../contract/orders.ts';
 import { findEnvironment, hasTemporalDatabase } from '../dev/environment.ts';
 import { escapeControls } from '../policy/plain-text.ts';
@@ -62,10 +61,10 @@ const WORKERS: Workers = {
   connect: (work) => withMandate((mandate) => work(toSender(mandate))),
 
   // A signal needs no worker, and no server is started for it.
-  async tellRun(runId, { order, ...payload }) {
+  async tellRun({ workflowId }, { order, ...payload }) {
     const environment = await findEnvironment(readConfig(process.env), process.env).catch(() => undefined);
     await environment?.client.workflow
-      .getHandle(runWorkflowId(runId))
+      .getHandle(workflowId)
       .signal(order, payload)
       .catch(() => undefined);
     await environment?.close();

@@ -15,6 +15,7 @@ import type { PauseView } from '../contract/pause.ts';
 import type { LimitsQuery, Read, RequestView } from '../contract/read-activities.ts';
 import type { RunReport, RunState, RunView } from '../contract/run/run.ts';
 import { createInvalidInputError, MandateError } from './error.ts';
+import { quoteIdForShell } from '../policy/plain-text.ts';
 
 /** Filters for open requests. All given filters must match. */
 export interface InboxFilters {
@@ -100,7 +101,7 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
       if (report !== null) return report;
       throw new MandateError(
         'NotEnded',
-        `Run ${runId} has no report yet, because the run has not ended. Check its status with: mandate show ${runId}`,
+        `Run ${runId} has no report yet, because the run has not ended. Check its status with: mandate show ${quoteIdForShell(runId)}`,
       );
     },
 

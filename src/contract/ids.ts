@@ -15,6 +15,11 @@ export function runIdOf(workflowId: string): string {
   return stripPrefix(workflowId, RUN);
 }
 
+/** Returns the workflow ids that give this run id. */
+export function listRunWorkflowIds(runId: string): string[] {
+  return [runWorkflowId(runId), runId].filter((workflowId) => runIdOf(workflowId) === runId && workflowId !== '');
+}
+
 export function scheduleId(name: string): string {
   return RUN + name;
 }
@@ -127,13 +132,19 @@ export function isOwnLedgerRun(run: string): boolean {
   return OWN_LEDGER_RUNS.includes(run) || prefixes.some((prefix) => run.startsWith(prefix));
 }
 
-/** Search attributes for Temporal's web interface, with their types. */
-export const SEARCH_ATTRIBUTES = {
+/** The search attributes without which workflows would be stuck, with their types. */
+export const REQUIRED_SEARCH_ATTRIBUTES = {
   MandateAgent: 'Keyword',
   MandateRun: 'Keyword',
   MandateApprovers: 'KeywordList',
   MandatePriority: 'Keyword',
 } as const;
+
+/** The outcome of a run. Namespaces that an earlier release has prepared lack it. */
+export const STATUS_SEARCH_ATTRIBUTE = { MandateStatus: 'Keyword' } as const;
+
+/** Search attributes for Temporal's web interface. */
+export const SEARCH_ATTRIBUTES = { ...REQUIRED_SEARCH_ATTRIBUTES, ...STATUS_SEARCH_ATTRIBUTE } as const;
 
 function stripPrefix(id: string, prefix: string): string {
   return id.startsWith(prefix) ? id.slice(prefix.length) : id;

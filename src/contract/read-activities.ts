@@ -82,6 +82,7 @@ export interface ReadActivities {
   readUnusedApprovals(): Promise<UnusedApprovals>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
+  readRunWorkflowId(input: { readonly runId: string }): Promise<string | null>;
   readAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<readonly ListedAgent[]>;
   readAgent(input: { readonly agent: string }): Promise<AgentView>;
   readAgentSessions(query: AgentSessionsQuery): Promise<readonly AgentSession[]>;

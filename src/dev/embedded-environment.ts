@@ -53,8 +53,8 @@ export async function openEnvironment(options: EnvironmentOptions): Promise<Temp
 /** Prepares a new namespace for its first run. */
 async function prepareNewNamespace(environment: TemporalEnvironment): Promise<void> {
   try {
-    const { registerSearchAttributes } = await import('../temporal/registration.ts');
-    await registerSearchAttributes(environment.connection, environment.namespace, SEARCH_ATTRIBUTES);
+    const { prepareSearchAttributes } = await import('../temporal/registration.ts');
+    await prepareSearchAttributes(environment.connection, environment.namespace);
   } catch (error) {
     await environment.close();
     throw error;

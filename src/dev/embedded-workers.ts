@@ -7,10 +7,9 @@ import { isAlreadyPrinted } from './followed-runs.ts';
 import { registerDirectReads } from '../client/read-from-worker.ts';
 import { getStoreLocation, type Config } from '../config/config.ts';
 import { createLog, type LogSettings } from '../config/log.ts';
-import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
 import { openStore, type Store } from '../store/open.ts';
-import { registerSearchAttributes } from '../temporal/registration.ts';
+import { prepareSearchAttributes } from '../temporal/registration.ts';
 import { ROLES } from '../worker/required-settings.ts';
 import { createWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
 import { describeHost, type Host } from '../worker/host.ts';
@@ -73,10 +72,7 @@ export async function startLocalWorkers(
     // Starting the workflow thread takes as long as everything else, so both run in parallel.
     const threadWait = new AbortController();
     await Promise.race([once(process, 'worker', threadWait), making]).finally(() => threadWait.abort());
-    const preparing = Promise.all([
-      registerSearchAttributes(connection, NAMESPACE, SEARCH_ATTRIBUTES),
-      import('../client.ts'),
-    ]);
+    const preparing = Promise.all([prepareSearchAttributes(connection, NAMESPACE), import('../client.ts')]);
     const [made, prepared] = await Promise.allSettled([making, preparing]);
     if (made.status === 'rejected') throw made.reason;
     const workers = made.value;

@@ -1,6 +1,6 @@
 import { namesSubject } from '../contract/dispatch/subject.ts';
 import type { PauseView } from '../contract/pause.ts';
-import { escapeControls, quoteForShell, toSafeText } from './plain-text.ts';
+import { toSafeText, quoteIdForShell } from './plain-text.ts';
 
 /** The scope of a pause, except `everything`, which is resumed step by step. */
 export type PartTarget = { readonly scope: 'run'; readonly run: string } | CallsTarget;
@@ -130,10 +130,6 @@ export function findRunningWork(target: PartTarget, pauses: readonly PauseView[]
 /** Returns the command that shows a request. Scripts run the command of every pause, which must approve nothing. */
 export function showRequestCommand(requestId: string): string {
   return `mandate inbox ${quoteIdForShell(requestId)}`;
-}
-
-function quoteIdForShell(id: string): string {
-  return quoteForShell(escapeControls(id));
 }
 
 const MAX_REASON = 1_000;

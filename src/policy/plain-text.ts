@@ -29,6 +29,11 @@ export function quoteForShell(text: string): string {
   return /^[\w./:@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
+/** Returns an id as an argument of a suggested command. Other clients choose ids with spaces. */
+export function quoteIdForShell(id: string): string {
+  return quoteForShell(escapeControls(id));
+}
+
 /** Adds a full stop to a text that has no end mark, so that another sentence can follow. */
 export function ensureEndPunctuation(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;

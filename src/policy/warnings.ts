@@ -7,7 +7,7 @@ import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
 import { formatAmount } from './agent/amount.ts';
 import type { AgentRecord } from './agent/record.ts';
 import type { Fact } from './approval/request-state.ts';
-import { ensureEndPunctuation } from './plain-text.ts';
+import { ensureEndPunctuation, quoteIdForShell } from './plain-text.ts';
 
 /** Something that operators should hear about once. */
 export interface Warning {
@@ -88,7 +88,7 @@ export function warnOfStageBudgets({ spec, usage }: AgentRecord, after: Usage): 
     // Money is counted in cents.
     const scale = unit === 'usd' ? 100 : 1;
     if (limit === undefined || isNear(before * scale, limit * scale) || !isNear(used * scale, limit * scale)) return [];
-    const message = `Agent ${stage.agent.id} has used ${formatAmount(budget, used)} of its budget of ${formatAmount(budget, limit)} in stage ${stage.name}. At the limit, it waits for a decision. See: mandate show ${runId}`;
+    const message = `Agent ${stage.agent.id} has used ${formatAmount(budget, used)} of its budget of ${formatAmount(budget, limit)} in stage ${stage.name}. At the limit, it waits for a decision. See: mandate show ${quoteIdForShell(runId)}`;
     const key = `stage/${runId}/${stage.name}/${budget}`;
     return [{ run: WARNINGS_RUN, agent: null, type: 'limit.near', body: { key, message } }];
   });

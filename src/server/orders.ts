@@ -22,7 +22,7 @@ export function giveApiOrder(
 function createSender(options: ServerOptions, trustsName: boolean): OrderSender {
   const sender = toSender(options.mandate);
   return createDirectSender(
-    { connect: (work) => work(sender), tellRun: (runId, pause) => isLate(sender.operate(runId, pause)) },
+    { connect: (work) => work(sender), tellRun: ({ runId }, pause) => isLate(sender.operate(runId, pause)) },
     { ...options, trustNamespace: trustsName },
   );
 }

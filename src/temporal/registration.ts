@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from '@temporalio/client';
 import { BadConfiguration } from '../config/configuration-errors.ts';
+import { REQUIRED_SEARCH_ATTRIBUTES, SEARCH_ATTRIBUTES } from '../contract/ids.ts';
+import { errorMessage } from '../contract/text.ts';
 import { requireNamespace } from './namespace.ts';
 import { GRPC, getGrpcCode } from './status-codes.ts';
 
@@ -15,6 +17,23 @@ export type Services = Pick<Connection, 'operatorService' | 'workflowService'>;
 // Servers reload changed namespaces every few seconds.
 const USABLE_WITHIN_MS = 30_000;
 const POLL_MS = 250;
+
+/**
+ * Registers Mandate's search attributes. Returns why `MandateStatus` could not be added, if only that is missing,
+ * because runs work without it.
+ */
+export async function prepareSearchAttributes(connection: Services, namespace: string): Promise<string | undefined> {
+  try {
+    await registerSearchAttributes(connection, namespace, SEARCH_ATTRIBUTES);
+    return undefined;
+  } catch (error) {
+    await registerSearchAttributes(connection, namespace, REQUIRED_SEARCH_ATTRIBUTES).catch(() => {
+      // The first error names all that are missing.
+      throw error;
+    });
+    return errorMessage(error);
+  }
+}
 
 /**
  * Registers the missing search attributes and waits until queries can use them. Several processes can do this at once.
@@ -113,8 +132,8 @@ function createTypeConflictError(
   );
 }
 
-// The list shows new attributes some seconds before queries and workflows can use them.
-async function areAttributesUsable(
+/** Returns whether workflows can set the attributes. The server lists new ones some seconds earlier. */
+export async function areAttributesUsable(
   connection: Services,
   namespace: string,
   attributes: SearchAttributeTypes,

@@ -39,7 +39,12 @@ import { listPrivateFiles } from '../config/secret-files.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import type { Store } from '../store/open.ts';
 import { requireChannelSettings, type WorkerRole } from './required-settings.ts';
-import { addLedgerIdToOpeningResults, redactingInterceptor, refuseEffectsOnShutdown } from './interceptors.ts';
+import {
+  addLedgerIdToOpeningResults,
+  addStatusAttributeToReports,
+  redactingInterceptor,
+  refuseEffectsOnShutdown,
+} from './interceptors.ts';
 import { followGithubRuns } from './follow-github-runs.ts';
 import { createSilenceWatch, failOrphanedActivities, LOOKS } from './orphaned-activities.ts';
 import { listenForAnswers, createConfiguredChannels } from './channels.ts';
@@ -115,7 +120,7 @@ export async function createWorkers(options: WorkersOptions): Promise<RoleWorker
   if (roles.includes('agents')) await testAgentUser(config);
   const extensions = await loadExtensions(config);
   const client = new Client({ connection, namespace, ...extensions.options });
-  await requirePayloadKeys(client.workflow);
+  await requirePayloadKeys(client.workflow, (line) => Runtime.instance().logger.warn(line));
   const mail = roles.includes('mail') ? await createMailWorkers({ connection, namespace, config }) : [];
   const working = roles.filter((role) => role !== 'mail');
   sendNotificationsWhenAdded({ client, notifications: options.store.notifications });
@@ -212,6 +217,9 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         ...common,
         workflowBundle: options.bundle ?? (await loadExtendedBundle(config, extensions)),
         ...WORKFLOW_STEP,
+        interceptors: {
+          activity: [...common.interceptors.activity, addStatusAttributeToReports(connection, namespace)],
+        },
         activities: {
           ...createRunActivities(deps),
           ...createEndAgentActivities({ store, workspaces: getWorkspacesFolder(config) }),

@@ -7,7 +7,7 @@ import {
   type CommitActivities,
   type CommitDeps,
 } from '../activities/commit/commit-activities.ts';
-import { runWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
+import { TASK_QUEUES } from '../contract/ids.ts';
 import type { CommitStatus } from '../contract/run/commit.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
@@ -21,7 +21,7 @@ const LOOK_AGAIN_MS = 15_000;
  */
 export function followGithubRuns(
   client: Client,
-  { store: { githubRuns }, commitStatus: { token } }: CommitDeps,
+  { store: { githubRuns, runs }, commitStatus: { token } }: CommitDeps,
   onTrouble: (trouble: unknown) => void,
 ): BackgroundTask {
   const begunAt = new Map<string, number>();
@@ -30,11 +30,14 @@ export function followGithubRuns(
     await work();
     begunAt.set(key, performance.now());
   };
+  const cancelRun = async (runId: string): Promise<void> => {
+    const run = await runs.get(runId);
+    if (run !== undefined) await cancelWorkflow(run.workflowId, client.workflow);
+  };
   let hasRetried = false;
   const follow = async (): Promise<void> => {
     for (const [key, atMs] of begunAt) if (performance.now() - atMs > LOOK_AGAIN_MS) begunAt.delete(key);
-    for (const { run } of await githubRuns.listOutdated())
-      await begin(`${run} outdated`, () => cancelWorkflow(runWorkflowId(run), client.workflow));
+    for (const { run } of await githubRuns.listOutdated()) await begin(`${run} outdated`, () => cancelRun(run));
     // A new process may have a new token.
     if (!hasRetried) for (const { run } of await githubRuns.listRefused()) await githubRuns.retryRefused(run);
     hasRetried = true;

@@ -1,8 +1,12 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActivityInterceptorsFactory, Worker } from '@temporalio/worker';
+import { STATUS_SEARCH_ATTRIBUTE } from '../contract/ids.ts';
+import type { RunProgress } from '../contract/run/run-progress.ts';
 import { createFailure } from '../failures.ts';
 import type { RecordedBy } from '../activities/recovery/workflow-history.ts';
 import { redactSecrets } from '../policy/secrets.ts';
 import type { Ledger } from '../store/ledger.ts';
+import { areAttributesUsable, type Services } from '../temporal/registration.ts';
 
 /** Redacts credentials in activity errors, which appear in Temporal's history and the log. */
 export const redactingInterceptor: ActivityInterceptorsFactory = () => ({
@@ -36,6 +40,37 @@ export function addLedgerIdToOpeningResults(ledger: Pick<Ledger, 'getFirstEntry'
         if (info.activityType !== 'open' && info.activityType !== 'openRun') return answer;
         const origin = await ledger.getFirstEntry();
         return { ...(answer as object), ...(origin && ({ ledger: origin.hash } satisfies RecordedBy)) };
+      },
+    },
+  });
+}
+
+// The server allows few such queries each second.
+const ASK_AGAIN_MS = 60_000;
+// The end of a run does not wait for a slow list.
+const ANSWER_WITHIN_MS = 2_000;
+
+/**
+ * Tells a run that ends whether its namespace has the attribute `MandateStatus`. The workflow cannot try it out,
+ * because the server fails each task that sets an unknown attribute.
+ */
+export function addStatusAttributeToReports(connection: Services, namespace: string): ActivityInterceptorsFactory {
+  let usableUntil = -Infinity;
+  const hasAttribute = async (): Promise<boolean> => {
+    if (performance.now() < usableUntil) return true;
+    const isUsable = await areAttributesUsable(connection, namespace, STATUS_SEARCH_ATTRIBUTE).catch(() => false);
+    if (isUsable) usableUntil = performance.now() + ASK_AGAIN_MS;
+    return isUsable;
+  };
+  return ({ info }) => ({
+    inbound: {
+      async execute(input, next) {
+        const answer = await next(input);
+        if (info.activityType !== 'openRun' && info.activityType !== 'judgeRun') return answer;
+        const progress = answer as RunProgress;
+        if (progress.report === undefined) return answer;
+        const hasStatusAttribute = await Promise.race([hasAttribute(), sleep(ANSWER_WITHIN_MS, false, { ref: false })]);
+        return { ...progress, hasStatusAttribute } satisfies RunProgress;
       },
     },
   });

@@ -1,14 +1,10 @@
-import {
-  WorkflowExecutionAlreadyStartedError,
-  WorkflowNotFoundError,
-  type WorkflowClient,
-  type WorkflowExecutionInfo,
-} from '@temporalio/client';
+import { WorkflowExecutionAlreadyStartedError, type WorkflowClient } from '@temporalio/client';
 import { endAgent } from '../activities/agent/end-agent.ts';
 import { cancelUnstartedParts, isRequestClosed } from '../activities/approval/request-change.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { agentWorkflowId, approvalWorkflowId, requestIdOf, runIdOf, TASK_QUEUES } from '../contract/ids.ts';
 import { cancelWorkflow } from '../activities/cancel-workflow.ts';
+import { describeWorkflow, listWorkflows, type WorkflowInfo } from '../lib/read-workflows.ts';
 import { isWorkflowOpen } from '../lib/workflow-status.ts';
 import { guardAgainstLoss, findWorkflowsLostFromStore } from '../activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
@@ -71,7 +67,7 @@ export function startEndingOrphanedWork({ everyMs = EVERY_MS, ...options }: Swee
 async function sweepRecentFailures(options: SweepOptions, stopping: AbortSignal): Promise<void> {
   const since = new Date(Date.now() - LOOK_BACK_MS).toISOString();
   const query = `${OURS} AND ExecutionStatus IN ("Terminated", "TimedOut", "Failed") AND CloseTime > "${since}"`;
-  for await (const { workflowId } of options.workflows.list({ query, pageSize: PAGE })) {
+  for await (const { workflowId } of listWorkflows(options.workflows, query)) {
     if (stopping.aborted) return;
     await sweepWorkflow(workflowId, options);
   }
@@ -81,9 +77,9 @@ async function sweepRecentFailures(options: SweepOptions, stopping: AbortSignal)
 async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<void> {
   const { workflows, store } = options;
   const before = new Date(Date.now() - LISTED_AFTER_MS).toISOString();
-  const running = new Map<string, WorkflowExecutionInfo>();
+  const running = new Map<string, WorkflowInfo>();
   const query = `${OURS} AND ExecutionStatus = "Running"`;
-  for await (const info of workflows.list({ query, pageSize: PAGE })) running.set(info.workflowId, info);
+  for await (const info of listWorkflows(workflows, query)) running.set(info.workflowId, info);
   await cancelWorkflowsLostFromStore([...running.values()], before, options);
   for (const table of [store.requests, store.runs]) {
     for (let after: string | undefined = ''; after !== undefined && !stopping.aborted;) {
@@ -100,12 +96,13 @@ async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<v
 
 /** Cancels workflows that the database has lost. Their next activity then reports the loss to the requester. */
 async function cancelWorkflowsLostFromStore(
-  running: readonly WorkflowExecutionInfo[],
+  running: readonly WorkflowInfo[],
   before: string,
   { workflows, store, onTrouble }: SweepOptions,
 ): Promise<void> {
   const settled = running.filter(({ startTime }) => startTime.toISOString() < before);
-  for (const { workflowId, runId } of await findWorkflowsLostFromStore(settled, { workflows, store })) {
+  // A workflow that cannot be read must not prevent the cleanup of the others.
+  for (const { workflowId, runId } of await findWorkflowsLostFromStore(settled, { workflows, store }, onTrouble)) {
     await workflows.getHandle(workflowId, runId).cancel().catch(onTrouble);
   }
 }
@@ -116,8 +113,9 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
   try {
     const id = requestIdOf(workflowId);
     const existing = await store.requests.get(id);
-    if (existing === undefined) return await endOrphanedRun(workflowId, options);
-    if (existing.state.workflowId !== workflowId || isRequestClosed(existing.state)) return;
+    // The run `order-17` may have the same id as the request of the workflow `action/order-17`.
+    if (existing?.state.workflowId !== workflowId) return await endOrphanedRun(workflowId, options);
+    if (isRequestClosed(existing.state)) return;
     const status = await readWorkflowStatus(workflowId, workflows);
     if (isWorkflowOpen(status)) return;
     if (status === 'COMPLETED') return void (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }));
@@ -137,12 +135,7 @@ const NO_LIMITS: LimitTerms = { limits: undefined, perAgent: undefined };
 
 /** Returns undefined if the server no longer knows the workflow. */
 async function readWorkflowStatus(workflowId: string, workflows: WorkflowClient): Promise<string | undefined> {
-  try {
-    return (await workflows.getHandle(workflowId).describe()).status.name;
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return undefined;
-    throw error;
-  }
+  return (await describeWorkflow(workflows, workflowId))?.status.name;
 }
 
 async function startOutcomeLookUp(

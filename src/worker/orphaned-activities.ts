@@ -5,6 +5,7 @@ import { ApplicationFailure, type Payload } from '@temporalio/common';
 import { NOT_REPEATABLE } from '../activities/agent/end-agent.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { readPayload } from '../lib/read-payload.ts';
+import { listWorkflows } from '../lib/read-workflows.ts';
 
 // Running agents send a heartbeat every second.
 const SILENT_MS = 5_000;
@@ -72,9 +73,11 @@ async function failActivity(client: Client, activity: AgentActivity['activity'],
 /** Returns the started activities of the role `agents`. */
 async function listAgentActivities({ workflow }: Client): Promise<AgentActivity[]> {
   const started: AgentActivity[] = [];
-  for await (const { workflowId, runId } of workflow.list({ query: AT_WORK })) {
-    const { raw } = await workflow.getHandle(workflowId, runId).describe();
-    for (const pending of raw.pendingActivities ?? []) {
+  const { namespace } = workflow.options;
+  for await (const { workflowId, runId } of listWorkflows(workflow, AT_WORK)) {
+    const execution = { workflowId, runId };
+    const { pendingActivities } = await workflow.workflowService.describeWorkflowExecution({ namespace, execution });
+    for (const pending of pendingActivities) {
       const { activityId, activityOptions, attempt, state, lastWorkerIdentity, lastHeartbeatTime } = pending;
       if (!STARTED.includes(Number(state)) || activityOptions?.taskQueue?.name !== TASK_QUEUES.agents) continue;
       started.push({

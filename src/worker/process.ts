@@ -22,7 +22,7 @@ import { explainTlsRefusal } from '../temporal/tls-refusal.ts';
 import { findMissingSearchAttributes } from '../temporal/registration.ts';
 import { DEFAULT_ADDRESS, readTemporalSettings } from '../temporal/settings.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../temporal/standalone-activities.ts';
-import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
+import { REQUIRED_SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { requireChannelSettings, ROLES, type WorkerRole } from './required-settings.ts';
@@ -214,7 +214,7 @@ async function requireStandaloneActivities(connection: NativeConnection, namespa
 }
 
 async function requireSearchAttributes(connection: NativeConnection, namespace: string): Promise<void> {
-  const missing = await findMissingSearchAttributes(connection, namespace, SEARCH_ATTRIBUTES);
+  const missing = await findMissingSearchAttributes(connection, namespace, REQUIRED_SEARCH_ATTRIBUTES);
   if (missing.length === 0) return;
   const names = missing.map(([name]) => name).join(', ');
   throw new NotReady(`Namespace ${namespace} lacks the search attributes ${names}. Run: mandate migrate`);

@@ -16,6 +16,7 @@ import {
 } from './messages.ts';
 import { Run } from './run/run.ts';
 import { judgeRun, openRun, passDecisions } from './shared/activities.ts';
+import { showOutcome } from './shared/search-attributes.ts';
 import { handleSignals } from './shared/signals.ts';
 
 // The server rejects a continue-as-new when a message arrives with it, and the worker has to replay the history. So a
@@ -74,7 +75,7 @@ export async function governedRun(input: unknown): Promise<RunReport> {
         const batch = run.nextBatch();
         // Answers the orders, and starts or stops stages.
         run.apply(batch, await judgeRun(batch));
-      } else if (run.report !== undefined && run.hasAnsweredAll) return run.report;
+      } else if (run.report !== undefined && run.hasAnsweredAll) return showOutcome(run.report, run.hasStatusAttribute);
     }
   });
 }

@@ -9,7 +9,14 @@ import type { RunView } from '../../src/contract/run/run.ts';
 /** A client for a request or run whose workflow has this status. The database returns one view after the other. */
 function createClient(views: readonly (RequestView | RunView | null)[], name = 'COMPLETED'): Client {
   const describe = async (): Promise<object> => ({ status: { name }, taskQueue: 'mandate' });
-  const client = { workflow: { getHandle: () => ({ describe }) } } as unknown as Client;
+  const describeWorkflowExecution = async ({ execution }: { execution: { workflowId: string } }): Promise<object> => ({
+    workflowExecutionInfo: {
+      status: 2,
+      type: { name: execution.workflowId === 'run/run-1' ? 'governedRun' : 'other' },
+    },
+  });
+  const workflow = { getHandle: () => ({ describe }), options: {}, workflowService: { describeWorkflowExecution } };
+  const client = { workflow } as unknown as Client;
   const left = [...views];
   registerDirectReads(client, {
     readRequest: async () => left.shift() ?? null,

@@ -2,12 +2,18 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { Connection } from '@temporalio/client';
-import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
-import { SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
+import { REQUIRED_SEARCH_ATTRIBUTES, SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
 import { openEnvironment } from '../../src/dev/embedded-environment.ts';
 import type { TemporalServer } from '../../src/dev/temporal-server.ts';
-import { findMissingSearchAttributes, registerSearchAttributes } from '../../src/temporal/registration.ts';
+import {
+  findMissingSearchAttributes,
+  prepareSearchAttributes,
+  registerSearchAttributes,
+} from '../../src/temporal/registration.ts';
+import { openMandate } from '../support/open-mandate.ts';
+import { aCondition, aGate, aRunRequest } from '../support/pipelines.ts';
 import { startTemporalServer } from '../support/temporal-server.ts';
 import { startWithoutOperatorService } from '../support/without-operator-service.ts';
 
@@ -18,7 +24,7 @@ beforeAll(async () => {
   server = await startTemporalServer({
     binary: inject('temporalBinary'),
     uiPort: null,
-    namespaces: ['bare', 'partly', 'new'],
+    namespaces: ['bare', 'partly', 'new', 'earlier'],
   });
 });
 afterAll(async () => {
@@ -60,6 +66,24 @@ it.each([
     );
   });
   cloud.close();
+});
+
+it('a namespace that lacks MandateStatus and cannot add it completes runs', async () => {
+  const namespace = 'earlier';
+  await connected(server.address, (direct) => registerSearchAttributes(direct, namespace, REQUIRED_SEARCH_ATTRIBUTES));
+  const cloud = await startWithoutOperatorService(server.address, 7);
+  const obstacle = await connected(cloud.address, (connection) => prepareSearchAttributes(connection, namespace));
+  cloud.close();
+  const where = { address: server.address, namespace, bundle: inject('workflowBundle') };
+  const mandate = await openMandate(where, { roles: ['worker'] });
+  onTestFinished(() => mandate.stop());
+  const args = [aRunRequest([aCondition('false', [aGate()])])];
+
+  const run = await mandate.client.workflow.start('governedRun', { taskQueue: 'mandate', workflowId: 'one', args });
+
+  expect(obstacle).toContain('--search-attribute MandateStatus=Keyword');
+  expect(await run.result()).toMatchObject({ status: 'completed' });
+  expect((await run.describe()).memo).toEqual({ status: 'completed' });
 });
 
 it('a session on a server of the user sets up its namespace', async () => {

@@ -20,6 +20,7 @@ import { holdDraft, createDraft } from '../../policy/dispatch/draft-state.ts';
 import { prepareStandingRequest } from '../../policy/standing-approval/admission.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
+import { requireOperatorAsRequester, requireSignerPermission } from '../run/requester-rights.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { applyTimingRules } from './approval-rules.ts';
 import { GIVES_RIGHTS } from './current-rights.ts';
@@ -79,15 +80,22 @@ export async function requireCanOpen(input: unknown, requestId: string, deps: Re
 }
 
 async function requireValidApprovalRequest(
-  { given, isProven }: ResolvedRequest,
+  resolved: ResolvedRequest,
   requestId: string,
   nowMs: number,
   deps: RequestDeps,
 ): Promise<{ readonly read: ApprovalRequest; readonly question: ApprovalQuestion }> {
+  const { given, isProven, signer } = resolved;
   const read = parseExternalInput(ApprovalRequest, given, `Approval ${requestId}`);
   const isNewRequest = async (): Promise<boolean> => (await deps.store.requests.get(requestId)) === undefined;
   if (!isProven && GIVES_RIGHTS.includes(read.action.kind) && (await isNewRequest())) {
     throw createFailure('InvalidRequest', explainUnprovenRightsRequest(read));
+  }
+  // The same permissions as in the API.
+  if (GIVES_RIGHTS.includes(read.action.kind)) {
+    if (await isNewRequest()) await requireOperatorAsRequester(resolved, deps);
+  } else if (signer !== undefined && (await isNewRequest())) {
+    await requireSignerPermission(resolved, read.run === undefined ? 'decide' : 'operate', deps);
   }
   const request = await prepareSpecialRequest(read, requestId, nowMs, deps);
   if ('refused' in request) throw createFailure('InvalidRequest', request.refused);
@@ -131,10 +139,11 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
   const { workflowId, nowMs } = call;
   // The stored proposal of an agent always takes precedence over the input of the workflow.
   const proposed = await deps.store.agents.findAcceptedDispatchRequest(requestIdOf(workflowId));
-  const { given, isProven } =
+  const resolved =
     proposed === undefined
       ? await setRequesterFromOptionalProof(input, workflowId, nowMs, deps)
       : { given: proposed, isProven: await isRunRequesterTrusted(proposed.run, deps) };
+  const { given, isProven } = resolved;
   const request = parseExternalInput(DispatchInput, given, `Action ${workflowId}`);
   if (proposed === undefined && request.found !== undefined) {
     throw createFailure(
@@ -149,6 +158,8 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
       `The workflow id ${workflowId} is invalid for action ${requestId}. Start the workflow with this id: ${actionWorkflowId(requestId)}`,
     );
   }
+  if (proposed === undefined && (await deps.store.requests.get(requestId)) === undefined)
+    await requireOperatorAsRequester(resolved, deps);
   // A run that was open in a restored backup repeats its later steps, and proposes their actions again.
   const backupAt = proposed && (await deps.store.runs.get(request.run))?.restoredFrom;
   const created =

@@ -32,7 +32,8 @@ export async function setRequesterFromOptionalProof(
   nowMs: number,
   deps: RequesterDeps,
 ): Promise<ResolvedRequest> {
-  if (typeof input !== 'object' || input === null) return { given: input, isProven: false };
+  if (typeof input !== 'object' || input === null || input instanceof Uint8Array)
+    return { given: input, isProven: false };
   const { requesterProof: proof, ...given } = input as { readonly requesterProof?: unknown };
   const { trustNamespace } = deps;
   if (trustNamespace && typeof proof !== 'string') return { given, isProven: true };

@@ -4,6 +4,7 @@ import type { Notification } from '../../contract/notification.ts';
 import { buildReport } from '../../policy/run/report.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import type { Store } from '../../store/open.ts';
+import { quoteIdForShell } from '../../policy/plain-text.ts';
 
 // The command in the message shows the rest.
 const MAX_LINES = 50;
@@ -22,10 +23,13 @@ export async function attachRunReport(
     return { ...notification, details: { ...details, report: createReportLines(entries).slice(0, MAX_LINES) } };
   } catch (error) {
     // The notification must be sent even if the ledger of the run cannot be read.
-    log.warn(`the notification about run ${run} has no report; print the report with: mandate report ${run}`, {
-      run,
-      error: String(error),
-    });
+    log.warn(
+      `the notification about run ${run} has no report; print the report with: mandate report ${quoteIdForShell(run)}`,
+      {
+        run,
+        error: String(error),
+      },
+    );
     return notification;
   }
 }

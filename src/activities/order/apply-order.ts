@@ -31,7 +31,7 @@ export async function applyOrder<Name extends OrderName>(
   const handler = HANDLERS[name];
   const proven = provenFields(name, data);
   const author = await verifyOperator(data, proven, { createdAtMs: 0, arrivedAtMs }, deps, () =>
-    handler.forApprovers ? 'read' : 'operate',
+    handler.forApprovers ? 'decide' : 'operate',
   );
   // The answer can quote the request, so retention must erase both together.
   const subject = 'requestId' in data ? String(data.requestId) : data.orderId;

@@ -22,7 +22,7 @@ import { takeBack } from './take-back.ts';
 export interface Workers {
   connect<T>(work: (sender: OrderSender) => Promise<T>): Promise<T>;
   /** Passes a pause to the run's workflow if Temporal can be reached. Never throws. */
-  tellRun(runId: string, pause: IncomingOrder): Promise<unknown>;
+  tellRun(run: { readonly runId: string; readonly workflowId: string }, pause: IncomingOrder): Promise<unknown>;
 }
 
 interface DirectDeps extends OrderDeps {
@@ -53,7 +53,8 @@ export function createDirectSender(workers: Workers, deps: DirectDeps): OrderSen
       const paused = order.order === 'pause' ? await pauseRun(runId, order, deps) : undefined;
       if (paused !== undefined) {
         // Otherwise, an earlier order to resume that no worker has read yet would end the pause.
-        await workers.tellRun(runId, order);
+        const run = await deps.store.runs.get(runId);
+        if (run !== undefined) await workers.tellRun(run, order);
         return paused;
       }
       return workers.connect(async (sender) => {
@@ -114,7 +115,7 @@ async function revokeAgent(given: Order<'orderAgent'>, deps: OrderDeps): Promise
 async function takeBackNow(given: Order<'takeBack'>, deps: OrderDeps): Promise<Stopped | undefined> {
   const { data } = orderSchema('takeBack').safeParse(given);
   if (data === undefined) return undefined;
-  const verifying = verifyOperator(data, provenFields('takeBack', data), arrivingNow(), deps, () => 'read');
+  const verifying = verifyOperator(data, provenFields('takeBack', data), arrivingNow(), deps, () => 'decide');
   const by = await findOperator(verifying, deps);
   return by === undefined ? undefined : takeBack({ ...given, orderId: data.orderId, by, time: now() }, deps.store);
 }

@@ -1,12 +1,13 @@
-import { isGrpcServiceError, type WorkflowClient, type WorkflowExecutionInfo } from '@temporalio/client';
+import { isGrpcServiceError, type WorkflowClient } from '@temporalio/client';
 import { TASK_QUEUES } from '../../contract/ids.ts';
+import { listWorkflows, type WorkflowInfo } from '../../lib/read-workflows.ts';
 import type { LostWorkflowType } from '../../store/database/tables.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
 import { checkGap } from './check-gap.ts';
 import { findLostCalls } from './lost-calls.ts';
 import { copyRemainingRestrictions, restoreLostRestrictions } from './restriction-copies.ts';
-import { readWorkflowStart } from './workflow-history.ts';
+import { readRecordedBy } from './workflow-history.ts';
 
 export interface Comparison {
   readonly workflows: WorkflowClient;
@@ -49,12 +50,12 @@ async function findLostResults({ workflows, store }: Comparison): Promise<string
   const calls = await findLostCalls({ origin: origin.hash, since }, { workflows, store });
   const lost = [...calls.lost];
   let lastMs = Math.max(calls.lastMs, restrictions.lastMs);
-  let page: WorkflowExecutionInfo[] = [];
+  let page: WorkflowInfo[] = [];
   const flushPage = async (): Promise<void> => {
     lost.push(...(await findWorkflowsWithLostEnds(page, { workflows, store })));
     page = [];
   };
-  for await (const ended of workflows.list({ query, pageSize: PAGE })) {
+  for await (const ended of listWorkflows(workflows, query)) {
     lastMs = Math.max(lastMs, ended.closeTime?.getTime() ?? 0);
     if (ended.taskQueue === TASK_QUEUES.worker) page.push(ended);
     if (page.length === PAGE) await flushPage();
@@ -71,17 +72,18 @@ async function findLostResults({ workflows, store }: Comparison): Promise<string
   return unverifiedAt;
 }
 
-/** Returns those workflows that this database had recorded and has lost. */
+/** Returns those workflows that this database had recorded and has lost. By default, throws for an unreadable one. */
 export async function findWorkflowsLostFromStore(
-  listed: readonly WorkflowExecutionInfo[],
+  listed: readonly WorkflowInfo[],
   { workflows, store }: { readonly workflows: WorkflowClient; readonly store: Pick<Store, 'ledger' | 'recovery'> },
-): Promise<WorkflowExecutionInfo[]> {
+  onUnreadable?: (error: unknown) => void,
+): Promise<WorkflowInfo[]> {
   const origin = await store.ledger.getFirstEntry();
   const { missing } = await store.recovery.classifyWorkflows(listed.map(({ workflowId }) => workflowId));
-  const unknown: WorkflowExecutionInfo[] = [];
+  const unknown: WorkflowInfo[] = [];
   for (const each of listed) {
     if (origin === undefined || !missing.has(each.workflowId)) continue;
-    if ((await readDatabaseIdFromHistory(each, workflows)) === origin.hash) unknown.push(each);
+    if ((await readDatabaseIdFromHistory(each, workflows).catch(onUnreadable)) === origin.hash) unknown.push(each);
   }
   return unknown;
 }
@@ -91,11 +93,11 @@ export async function findWorkflowsLostFromStore(
  * the server may still list.
  */
 async function readDatabaseIdFromHistory(
-  { workflowId, runId }: WorkflowExecutionInfo,
+  { workflowId, runId }: WorkflowInfo,
   workflows: WorkflowClient,
 ): Promise<string | undefined> {
   try {
-    return (await readWorkflowStart(workflows, workflowId, runId)).ledger;
+    return (await readRecordedBy(workflows, workflowId, runId)).ledger;
   } catch (error) {
     const code: number | undefined = isGrpcServiceError(error) ? error.code : undefined;
     if (code === NOT_FOUND) return undefined;
@@ -104,7 +106,7 @@ async function readDatabaseIdFromHistory(
 }
 
 async function findWorkflowsWithLostEnds(
-  ended: readonly WorkflowExecutionInfo[],
+  ended: readonly WorkflowInfo[],
   comparison: Comparison,
 ): Promise<LostWorkflow[]> {
   const { open } = await comparison.store.recovery.classifyWorkflows(ended.map(({ workflowId }) => workflowId));

@@ -17,6 +17,7 @@ import { NO_ANSWER } from '../../store/approval/requests.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
+import { describeWorkflow } from '../../lib/read-workflows.ts';
 import { newId } from '../../lib/new-id.ts';
 import { readWorkflowStart, type WorkflowBeginning } from './workflow-history.ts';
 
@@ -43,8 +44,10 @@ export async function tryRecordingWorkflowEnd(
 ): Promise<boolean> {
   // Excludes a later workflow with the same id.
   const handle = deps.workflows.getHandle(workflowId, execution, { followRuns: false });
-  const { runId, type, closeTime = new Date() } = await handle.describe();
   const result: unknown = await handle.result();
+  const described = await describeWorkflow(deps.workflows, workflowId, execution);
+  if (described === undefined) return false;
+  const { runId, type, closeTime = new Date() } = described;
   const beginning = await readWorkflowStart(deps.workflows, workflowId, runId);
   const completed = { ...beginning, workflowId, result, endedMs: closeTime.getTime() };
   if (type === 'governedRun') return tryRecordingRunEnd(completed, deps);
@@ -180,7 +183,9 @@ async function tryRecordingRunEnd(workflow: CompletedWorkflow, { store }: Recove
   const runId = runIdOf(workflowId);
   const report = RunReport.parse(workflow.result);
   const existing = await store.runs.get(runId);
-  const admitted = validateRunRequest(workflow.input, runId);
+  // The run checked its proof when it opened, and the proof is no part of its input.
+  const { requesterProof: _proof, ...input } = (workflow.input ?? {}) as { readonly requesterProof?: unknown };
+  const admitted = validateRunRequest({ ...input, requester: report.requester }, runId);
   const startedAt = new Date(startedMs).toISOString();
   const made = admitted.ok ? createRunRecord({ runId, workflowId, execution }, admitted, startedAt) : undefined;
   const known = existing ?? made;

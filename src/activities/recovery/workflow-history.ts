@@ -1,4 +1,5 @@
 import type { WorkflowClient } from '@temporalio/client';
+import type { Payload } from '@temporalio/common';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readPayload } from '../../lib/read-payload.ts';
 
@@ -27,6 +28,36 @@ export async function readWorkflowStart(
   workflowId: string,
   runId: string,
 ): Promise<WorkflowBeginning> {
+  const { input, result, ...start } = await readOpeningPayloads(workflows, workflowId, runId);
+  return { ...start, input: await readPayload(workflows, input), ...(await decodeRecordedBy(workflows, result)) };
+}
+
+/** Reads only what a worker wrote, because a client may have sent the input in any encoding. */
+export async function readRecordedBy(
+  workflows: WorkflowClient,
+  workflowId: string,
+  runId: string,
+): Promise<RecordedBy> {
+  return decodeRecordedBy(workflows, (await readOpeningPayloads(workflows, workflowId, runId)).result);
+}
+
+async function decodeRecordedBy(workflows: WorkflowClient, result: Payload | undefined): Promise<RecordedBy> {
+  const { ledger } = ((await readPayload(workflows, result)) ?? {}) as RecordedBy;
+  return omitUndefined({ ledger });
+}
+
+interface OpeningPayloads extends Pick<WorkflowBeginning, 'startedMs' | 'execution'> {
+  readonly input: Payload | undefined;
+  /** The result of the first activity. */
+  readonly result: Payload | undefined;
+}
+
+/** Returns the start of a workflow without decoding it. */
+export async function readOpeningPayloads(
+  workflows: WorkflowClient,
+  workflowId: string,
+  runId: string,
+): Promise<OpeningPayloads> {
   const { history } = await workflows.workflowService.getWorkflowExecutionHistory({
     namespace: workflows.options.namespace,
     execution: { workflowId, runId },
@@ -37,11 +68,10 @@ export async function readWorkflowStart(
   const opened = events.find(
     (event) => event.activityTaskCompletedEventAttributes,
   )?.activityTaskCompletedEventAttributes;
-  const { ledger } = ((await readPayload(workflows, opened?.result?.payloads?.[0])) ?? {}) as RecordedBy;
   return {
-    input: await readPayload(workflows, started?.input?.payloads?.[0]),
+    input: started?.input?.payloads?.[0],
+    result: opened?.result?.payloads?.[0],
     startedMs: Number(events[0]?.eventTime?.seconds ?? 0) * 1_000,
     execution: started?.firstExecutionRunId ?? runId,
-    ...omitUndefined({ ledger }),
   };
 }

@@ -1,10 +1,11 @@
+import { ApplicationFailure } from '@temporalio/common';
 import type { GlobalStop } from '../../contract/global-stop.ts';
 import { summarizeFaults, createFault, type Fault } from '../../contract/issues.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunProgress } from '../../contract/run/run-progress.ts';
 import { RunContinuation, type RunInput } from '../../contract/run/run.ts';
 import { Line } from '../../contract/text.ts';
-import { createFailure } from '../../failures.ts';
+import { createFailure, requireDecoded } from '../../failures.ts';
 import { validateRunRequest, type RunValidationResult } from '../../policy/run/admission.ts';
 import { listPossibleApprovals, findUnapprovedActions } from '../../policy/run/approvals.ts';
 import { describeWaitReason, toWaitingMessage } from '../../policy/approval/waiting.ts';
@@ -19,11 +20,14 @@ import {
 } from '../../policy/run/record.ts';
 import type { Store } from '../../store/open.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
-import { setRequesterFromOptionalProof } from '../approval/requester.ts';
+import { setRequesterFromOptionalProof, type ResolvedRequest } from '../approval/requester.ts';
 import { validatePossibleApprovals } from '../approval/prepare-request.ts';
 import { UnknownHandler } from '../../agent-runtime/enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
 import { planStageSteps, type RunDeps } from './judge-run.ts';
+import { createRefusedOrderFact } from './refused-order.ts';
+import { requireOperatorAsRequester } from './requester-rights.ts';
+import { quoteIdForShell } from '../../policy/plain-text.ts';
 
 // The latest requests, of which the open ones are shown.
 const MAX_REQUESTS = 200;
@@ -41,8 +45,7 @@ export async function openRun(
   const { runId } = name;
   const { store } = deps;
   const wrongId = validateRunWorkflowId(call.workflowId);
-  // PostgreSQL cannot search for a text with a zero byte.
-  const existing = Line.safeParse(runId).success ? await store.runs.get(runId) : undefined;
+  const existing = await findRun(runId, store);
   if (existing?.execution === name.execution) {
     const requests = await store.requests.listStates({ run: runId, limit: MAX_REQUESTS });
     const waiting = requests.flatMap((state) => {
@@ -53,9 +56,8 @@ export async function openRun(
   }
   // Runs of earlier releases keep an id that is reserved today.
   if (wrongId !== undefined) throw createInvalidInputError(wrongId);
-  if (existing !== undefined) {
-    throw createInvalidInputError(`Run ${runId}: this id was already used by another run. Use a new id.`);
-  }
+  if (existing !== undefined) throw createUsedIdError(runId);
+  requireDecoded(input, `Run ${runId}`);
   const globalStop = await store.globalStops.getGlobalStop();
   if (globalStop !== undefined) {
     const { by } = globalStop;
@@ -68,7 +70,15 @@ export async function openRun(
     ]);
     throw createFailure('Frozen', message);
   }
-  const { given, isProven } = await setRequesterFromOptionalProof(input, call.workflowId, call.nowMs, deps);
+  const resolved = await setRequesterFromOptionalProof(input, call.workflowId, call.nowMs, deps);
+  await requireMayStart(resolved, runId, deps).catch(async (error: unknown) => {
+    if (!(error instanceof ApplicationFailure) || error.type !== 'NotAllowed') throw error;
+    // Tells operators, because the owner of a schedule may have lost her role.
+    const refusal = { id: name.execution, order: 'start', outcome: 'NotAnOperator', by: resolved.signer };
+    await store.ledger.append([createRefusedOrderFact({ ...refusal, message: `Run ${runId}: ${error.message}` })]);
+    throw error;
+  });
+  const { given, isProven } = resolved;
   const { admitted, continuation } = await requireValidNewRun(given, runId, deps);
   const fresh = createRunRecord({ ...name, workflowId: call.workflowId }, admitted, new Date(call.nowMs).toISOString());
   const made = continuation === undefined ? fresh : await inheritEarlierRun(continuation, fresh, store);
@@ -81,14 +91,35 @@ export async function openRun(
   return planStageSteps(run, [], store);
 }
 
-/** Throws if a new run could not start. Accepts the id of an existing run. */
+/** Throws if a new run could not start. Accepts the id of a run that Mandate has already started. */
 export async function requireCanStart(input: unknown, runId: string, deps: RunDeps): Promise<void> {
-  if ((await deps.store.runs.get(runId)) !== undefined) return;
-  const { given } = await setRequesterFromOptionalProof(input, runWorkflowId(runId), Date.now(), deps);
-  await requireValidNewRun(given, runId, deps);
+  const workflowId = runWorkflowId(runId);
+  const existing = await findRun(runId, deps.store);
+  if (existing?.workflowId === workflowId) return;
+  if (existing !== undefined) throw createUsedIdError(runId);
+  const wrongId = validateRunWorkflowId(workflowId);
+  if (wrongId !== undefined) throw createInvalidInputError(wrongId);
+  const resolved = await setRequesterFromOptionalProof(input, workflowId, Date.now(), deps);
+  await requireMayStart(resolved, runId, deps);
+  await requireValidNewRun(resolved.given, runId, deps);
   const globalStop = await deps.store.globalStops.getGlobalStop();
   if (globalStop !== undefined)
     throw createFailure('Frozen', explainRefusalByGlobalStop(runId, globalStop, new Date().toISOString()));
+}
+
+async function findRun(runId: string, { runs }: Store): Promise<RunRecord | undefined> {
+  // PostgreSQL cannot search for a text with a zero byte.
+  return Line.safeParse(runId).success ? runs.get(runId) : undefined;
+}
+
+function createUsedIdError(runId: string): Error {
+  return createInvalidInputError(`Run ${runId}: this id was already used by another run. Use a new id.`);
+}
+
+async function requireMayStart(request: ResolvedRequest, runId: string, deps: RunDeps): Promise<void> {
+  // An operator's rule starts the run of a GitHub event, whoever has caused the event.
+  const isOfEvent = request.signer === undefined && (await deps.store.githubRuns.get(runId)) !== undefined;
+  if (!isOfEvent) await requireOperatorAsRequester(request, deps);
 }
 
 function explainRefusalByGlobalStop(runId: string, { by, reason }: GlobalStop, time: string): string {
@@ -152,7 +183,7 @@ async function checkContinuation(input: unknown, { runs }: Store): Promise<Conti
     throw createInvalidInputError(`Run ${data.of} not found, so it cannot be continued. List runs with: mandate runs`);
   if (earlier.endedAt === undefined) {
     throw createInvalidInputError(
-      `Run ${data.of} has not ended. Wait for it, or cancel it with: mandate cancel ${data.of}`,
+      `Run ${data.of} has not ended. Wait for it, or cancel it with: mandate cancel ${quoteIdForShell(data.of)}`,
     );
   }
   if (earlier.prunedAt !== undefined)

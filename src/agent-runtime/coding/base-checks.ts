@@ -11,6 +11,7 @@ import type { AgentDeps } from '../agent-deps.ts';
 import { runCheck, type CheckPlace } from '../checks.ts';
 import { removeStackTraces } from '../command/error-in-log.ts';
 import { withStoredLog } from '../stored-log.ts';
+import { quoteIdForShell } from '../../policy/plain-text.ts';
 
 const LAST_LINES = 20;
 const LINE_CHARACTERS = 300;
@@ -75,7 +76,7 @@ export function recordBaseFailures(changing: AgentLifecycle, failed: readonly Ch
 /** Returns the last lines of a failed check without stack traces, and where the others are. */
 export function describeOutput({ output, detail }: CheckResult, runId: string): string {
   const lines = removeStackTraces(listLines(output ?? detail)).slice(-LAST_LINES);
-  return [...lines.map((line) => `  ${line}`), `More of its output: mandate logs ${runId}`].join('\n');
+  return [...lines.map((line) => `  ${line}`), `More of its output: mandate logs ${quoteIdForShell(runId)}`].join('\n');
 }
 
 function listLines(text: string): string[] {

@@ -4,7 +4,7 @@ import { proveDecision } from '../../client/approval/prove-decision.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { signRequest } from '../../client/sign-request.ts';
 import { readConfig } from '../../config/config.ts';
-import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
+import { approvalWorkflowId, requestIdOf, TASK_QUEUES } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toEscapedJson, escapeControls, quoteForShell } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
@@ -61,12 +61,12 @@ function addProveDecisionCommand(prove: Command, verdict: DecisionRequest['verdi
   return prove
     .command(verdict)
     .description(`sign the decision to ${verdict} a request`)
-    .argument('<id>', 'id of the request')
+    .argument('<id>', 'id of the request, or of its workflow')
     .requiredOption('--digest <digest>', 'decide on the version of the action with this digest: sha256:...')
     .option('--group <name>', 'vote as a member of this group, if you are in several groups (default: your only group)')
     .option('--json', 'do not print how to send the decision')
     .action(async (given: string, options: ProveOptions) =>
-      printSignedDecision(await resolveId(given, 'request', 'change'), verdict, options),
+      printSignedDecision(await resolveId(requestIdOf(given), 'request', 'change'), verdict, options),
     );
 }
 

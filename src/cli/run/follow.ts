@@ -3,7 +3,7 @@ import type { RunReport } from '../../client.ts';
 import type { Config } from '../../config/config.ts';
 import { NoServer } from '../../dev/environment.ts';
 import { followedRuns } from '../../dev/followed-runs.ts';
-import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
 import { viewRequest } from '../approval/request-view.ts';
@@ -96,7 +96,7 @@ export class FollowedRun {
     const { source, address } = this.session.environment;
     if (source === 'embedded') {
       throw new CommandError('ServerEnded', `The Temporal server of run ${this.runId} has ended.`, {
-        hint: `No data is lost. Continue the run with: mandate run --resume ${this.runId}`,
+        hint: `No data is lost. Continue the run with: mandate run --resume ${quoteIdForShell(this.runId)}`,
       });
     }
     this.screen.printLine(`The Temporal server at ${address} does not answer. Searching for another server ...`);
@@ -120,7 +120,7 @@ export class FollowedRun {
     if (this.session.environment.source !== 'embedded') return undefined;
     return (
       `Stop the server of run ${escapeControls(this.runId)}? Running agents fail, unless they have repeatable: true in the pipeline.\n` +
-      `Continue the run later with: mandate run --resume ${escapeControls(this.runId)}\n` +
+      `Continue the run later with: mandate run --resume ${quoteIdForShell(this.runId)}\n` +
       'To stop the server, press Ctrl-C again, or type y and press Enter. To keep the server running, press Enter.'
     );
   }
@@ -129,7 +129,7 @@ export class FollowedRun {
     const sleeps = this.session.environment.source === 'embedded';
     return (
       `Run ${escapeControls(this.runId)} ${sleeps ? 'is stopped. Continue the run' : 'continues. Follow it'} with: ` +
-      `mandate run --resume ${escapeControls(this.runId)}`
+      `mandate run --resume ${quoteIdForShell(this.runId)}`
     );
   }
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { resolveId } from '../ids.ts';
@@ -42,7 +42,7 @@ The log is the standard error of the agent's program: the last 64 KiB of each st
       if (json) printAnswer(json, logs, () => '');
       else if (written.length === 0)
         printToStderr(
-          `No agent has written a log yet in ${escapeControls(place)}. Show all stages with: mandate show ${escapeControls(runId)}`,
+          `No agent has written a log yet in ${escapeControls(place)}. Show all stages with: mandate show ${quoteIdForShell(runId)}`,
         );
       else printAnswer(json, logs, () => written.map((each) => stageLogText(each, written.length > 1)).join('\n\n'));
     });

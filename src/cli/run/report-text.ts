@@ -1,6 +1,6 @@
 import type { RunReport } from '../../client.ts';
 import type { EffectRecord } from '../../contract/run/run.ts';
-import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { readChangesInError, repeatsDecision } from '../../policy/review/requested-changes.ts';
 import { createReportTables, type ReportTable } from '../../policy/run/report-tables.ts';
@@ -19,7 +19,7 @@ export function reportText(report: RunReport): string {
     ...[...omittedEntriesHint(report), ...failedStageLogsHint(report)].map((hint) => fitText('', hint)),
     fitText(
       '',
-      `Hash of the run's last ledger entry: ${report.ledgerHead}\nPrint the report as Markdown: mandate report ${runId} --format markdown\nVerify the run's ledger entries: mandate ledger verify --run ${runId}`,
+      `Hash of the run's last ledger entry: ${report.ledgerHead}\nPrint the report as Markdown: mandate report ${quoteIdForShell(runId)} --format markdown\nVerify the run's ledger entries: mandate ledger verify --run ${quoteIdForShell(runId)}`,
     ),
   ].join('\n\n');
 }
@@ -33,7 +33,7 @@ export function summaryText(report: RunReport): string {
     `${headline(report)}${cost === undefined ? '' : ` Cost: ${cost}.`}`,
     ...findings.map(tableText),
     ...(files.length === 0 ? [] : [`Files: ${abbreviateNameList(files)}`]),
-    `Full report: mandate report ${escapeControls(report.runId)}`,
+    `Full report: mandate report ${quoteIdForShell(report.runId)}`,
     ...resultLines(report),
   ].join('\n');
 }
@@ -108,14 +108,14 @@ export function reportMarkdown(report: RunReport): string {
 /** Returns the commands that print the logs of failed stages. */
 function failedStageLogsHint({ stages, runId }: RunReport): string[] {
   const failed = stages.filter(({ agentId, status }) => agentId !== undefined && status === 'failed');
-  const commands = failed.map(({ name }) => `mandate logs ${escapeControls(runId)} ${escapeControls(name)}`);
+  const commands = failed.map(({ name }) => `mandate logs ${quoteIdForShell(runId)} ${escapeControls(name)}`);
   return commands.length === 0 ? [] : [`Agents' logs: ${commands.join('; ')}`];
 }
 
 function omittedEntriesHint({ leftOut: entries, runId }: RunReport): string[] {
   if (entries === undefined) return [];
   return [
-    `The report omits ${entries} entries of long lists. Print the whole record of the run with: mandate ledger export --run ${escapeControls(runId)}`,
+    `The report omits ${entries} entries of long lists. Print the whole record of the run with: mandate ledger export --run ${quoteIdForShell(runId)}`,
   ];
 }
 

@@ -1,13 +1,14 @@
 import { Option, type Command } from 'commander';
-import type { Schedule, ScheduleView, WhenBusy } from '../../client.ts';
+import type { Schedule, Schedules, ScheduleView, WhenBusy } from '../../client.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer, formatTable, formatFields } from '../output.ts';
-import { connectToRunningServer, withMandate } from '../access/connect.ts';
+import { connectToRunningServer, withMandate, type ConnectedClient } from '../access/connect.ts';
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
-import { currentUser } from '../access/current-user.ts';
+import { currentUser, getTokenRejectingAsConflict } from '../access/current-user.ts';
+import { hasAccessToWorkersStore, withStore } from '../access/store.ts';
 import { createRunRequestFromFile } from './run-request.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { createNoPermanentServerError } from './start.ts';
@@ -20,6 +21,10 @@ interface SetOptions {
   readonly input: readonly string[];
   readonly as?: string;
   readonly json?: boolean;
+}
+
+interface Acting {
+  readonly as?: string;
 }
 
 interface Shown {
@@ -71,26 +76,65 @@ export function addScheduleCommands(program: Command): void {
     .command('pause <name>')
     .description('pause a schedule; running runs continue')
     .option('--reason <text>', 'show this reason in the list of schedules', 'no reason given')
+    .option('--as <user>', AS_HELP)
     .addHelpText('after', '\nExample:\n  mandate schedule pause maintenance --reason "release week"')
-    .action((name: string, { reason }: { reason: string }) =>
-      withMandate(async ({ schedules }) =>
-        // The API adds the name of the caller.
-        schedules.pause(
-          name,
-          readConfig(process.env).url === undefined ? `${currentUser(undefined)}: ${reason}` : reason,
-        ),
-      ),
+    .action((name: string, { reason, as }: Acting & { reason: string }) =>
+      // The API adds the name of the caller.
+      changeSchedule('pause', name, as, (schedules, by) => schedules.pause(name, by ? `${by}: ${reason}` : reason)),
     );
   schedule
     .command('resume <name>')
     .description('resume a schedule')
+    .option('--as <user>', AS_HELP)
     .addHelpText('after', '\nExample:\n  mandate schedule resume maintenance')
-    .action((name: string) => withMandate(async ({ schedules }) => schedules.resume(name)));
+    .action((name: string, { as }: Acting) =>
+      changeSchedule('resume', name, as, (schedules) => schedules.resume(name)),
+    );
   schedule
     .command('delete <name>')
     .description('delete a schedule; running runs continue')
+    .option('--as <user>', AS_HELP)
     .addHelpText('after', '\nExample:\n  mandate schedule delete maintenance')
-    .action((name: string) => withMandate(async ({ schedules }) => schedules.delete(name)));
+    .action((name: string, { as }: Acting) =>
+      changeSchedule('delete', name, as, (schedules) => schedules.delete(name)),
+    );
+}
+
+const AS_HELP = 'act as this user if MANDATE_TOKEN is not set (default: your login name)';
+
+function changeSchedule(
+  command: string,
+  name: string,
+  as: string | undefined,
+  change: (schedules: Schedules, by: string | undefined) => Promise<void>,
+): Promise<void> {
+  getTokenRejectingAsConflict(as);
+  return withMandate(async ({ schedules }, environment) =>
+    change(schedules, await requireScheduleOperator(command, name, as, environment)),
+  );
+}
+
+/** Returns the operator who changes a schedule, or undefined over the API, which checks its caller itself. */
+async function requireScheduleOperator(
+  command: string,
+  name: string,
+  as: string | undefined,
+  environment: ConnectedClient['environment'],
+): Promise<string | undefined> {
+  if (environment.source === 'api') return undefined;
+  const config = readConfig(process.env);
+  const hasToken = config.token !== undefined;
+  if (hasAccessToWorkersStore(config)) {
+    const { requireOperator } = await import('../access/operator.ts');
+    return withStore((store) => requireOperator(hasToken ? undefined : as, `schedule ${command}`, store));
+  }
+  const by = currentUser(as);
+  // The library has a worker check a token.
+  if (!hasToken) {
+    const { precheckInput } = await import('../../client/read-from-worker.ts');
+    await precheckInput(environment.client, 'checkSchedule', { name, by });
+  }
+  return by;
 }
 
 const EXAMPLES = `
@@ -118,6 +162,7 @@ async function setSchedule(pipelineFile: string, options: SetOptions, { args }: 
   if (session === undefined) throw createNoPermanentServerError();
   try {
     const { name = request.pipeline.name } = options;
+    await requireScheduleOperator('set', name, options.as, session.environment);
     const terms = { name, cron, timeZone, whenBusy };
     const made = await session.mandate.schedules.set(request, terms).catch((error: unknown) => {
       throw explain(error);
@@ -182,7 +227,9 @@ function scheduleText(schedule: ScheduleView): string {
     ['paused by', paused && escapeControls(paused)],
     ['when busy', whenBusy],
     ['last run', lastRun && escapeControls(lastRun)],
-    ...running.map((run) => ['not ended', `${escapeControls(run)}; see: mandate show ${escapeControls(run)}`] as const),
+    ...running.map(
+      (run) => ['not ended', `${escapeControls(run)}; see: mandate show ${quoteIdForShell(run)}`] as const,
+    ),
     [
       'skipped',
       skipped === 0 ? undefined : `${skipped} scheduled runs did not start, because the previous run had not ended`,

@@ -2,7 +2,7 @@ import type { Mandate, RunReport, RunState } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import type { RunContinuation, RunInput } from '../../contract/run/run.ts';
-import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
 import type { Decider } from '../approval/decider.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
@@ -64,7 +64,11 @@ export async function startRunWithoutFollowing(config: Config, order: NewRun): P
     const started = await startRun(session.mandate, order);
     await requireRunNotRefused(session.mandate, started.runId);
     if (order.headline !== undefined) printToStderr(order.headline);
-    printAnswer(order.json, started, () => `${started.runId}\nFollow the run with: mandate follow ${started.runId}`);
+    printAnswer(
+      order.json,
+      started,
+      () => `${started.runId}\nFollow the run with: mandate follow ${quoteIdForShell(started.runId)}`,
+    );
   } finally {
     await session.close();
   }

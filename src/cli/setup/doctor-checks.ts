@@ -12,11 +12,11 @@ import { isSecureUrl } from '../../config/page.ts';
 import { findEnvironment, hasTemporalDatabase, type TemporalEnvironment } from '../../dev/environment.ts';
 import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
 import { requireNamespace } from '../../temporal/namespace.ts';
-import { findMissingSearchAttributes } from '../../temporal/registration.ts';
+import { areAttributesUsable, findMissingSearchAttributes } from '../../temporal/registration.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../../temporal/standalone-activities.ts';
 import { countPollers } from '../../temporal/pollers.ts';
 import { findTraceProblem } from '../../temporal/trace-support.ts';
-import { SEARCH_ATTRIBUTES } from '../../contract/ids.ts';
+import { REQUIRED_SEARCH_ATTRIBUTES, STATUS_SEARCH_ATTRIBUTE } from '../../contract/ids.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
@@ -132,9 +132,12 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
         );
       }),
       await runCheck('search attributes', async () => {
-        const missing = await findMissingSearchAttributes(connection, namespace, SEARCH_ATTRIBUTES);
-        if (missing.length === 0) return passedCheck('all registered');
-        return failureWithFix(`missing: ${missing.map(([name]) => name).join(', ')}`, 'run: mandate migrate');
+        const missing = await findMissingSearchAttributes(connection, namespace, REQUIRED_SEARCH_ATTRIBUTES);
+        if (missing.length > 0)
+          return failureWithFix(`missing: ${missing.map(([name]) => name).join(', ')}`, 'run: mandate migrate');
+        return (await areAttributesUsable(connection, namespace, STATUS_SEARCH_ATTRIBUTE).catch(() => false))
+          ? passedCheck('all registered')
+          : warningWithFix('without MandateStatus, Temporal cannot filter runs by outcome', 'run: mandate migrate');
       }),
       ...(await Promise.all(
         WORKING_ROLES.map((role) => runCheck(`role ${role}`, () => checkRoleIsRunning(environment, role, source))),

@@ -3,8 +3,7 @@ import { readConfig, getStoreLocation } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { findEnvironment } from '../../dev/environment.ts';
 import { openStore } from '../../store/open.ts';
-import { registerSearchAttributes } from '../../temporal/registration.ts';
-import { SEARCH_ATTRIBUTES } from '../../contract/ids.ts';
+import { prepareSearchAttributes } from '../../temporal/registration.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 
 export function addMigrateCommand(program: Command): void {
@@ -21,7 +20,7 @@ export function addMigrateCommand(program: Command): void {
           migrations.length === 0 ? 'The database is up to date.' : `Applied migrations: ${migrations.join(', ')}.`,
           namespace === undefined
             ? 'No Temporal server is running, so the search attributes that Mandate needs in Temporal were not registered. An embedded server registers the attributes itself; for another server, set TEMPORAL_ADDRESS and repeat: mandate migrate'
-            : `Namespace ${namespace} has the search attributes.`,
+            : `Namespace ${namespace} has the search attributes that Mandate needs.`,
         ].join('\n'),
       );
     });
@@ -44,7 +43,9 @@ async function prepareNamespace(): Promise<string | undefined> {
   if (environment === undefined) return undefined;
   const { connection, namespace } = environment;
   try {
-    await registerSearchAttributes(connection, namespace, SEARCH_ATTRIBUTES);
+    const obstacle = await prepareSearchAttributes(connection, namespace);
+    if (obstacle !== undefined)
+      printToStderr(`Mandate works without MandateStatus, but Temporal cannot filter runs by outcome. ${obstacle}`);
     return namespace;
   } finally {
     await environment.close();

@@ -70,15 +70,15 @@ export async function findRequestWorkflow(
   throw unknownRequest(requestId);
 }
 
-/**
- * Converts the failure of a request's workflow: `InvalidRequest` or `InvalidInput` if it was refused, otherwise
- * `RequestFailed`.
- */
+const REFUSALS = ['InvalidRequest', 'InvalidInput', 'NotAllowed'] as const;
+
+/** Converts the failure of a request's workflow: to its type if it was refused, otherwise to `RequestFailed`. */
 export function convertRequestWorkflowFailure(requestId: string, error: unknown): unknown {
   if (!(error instanceof WorkflowFailedError)) return error;
   const { cause } = error;
-  if (cause instanceof ApplicationFailure && (cause.type === 'InvalidRequest' || cause.type === 'InvalidInput')) {
-    return new MandateError(cause.type, `Request ${requestId} was refused: ${cause.message}`, { cause: error });
+  const refusal = REFUSALS.find((type) => cause instanceof ApplicationFailure && cause.type === type);
+  if (refusal !== undefined) {
+    return new MandateError(refusal, `Request ${requestId} was refused: ${cause?.message}`, { cause: error });
   }
   const why = cause?.message ?? error.message;
   return new MandateError(

@@ -5,7 +5,6 @@ import {
   type Client,
 } from '@temporalio/client';
 import { newId } from '../../lib/new-id.ts';
-import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunOrderResult } from '../../contract/orders.ts';
 import { parseOrder, type IncomingOrder } from '../../contract/run/order.ts';
 import {
@@ -17,7 +16,9 @@ import {
   revokeSignal,
 } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
+import { findRunWorkflowId } from './find-workflow.ts';
 import { rejectUnknownRun, waitForRunView } from './read-run.ts';
+import { quoteIdForShell } from '../../policy/plain-text.ts';
 
 // Short, because a person is waiting. After this time, the order is sent as a signal, which needs no worker.
 const ANSWER_WITHIN_MS = 5_000;
@@ -36,7 +37,10 @@ export async function sendRunOrder(client: Client, runId: string, input: Incomin
   if (!read.ok) throw new MandateError('InvalidInput', read.message);
   // The same id for the update and the signal, so that the order counts once.
   const { order, ...rest } = { ...read.wire, orderId: input.orderId ?? newId() };
-  const run = client.workflow.getHandle(runWorkflowId(runId));
+  const workflowId = await client.connection.withDeadline(Date.now() + ANSWER_WITHIN_MS, () =>
+    findRunWorkflowId(client, runId),
+  );
+  const run = client.workflow.getHandle(workflowId);
   try {
     return await client.connection.withDeadline(Date.now() + ANSWER_WITHIN_MS, () =>
       run.executeUpdate(operateUpdate, { updateId: `operate/${rest.orderId}`, args: [{ order, ...rest }] }),
@@ -44,12 +48,12 @@ export async function sendRunOrder(client: Client, runId: string, input: Incomin
   } catch (error) {
     if (error instanceof WorkflowNotFoundError || error instanceof WorkflowUpdateFailedError) {
       const { status, endedAt } = await waitForRunView(client, runId);
-      return {
-        outcome: 'AlreadyEnded',
-        status,
-        message: `Run ${runId} ended at ${endedAt} with status ${status}. Show the run with: mandate show ${runId}`,
-        goesOn: [],
-      };
+      const end =
+        endedAt === undefined
+          ? `The workflow of run ${runId} was closed in Temporal. A worker records the end of the run within a minute.`
+          : `Run ${runId} ended at ${endedAt} with status ${status}.`;
+      const message = `${end} Show the run with: mandate show ${quoteIdForShell(runId)}`;
+      return { outcome: 'AlreadyEnded', status, message, goesOn: [] };
     }
     if (!(error instanceof WorkflowUpdateRPCTimeoutOrCancelledError)) throw error;
   }

@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowFailedError, WorkflowNotFoundError, type Client } from '@temporalio/client';
-import { runWorkflowId } from '../../contract/ids.ts';
+import { ApplicationFailure } from '@temporalio/common';
 import type { RunReport, RunView } from '../../contract/run/run.ts';
 import { MandateError } from '../error.ts';
 import { readRecords, readThrough } from '../read-from-worker.ts';
 import { createReader, unknownRun } from '../reader.ts';
+import { findRunWorkflow, findRunWorkflowId } from './find-workflow.ts';
 
 // A running worker opens a new run within moments.
 const OPENED_WITHIN_MS = 5_000;
@@ -23,7 +24,8 @@ export async function waitForRunView(client: Client, runId: string): Promise<Run
     if (view !== null) return view;
     const waitedMs = Date.now() - beganAt;
     if (waitedMs < MOSTLY_OPENED_WITHIN_MS) continue;
-    const { status } = await rejectUnknownRun(runId, client.workflow.getHandle(runWorkflowId(runId)).describe());
+    const status = (await findRunWorkflow(client, runId))?.status;
+    if (status === undefined) throw unknownRun(runId);
     // A refused run is not in the database; its workflow has the reason.
     if (status.name === 'FAILED') await waitForReport(client, runId);
     if (status.name === 'RUNNING' && waitedMs < OPENED_WITHIN_MS) continue;
@@ -44,11 +46,15 @@ export async function waitForRunView(client: Client, runId: string): Promise<Run
 /** Waits for the end of a run and returns its report. Throws `UnknownRun`, or `RunFailed` if the run has no report. */
 export async function waitForReport(client: Client, runId: string): Promise<RunReport> {
   try {
-    return (await client.workflow.getHandle(runWorkflowId(runId)).result()) as RunReport;
+    return (await client.workflow.getHandle(await findRunWorkflowId(client, runId)).result()) as RunReport;
   } catch (error) {
     // Temporal deletes ended workflows after the retention of the namespace. The ledger keeps their reports.
     if (error instanceof WorkflowNotFoundError) return createReader(readThrough(client)).report(runId);
     if (!(error instanceof WorkflowFailedError)) throw error;
+    // A client may have started the id of an ended run again, which was refused.
+    const isRefused = error.cause instanceof ApplicationFailure && error.cause.type === 'InvalidInput';
+    const earlier = isRefused ? await readRecords(client, 'readReport', { runId }).catch(() => null) : null;
+    if (earlier !== null && earlier.endedAt !== '') return earlier;
     throw new MandateError('RunFailed', error.cause?.message ?? error.message, { cause: error });
   }
 }

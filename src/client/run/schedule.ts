@@ -3,6 +3,7 @@ import {
   ScheduleNotFoundError,
   type Client,
   type ScheduleDescription,
+  type ScheduleHandle,
   type ScheduleOptions,
   type ScheduleSummary,
 } from '@temporalio/client';
@@ -10,11 +11,18 @@ import { runIdOf, runWorkflowId, scheduleId, scheduleNameOf, TASK_QUEUES } from 
 import { createFault } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunRequest } from '../../contract/run/run.ts';
-import { ScheduleTerms, WhenBusy, type Schedule, type ScheduleView } from '../../contract/run/schedule.ts';
+import {
+  provenScheduleChange,
+  ScheduleTerms,
+  WhenBusy,
+  type Schedule,
+  type ScheduleView,
+} from '../../contract/run/schedule.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { isTemporalInvalidArgument } from '../../temporal/status-codes.ts';
 import { truncateSummary } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from '../error.ts';
+import { signProof } from '../prove-order.ts';
 import { precheckInput } from '../read-from-worker.ts';
 import { signRequest } from '../sign-request.ts';
 import { parseScheduleTimes } from './schedule-times.ts';
@@ -22,7 +30,10 @@ import { parseScheduleTimes } from './schedule-times.ts';
 /** Temporal's names for the values of `whenBusy`. */
 const OVERLAPS = { skip: 'SKIP', replace: 'CANCEL_OTHER', beside: 'ALLOW_ALL' } as const;
 
-/** Runs on a schedule. Anyone with access to the namespace can change them, and each run is governed like any other. */
+/**
+ * Runs on a schedule, each governed like any other. Changes throw `NotAllowed` if a worker finds that the owner of the
+ * client's token is no operator. Anyone with access to the namespace can still change schedules in Temporal itself.
+ */
 export interface Schedules {
   /**
    * Creates or replaces a schedule with the current content of the pipeline. Throws `InvalidInput` now if the run
@@ -46,9 +57,18 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
   const getScheduleHandle = (name: string) => client.schedule.getHandle(scheduleId(name));
   const show = async (name: string): Promise<ScheduleView> =>
     toScheduleView(await rejectUnknownSchedule(name, getScheduleHandle(name).describe()));
+  const requireOperator = async (name: string): Promise<void> => {
+    if (token === undefined) return;
+    await precheckInput(client, 'checkSchedule', { name, proof: signProof(token, provenScheduleChange(name)) });
+  };
+  const change = async (name: string, apply: (schedule: ScheduleHandle) => Promise<void>): Promise<void> => {
+    await requireOperator(name);
+    await rejectUnknownSchedule(name, apply(getScheduleHandle(name)));
+  };
   return {
     async set(request, terms) {
       const options = toScheduleOptions(request, terms, token);
+      await requireOperator(terms.name);
       // The global stop may be over by the time of the first run.
       await precheckInput(client, 'checkRun', { runId: scheduleId(terms.name), request }, 'Frozen');
       try {
@@ -75,9 +95,9 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
     },
 
     show,
-    pause: (name, reason) => rejectUnknownSchedule(name, getScheduleHandle(name).pause(reason)),
-    resume: (name) => rejectUnknownSchedule(name, getScheduleHandle(name).unpause()),
-    delete: (name) => rejectUnknownSchedule(name, getScheduleHandle(name).delete()),
+    pause: (name, reason) => change(name, (schedule) => schedule.pause(reason)),
+    resume: (name) => change(name, (schedule) => schedule.unpause()),
+    delete: (name) => change(name, (schedule) => schedule.delete()),
   };
 }
 
@@ -121,10 +141,11 @@ function toSchedule({ scheduleId: id, spec, state, info }: ScheduleSummary | Sch
 
 function toScheduleView(schedule: ScheduleDescription): ScheduleView {
   const { action, policies, info } = schedule;
-  const [request] = (action.args ?? []) as RunRequest[];
+  // Another client may have given the schedule any input.
+  const [request] = (action.args ?? []) as (Partial<RunRequest> | null)[];
   return {
     ...toSchedule(schedule),
-    pipeline: request?.pipeline.name ?? '',
+    pipeline: request?.pipeline?.name ?? '',
     whenBusy: WhenBusy.options.find((word) => OVERLAPS[word] === policies.overlap) ?? 'skip',
     nextRuns: info.nextActionTimes.map((time) => time.toISOString()),
     running: info.runningActions.map(({ workflow }) => runIdOf(workflow.workflowId)),

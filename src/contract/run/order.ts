@@ -5,6 +5,7 @@ import { summarizeIssues } from '../issues.ts';
 import { omitUndefined } from '../omit-undefined.ts';
 import { Text, Title } from '../text.ts';
 import { RunStatus } from './run.ts';
+import { explainUndecodable } from '../undecodable.ts';
 
 /** What operators can order for a run. */
 export const RunOrder = z.enum(['pause', 'resume', 'revoke', 'cancel', 'redirect']).meta({ id: 'Order' });
@@ -99,6 +100,8 @@ type ReadOrder = { readonly ok: true; readonly wire: IncomingOrder } | { readonl
  * text of `by`.
  */
 export function parseOrder(payload: unknown, orderFromSignal?: RunOrder): ReadOrder {
+  const unread = explainUndecodable(payload);
+  if (unread !== undefined) return { ok: false, message: unread };
   const given = typeof payload === 'string' ? { by: payload } : payload;
   const whole =
     orderFromSignal === undefined || typeof given !== 'object' ? given : { ...given, order: orderFromSignal };

@@ -93,6 +93,8 @@ export interface RunProgress {
   readonly stop: readonly string[];
   /** Set when the run has ended. */
   readonly report?: RunReport;
+  /** With the report: whether the namespace has the search attribute `MandateStatus`. */
+  readonly hasStatusAttribute?: boolean;
   /** Open requests that were reported to an earlier execution of the workflow. */
   readonly waiting?: readonly WaitingMessage[];
   /** Set at the opening if actions of the run will be refused, because nothing proves who started it. */

@@ -1,4 +1,7 @@
 import { z } from 'zod';
+import type { ProvenRequest } from '../approval/proof.ts';
+import { digestOf } from '../canonical.ts';
+import { scheduleId } from '../ids.ts';
 
 /** What to do if the previous run has not ended when the next one is due. */
 export const WhenBusy = z.enum([
@@ -50,3 +53,8 @@ export const ScheduleView = Schedule.extend({
   skipped: z.number(),
 });
 export type ScheduleView = Readonly<z.infer<typeof ScheduleView>>;
+
+/** Returns what an operator signs to change a schedule. No input of a workflow has this digest. */
+export function provenScheduleChange(name: string): ProvenRequest {
+  return { order: 'request', workflowId: scheduleId(name), digest: digestOf('change the schedule') };
+}

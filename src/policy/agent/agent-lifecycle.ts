@@ -12,7 +12,7 @@ import { mergeConductOfStages, applyFactToConduct, type ConductFact, type Conduc
 import { approvalForFinding } from './next.ts';
 import { isAllowedTransition, type Phase } from './phase.ts';
 import { validatePlan, isSamePlan } from './plan.ts';
-import { ensureEndPunctuation } from '../plain-text.ts';
+import { ensureEndPunctuation, quoteIdForShell } from '../plain-text.ts';
 import { markTurnEndedByDeath, UNSTARTED_PROGRAM } from './program.ts';
 import { hasAgentEnded, isAgentClosed, isAgentWorking, type AgentRecord, type PendingQuestion } from './record.ts';
 import type { ViolationType } from './violation.ts';
@@ -296,7 +296,7 @@ export class AgentLifecycle {
     const evidence = { errors: conduct.errors + 1, lastErrors: [...this.agent.lastErrors] };
     const { response } = this.updateConduct(
       { kind: 'error', errorType, message },
-      `Agent ${this.agentId} reported more errors than agent.budget in the pipeline allows. The last error was ${ensureEndPunctuation(text)} Read the log with: mandate logs ${this.agent.spec.runId}`,
+      `Agent ${this.agentId} reported more errors than agent.budget in the pipeline allows. The last error was ${ensureEndPunctuation(text)} Read the log with: mandate logs ${quoteIdForShell(this.agent.spec.runId)}`,
       evidence,
     );
     if (response !== 'pause') return;

@@ -8,7 +8,7 @@ import {
 } from '../../contract/notification.ts';
 import { isViolationType } from '../agent/violation.ts';
 import { resumeCommand } from '../pause.ts';
-import { ensureEndPunctuation } from '../plain-text.ts';
+import { ensureEndPunctuation, quoteIdForShell } from '../plain-text.ts';
 import { combineDenials, createDenialNotification } from './denials.ts';
 
 const REFUSED_APPROVERS: ReadonlySet<string> = new Set<Refusal>(['NotAnApprover', 'SelfApproval']);
@@ -118,17 +118,25 @@ export function createNotificationForFact(fact: LedgerFact): NewNotification | u
       );
     case 'run.paused': {
       const why = `was paused by ${readFactField('by')}: ${ensureEndPunctuation(readFactField('reason'))}`;
-      return createNotification('run_paused', 'medium', `Run ${run} ${why} Resume with: mandate resume ${run}`);
+      return createNotification(
+        'run_paused',
+        'medium',
+        `Run ${run} ${why} Resume with: mandate resume ${quoteIdForShell(run)}`,
+      );
     }
     case 'run.refused':
       return createNotification('run_failed', 'medium', readFactField('reason'));
     case 'run.ended':
       return readFactField('status') === 'failed'
-        ? createNotification('run_failed', 'medium', `Run ${run} has failed. Read why with: mandate report ${run}`)
+        ? createNotification(
+            'run_failed',
+            'medium',
+            `Run ${run} has failed. Read why with: mandate report ${quoteIdForShell(run)}`,
+          )
         : createNotification(
             'run_ended',
             'low',
-            `Run ${run} has ended: ${readFactField('status')}. Read the report with: mandate report ${run}`,
+            `Run ${run} has ended: ${readFactField('status')}. Read the report with: mandate report ${quoteIdForShell(run)}`,
           );
     default:
       return undefined;

@@ -20,6 +20,7 @@ import {
   type StageRecord,
 } from './record.ts';
 import { restartStageCommand } from './stage-end.ts';
+import { quoteIdForShell } from '../plain-text.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
 
@@ -87,7 +88,7 @@ export class RunLifecycle {
   pauseRun(pause: Omit<Pause, 'since'>): OrderResult {
     const { runId, stopping, pause: standing } = this.run;
     if (stopping !== undefined) {
-      const message = `Run ${runId} was ${stopping.as} and is ending, so it cannot be paused. Check its status with: mandate show ${runId}`;
+      const message = `Run ${runId} was ${stopping.as} and is ending, so it cannot be paused. Check its status with: mandate show ${quoteIdForShell(runId)}`;
       return { outcome: 'unchanged', message };
     }
     if (standing !== undefined) {
@@ -112,7 +113,7 @@ export class RunLifecycle {
       };
     }
     if (pause === undefined) {
-      const message = `No operator has paused run ${run.runId}. Show what the run waits for with "mandate show ${run.runId}", and other pauses with: mandate paused`;
+      const message = `No operator has paused run ${run.runId}. Show what the run waits for with "mandate show ${quoteIdForShell(run.runId)}", and other pauses with: mandate paused`;
       return { outcome: 'unchanged', message };
     }
     this.run = run;
@@ -295,7 +296,7 @@ export class RunLifecycle {
 
 /** Describes the effect of a pause. `earlierPause` is set if the run was already paused. */
 export function describePauseResult(runId: string, earlierPause?: Pause): string {
-  const message = `No stage or effect of the run starts until you resume it with: mandate resume ${runId}`;
+  const message = `No stage or effect of the run starts until you resume it with: mandate resume ${quoteIdForShell(runId)}`;
   if (earlierPause === undefined) return message;
   return `${earlierPause.by} already paused the run at ${earlierPause.since}: ${earlierPause.reason}. ${message}`;
 }

@@ -3,6 +3,7 @@ import type { StepEnd } from '../../contract/run/run-progress.ts';
 import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
+import { quoteIdForShell } from '../plain-text.ts';
 
 /** Converts an agent's outcome to the end of its stage. */
 export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId: string): StageEnd {
@@ -60,7 +61,7 @@ export function toRequestStageEnd(
 
 /** Returns the command that repeats a run from a stage. */
 export function restartStageCommand(runId: string): string {
-  return `mandate run --from STAGE --of ${runId}`;
+  return `mandate run --from STAGE --of ${quoteIdForShell(runId)}`;
 }
 
 function restartStageHint(runId: string | undefined): string {

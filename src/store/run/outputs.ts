@@ -4,6 +4,7 @@ import type { Json } from '../../contract/json.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
+import { quoteIdForShell } from '../../policy/plain-text.ts';
 
 export interface NewOutput {
   readonly run: string;
@@ -195,7 +196,7 @@ function requireIntactOutput({
   const { run, stage, name, checksum, content } = row;
   if (computeChecksum(content) !== checksum) {
     throw new OutputChecksumMismatch(
-      `Output "${name}" of stage "${stage}" in run ${run} was changed in the database: its checksum is not ${checksum}. Start the stage again with: mandate run --from STAGE --of ${run}`,
+      `Output "${name}" of stage "${stage}" in run ${run} was changed in the database: its checksum is not ${checksum}. Start the stage again with: mandate run --from STAGE --of ${quoteIdForShell(run)}`,
     );
   }
   return {

@@ -42,6 +42,10 @@ export class Run {
     return this.progress.report;
   }
 
+  get hasStatusAttribute(): boolean | undefined {
+    return this.progress.hasStatusAttribute;
+  }
+
   /** Whether messages wait to be judged, or more stages to be started. */
   get hasWork(): boolean {
     return this.messages.length > 0 || this.progress.hasMore === true;

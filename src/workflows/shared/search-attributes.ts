@@ -1,5 +1,7 @@
 import { defineSearchAttributeKey, type SearchAttributePair } from '@temporalio/common';
+import { patched, upsertMemo, upsertSearchAttributes } from '@temporalio/workflow';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
+import type { RunReport } from '../../contract/run/run.ts';
 
 /**
  * Search attributes for Temporal's web interface, registered by `mandate migrate` and the embedded server. They contain
@@ -9,6 +11,7 @@ export const MandateAgent = defineSearchAttributeKey('MandateAgent', 'KEYWORD');
 export const MandateRun = defineSearchAttributeKey('MandateRun', 'KEYWORD');
 const MandateApprovers = defineSearchAttributeKey('MandateApprovers', 'KEYWORD_LIST');
 const MandatePriority = defineSearchAttributeKey('MandatePriority', 'KEYWORD');
+const MandateStatus = defineSearchAttributeKey('MandateStatus', 'KEYWORD');
 
 // Beyond these limits the server ends the workflow or fails its tasks forever. They are its defaults for
 // limit.searchAttributesSizeOfValue and limit.userMetadataSummarySize, in bytes of JSON.
@@ -33,6 +36,17 @@ export function createSearchAttributes({
     { key: MandatePriority, value: priority },
     ...(run === undefined ? [] : [{ key: MandateRun, value: run }]),
   ];
+}
+
+/**
+ * Shows the outcome of a run, and returns its report. Temporal itself lists each run with a report as Completed.
+ * Activities of earlier releases did not say whether the namespace has the attribute.
+ */
+export function showOutcome(report: RunReport, hasStatusAttribute: boolean | undefined): RunReport {
+  if (hasStatusAttribute === undefined || !patched('shows its outcome')) return report;
+  upsertMemo({ status: report.status });
+  if (hasStatusAttribute) upsertSearchAttributes([{ key: MandateStatus, value: report.status }]);
+  return report;
 }
 
 /** Truncates a text to what Temporal's web interface accepts. */

@@ -91,7 +91,11 @@ describe('where decisions need proof', () => {
       untrusted(),
     );
 
-    expect(resolved).toEqual({ given: { requester: 'ada', pipeline: { name: 'backup' } }, isProven: true });
+    expect(resolved).toEqual({
+      signer: 'ada',
+      given: { requester: 'ada', pipeline: { name: 'backup' } },
+      isProven: true,
+    });
   });
 });
 
