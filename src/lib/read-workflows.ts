@@ -11,6 +11,11 @@ export interface WorkflowInfo extends Pick<
   readonly status: { readonly name: string };
 }
 
+export interface DescribedWorkflow extends WorkflowInfo {
+  /** Whether it waits for no workflow task and no activity. */
+  readonly isIdle: boolean;
+}
+
 type RawInfo = WorkflowExecutionInfo['raw'];
 
 // By their numbers in temporal.api.enums.v1.WorkflowExecutionStatus.
@@ -50,11 +55,12 @@ export async function describeWorkflow(
   workflows: WorkflowClient,
   workflowId: string,
   runId = '',
-): Promise<WorkflowInfo | undefined> {
+): Promise<DescribedWorkflow | undefined> {
   try {
     const request = { namespace: workflows.options.namespace, execution: { workflowId, runId } };
-    const { workflowExecutionInfo } = await workflows.workflowService.describeWorkflowExecution(request);
-    return toWorkflowInfo(workflowExecutionInfo ?? {});
+    const described = await workflows.workflowService.describeWorkflowExecution(request);
+    const isIdle = !described.pendingWorkflowTask && described.pendingActivities.length === 0;
+    return { ...toWorkflowInfo(described.workflowExecutionInfo ?? {}), isIdle };
   } catch (cause) {
     const code: number | undefined = isGrpcServiceError(cause) ? cause.code : undefined;
     // A missing namespace has the same code, and says nothing about the workflow.

@@ -10,6 +10,7 @@ import type { RunView } from '../../src/contract/run/run.ts';
 function createClient(views: readonly (RequestView | RunView | null)[], name = 'COMPLETED'): Client {
   const describe = async (): Promise<object> => ({ status: { name }, taskQueue: 'mandate' });
   const describeWorkflowExecution = async ({ execution }: { execution: { workflowId: string } }): Promise<object> => ({
+    pendingActivities: [],
     workflowExecutionInfo: {
       status: 2,
       type: { name: execution.workflowId === 'run/run-1' ? 'governedRun' : 'other' },

@@ -2,6 +2,7 @@ import { Context } from '@temporalio/activity';
 import { QueryNotRegisteredError, WorkflowNotFoundError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
+import { describeWorkflow } from '../../lib/read-workflows.ts';
 import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import { advanceRequest } from '../../policy/approval/deadline.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -37,12 +38,12 @@ export async function requireRunCaughtUp(
 }
 
 async function holdsDecisions(workflowId: string): Promise<boolean> {
-  const run = Context.current().client.workflow.getHandle(workflowId);
+  const workflows = Context.current().client.workflow;
   try {
-    const { status, raw } = await run.describe();
+    const run = await describeWorkflow(workflows, workflowId);
     // An idle run has handled all its signals. The query would make a worker replay its history.
-    const isIdle = !raw.pendingWorkflowTask && (raw.pendingActivities ?? []).length === 0;
-    return isWorkflowOpen(status.name) && !isIdle && (await run.query<boolean>('holdsDecisions'));
+    if (run === undefined || !isWorkflowOpen(run.status.name) || run.isIdle) return false;
+    return await workflows.getHandle(workflowId).query<boolean>('holdsDecisions');
   } catch (error) {
     // A worker of an earlier version lacks the query, and takes no decisions either.
     if (error instanceof WorkflowNotFoundError || error instanceof QueryNotRegisteredError) return false;

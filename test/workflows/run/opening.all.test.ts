@@ -198,12 +198,12 @@ describe('a client with a codec of its own', () => {
     });
   });
 
-  it('stops neither the sweep nor the comparison with Temporal by an unreadable memo', async () => {
+  it('stops no decision, sweep or comparison with Temporal by an unreadable memo', async () => {
     const client = connect({ payloadCodecs: [gzip(2_000)] });
     const memo = { note: 'x'.repeat(2_000) };
     const [ended, terminated] = [await start('memo-1', client, memo), await start('memo-2', client, memo)];
-    await Promise.all(['memo-1', 'memo-2'].map(waitForRequest));
-    await cli.json(['cancel', 'memo-1']);
+    await waitForRequest('memo-2');
+    await castVote(createMandate(mandate.client), await waitForRequest('memo-1'), { verdict: 'approve', by: 'ana' });
     await ended.result();
     await terminated.terminate();
     const query = 'WorkflowId = "memo-1" AND ExecutionStatus = "Completed"';
