@@ -50,7 +50,8 @@ export async function createTestConfig(options: TestMandateOptions, around: Surr
   const config = readConfig({ ...env, ...own }, file);
   const definitions = new Map(Object.entries(options.kinds ?? {}));
   const loading = file.kinds.map((kind) => loadKind({ ...kind, definition: definitions.get(kind.name) }));
-  const kinds = (await Promise.all(loading)).map((kind) => endCallsOnClose(kind, around.closing));
+  const closed = once(around.closing, 'abort');
+  const kinds = (await Promise.all(loading)).map((kind) => endCallsOnClose(kind, around.closing, closed));
   const standIns = listChannels(config, channels).map((name) => createStandIn(name, around.onNotification));
   const notifications = { ...config.notifications, webhooks: [], standIns };
   return { ...config, kinds, notifications };
@@ -75,16 +76,14 @@ function readConfigOption({ config = {}, kinds = {} }: TestMandateOptions, worki
 }
 
 /** Ends the calls of a kind when the test closes its Mandate, because an executor would wait for them. */
-function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal): KindSource {
-  const closed = once(closing, 'abort').then(() => closing.throwIfAborted());
-  closed.catch(() => undefined);
+function endCallsOnClose({ name, definition }: LoadedKind, closing: AbortSignal, closed: Promise<unknown>): KindSource {
   const wrapped: Record<string, unknown> = Object.create(definition);
   for (const method of ['check', 'inspect', 'execute', 'lookUp'] as const) {
     if (definition[method] === undefined) continue;
     wrapped[method] = async (context: Parameters<typeof definition.execute>[0]) => {
       closing.throwIfAborted();
       const signal = AbortSignal.any([context.signal, closing]);
-      return Promise.race([definition[method]?.({ ...context, signal }), closed]);
+      return Promise.race([definition[method]?.({ ...context, signal }), closed.then(() => closing.throwIfAborted())]);
     };
   }
   return { name, module: KINDS_OPTION, definition: wrapped };

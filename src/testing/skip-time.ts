@@ -11,7 +11,7 @@ import { poll, type TestSession } from './session.ts';
 const Duration = createSecondsSchema(1, 10 * 31_536_000);
 
 /**
- * Lets time pass for an open request, by moving its stored deadlines forward. Its workflow then sets a real timer for
+ * Lets time pass for an open request, by making its stored deadlines earlier. Its workflow then sets a real timer for
  * the new time. Stops at each event, because a worker that is late leaves out reminders.
  */
 export async function skipTime(session: TestSession, requestId: string, duration: string | number): Promise<void> {

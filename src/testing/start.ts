@@ -1,7 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { rmSync } from 'node:fs';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { defaultGrpcRetryOptions, makeGrpcRetryInterceptor } from '@temporalio/client';
 import { z } from 'zod';
@@ -23,6 +21,7 @@ import { installQuietRuntime } from './runtime.ts';
 import type { TestSession } from './session.ts';
 import { createPrivateEnv, createTestConfig } from './settings.ts';
 import { startTestRun } from './start-run.ts';
+import { createTemporaryFolder } from './temporary-folder.ts';
 import type { TestMandate, TestMandateOptions, TestNotification } from './types.ts';
 
 // Tests in JavaScript have no compiler that would notice a misspelled option.
@@ -72,9 +71,10 @@ export async function startWithWorkflows(options: TestMandateOptions, bundle?: W
     return (closed ??= runInReverse(cleanups));
   };
   try {
-    const folder = await createTemporaryFolder(cleanups);
-    const dataFolder = path.join(folder, 'data');
-    const home = path.join(folder, 'home');
+    const folder = await createTemporaryFolder(process.env['PATH']);
+    cleanups.push(() => folder.remove());
+    const dataFolder = path.join(folder.path, 'data');
+    const home = path.join(folder.path, 'home');
     await Promise.all([mkdir(dataFolder), mkdir(home)]);
     const notifications: TestNotification[] = [];
     const workingFolder = process.cwd();
@@ -94,16 +94,16 @@ export async function startWithWorkflows(options: TestMandateOptions, bundle?: W
     const server = await spawnTemporalServer({
       binary: binary.path,
       dataFile: path.join(dataFolder, 'temporal.db'),
-      logFile: path.join(folder, 'temporal.log'),
+      logFile: path.join(folder.path, 'temporal.log'),
       searchAttributes: SEARCH_ATTRIBUTES,
       settings: SERVER_SETTINGS,
-      env: privateEnv,
+      env: folder.markPrograms(privateEnv),
       ...(!ui && { uiPort: null }),
     });
     cleanups.push(() => server.stop());
 
     installQuietRuntime();
-    const host = describeHost({ ...privateEnv, ...options.env }, workingFolder);
+    const host = describeHost(folder.markPrograms({ ...privateEnv, ...options.env }), workingFolder);
     const workers = await kindScopes.run(kindScope, startLocalWorkers, server, config, host, bundle);
     cleanups.push(() => workers.close());
     const { address, uiAddress } = server;
@@ -157,18 +157,6 @@ function retryUntil(closing: AbortSignal): ReturnType<typeof makeGrpcRetryInterc
     ...retry,
     retryableDecider: (attempt, status) => !closing.aborted && retry.retryableDecider(attempt, status),
   });
-}
-
-async function createTemporaryFolder(cleanups: (() => Promise<void>)[]): Promise<string> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'mandate-testing-'));
-  const removal = { recursive: true, force: true, maxRetries: 3 };
-  const removeAtExit = (): void => rmSync(folder, removal);
-  process.once('exit', removeAtExit);
-  cleanups.push(async () => {
-    process.off('exit', removeAtExit);
-    await rm(folder, removal);
-  });
-  return folder;
 }
 
 /** Runs all cleanups, the latest first. Throws the first error afterwards. */

@@ -99,7 +99,7 @@ export interface TestRun {
   waitUntil(condition: (run: RunView) => boolean): Promise<RunView>;
   /** Waits for the end of the run and returns its report, also if it has failed or was rejected. */
   result(): Promise<RunReport>;
-  /** Returns the actions that were proposed so far with their outcomes, oldest first. */
+  /** Returns the actions with their outcomes, oldest first. Proposals that violate a stage are only in the report. */
   effects(): Promise<DispatchOutcome[]>;
   /** Writes the histories of the run, its stages, requests and actions to a folder, and returns the files. */
   saveHistories(folder: string | URL): Promise<string[]>;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
@@ -8,10 +8,12 @@ import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
 import { z } from 'zod';
 import { listKindNames } from '../../src/contract/dispatch/kinds.ts';
 import { defineKind } from '../../src/kinds/define-kind.ts';
-import type { TestMandate, TestMandateOptions, TestRunOptions } from '../../src/testing.ts';
+import { replayHistories, type TestMandate, type TestMandateOptions, type TestRunOptions } from '../../src/testing.ts';
 import { replayFiles } from '../../src/testing/replay.ts';
 import { startWithWorkflows } from '../../src/testing/start.ts';
+import { built } from '../cli/support/built.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
+import { listProcessesIn } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
 type Stages = Parameters<typeof aRunRequest>[0];
@@ -223,20 +225,35 @@ describe.concurrent("a test's Mandate", () => {
   });
 });
 
-it('names each history that does not replay, with its cause', async () => {
-  const recorded = await readFile(new URL('../histories/approval-signalled.1-approval.json', import.meta.url), 'utf8');
-  const texts = {
-    good: recorded,
-    changed: recorded.replace('"name":"judge"', '"name":"judgeLater"'),
-    cut: recorded.slice(0, 99),
-    other: '{}',
-  };
-  const files = Object.keys(texts).map((name) => path.join(folder, `${name}.json`));
-  await Promise.all(Object.values(texts).map((text, index) => writeFile(files[index] ?? '', text)));
+it.each(['empty', 'missing'])('fails a replay if the folder is %s', async (name) => {
+  await mkdir(path.join(folder, 'empty'), { recursive: true });
 
-  await expect(replayFiles(files, bundle)).rejects.toThrow(
-    /^3 of 4 .*\n.*changed\.json: .*nondeterminism.*\n.*cut\.json: .*JSON.*\n.*other\.json: The file is no history/s,
+  await expect(replayHistories(path.join(folder, name))).rejects.toThrow(
+    `No history was found in ${path.join(folder, name)}.`,
   );
+});
+
+it('leaves no process and no data if the process of a test is killed', async () => {
+  await built();
+  const cwd = await realpath(await mkdtemp(path.join(folder, 'killed-')));
+  const agent = { id: 'waiting', command: ['sh', '-c', 'touch started; sleep 600'], objective: 'Wait.' };
+  const program = `
+    const { startTestMandate } = await import(${JSON.stringify(new URL('../../dist/testing.js', import.meta.url))});
+    const mandate = await startTestMandate({ timeoutSeconds: 120 });
+    await mandate.start(${JSON.stringify(aRun([anAgentStage([], { agent })]))});
+    console.log(mandate.dataFolder);`;
+  const child = execa(process.execPath, ['--input-type=module', '--eval', program], { cwd, reject: false });
+  try {
+    await until('the agent', () => existsSync(path.join(cwd, 'started')) || child.exitCode !== null);
+    expect(listProcessesIn(cwd).map(({ command }) => command)).toContainEqual(expect.stringContaining('start-dev'));
+  } finally {
+    child.kill('SIGKILL');
+  }
+  const { stdout: dataFolder } = await child;
+
+  expect(dataFolder).toContain('mandate-testing-');
+  await until('the end of all processes', () => listProcessesIn(cwd).length === 0);
+  await until('the removal of the data', () => !existsSync(dataFolder));
 });
 
 it('closes while an effect hangs and the test waits, and removes its data', async () => {

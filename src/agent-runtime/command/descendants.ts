@@ -28,13 +28,20 @@ export function signalEach(pids: readonly number[], signal: NodeJS.Signals): voi
   }
 }
 
-const LIST_MARKED =
-  process.platform === 'linux'
-    ? `grep -ls "${PROGRAM_MARK}=$2" /proc/[0-9]*/environ | cut -d/ -f3`
-    : `ps -AEww -o pid=,command= | awk -v mark="$2" 'index($0, "${PROGRAM_MARK}=" mark) { print $1 }'`;
+/**
+ * Returns shell code that kills the processes whose environment contains `prefix`, directly followed by the script's
+ * `$2`. The two are separate, because `ps` also lists the script's own arguments.
+ */
+export function createKillScript(prefix: string): string {
+  const list =
+    process.platform === 'linux'
+      ? `grep -lsF "${prefix}$2" /proc/[0-9]*/environ | cut -d/ -f3`
+      : `ps -AEww -o pid=,command= | awk -v mark="$2" 'index($0, "${prefix}" mark) { print $1 }'`;
+  return `for _ in 1 2 3; do kill -KILL $(${list}); done`;
+}
 
 // The input closes without a line only if this process has died.
-const WATCHDOG = `read -r _ && exit; kill -KILL "-$1"; for _ in 1 2 3; do kill -KILL $(${LIST_MARKED}); done`;
+const WATCHDOG = `read -r _ && exit; kill -KILL "-$1"; ${createKillScript(`${PROGRAM_MARK}=`)}`;
 
 /** Starts a process that kills a program if this process dies. Returns the function that dismisses it. */
 export function startWatchdog(groupId: number, mark: string, searchPath = ''): () => void {
