@@ -3,9 +3,9 @@
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { historyToJSON } from '@temporalio/common/proto-utils';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
+import { formatHistory } from '../src/testing/history-json.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { startImpatientServer } from './support/impatient-server.ts';
 import { MAIL_SECRET } from './support/mail-world.ts';
@@ -68,9 +68,7 @@ async function historyOf(
 ): Promise<{ type: string; text: string }> {
   const handle = client.workflow.getHandle(workflowId, runId);
   const { type } = await handle.describe();
-  const { events } = JSON.parse(historyToJSON(await handle.fetchHistory())) as { events: unknown[] };
-  const lines = events.map((event) => JSON.stringify(event, withoutMachine));
-  return { type, text: `{"events":[\n${lines.join(',\n')}\n]}\n` };
+  return { type, text: formatHistory(await handle.fetchHistory(), withoutMachine) };
 }
 
 /** Removes details of the machine, which a replay does not need. */

@@ -1,61 +1,26 @@
 import { createRequire } from 'node:module';
-import { readdirSync, readFileSync } from 'node:fs';
-import { Worker } from '@temporalio/worker';
-import { beforeAll, describe, expect, inject, it } from 'vitest';
-import { bundleWorkflows, type WorkflowBundle } from '../src/worker/workflow-bundle.ts';
-import { quietRuntime } from './support/open-mandate.ts';
+import { readdirSync } from 'node:fs';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { describe, expect, inject, it, onTestFinished } from 'vitest';
+import { replayFiles } from '../src/testing/replay.ts';
+import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { PATHS } from './support/recorded/index.ts';
 
-const HISTORIES = new URL('histories/', import.meta.url);
-const files = readdirSync(HISTORIES).sort();
-
-beforeAll(quietRuntime);
-
-/** Replays histories against workflow code and returns the errors by file. */
-async function replay(
-  workflowBundle: WorkflowBundle,
-  histories: ReadonlyMap<string, History>,
-): Promise<Map<string, Error | undefined>> {
-  const given = [...histories].map(([name, history]) => ({ name, history, ...idsOf(history) }));
-  const results = new Map<string, Error | undefined>();
-  for await (const { runId, error } of Worker.runReplayHistories({ workflowBundle }, given)) {
-    results.set(given.find((each) => each.runId === runId)?.name ?? runId, error);
-  }
-  return results;
-}
-
-function read(name: string): History {
-  return JSON.parse(readFileSync(new URL(name, HISTORIES), 'utf8')) as History;
-}
-
-/** Returns the ids in the first event; workflows derive other ids from them. */
-function idsOf({ events: [started] }: History): { workflowId: string; runId: string } {
-  const { workflowId, originalExecutionRunId } = started.workflowExecutionStartedEventAttributes;
-  return { workflowId, runId: originalExecutionRunId };
-}
-
-interface History {
-  readonly events: [
-    { readonly workflowExecutionStartedEventAttributes: { workflowId: string; originalExecutionRunId: string } },
-  ];
-}
+const HISTORIES = path.join(import.meta.dirname, 'histories');
+const names = readdirSync(HISTORIES).sort();
+const files = names.map((name) => path.join(HISTORIES, name));
+const bundle = { codePath: inject('workflowBundle') };
 
 describe('every path through the workflows', () => {
-  let bundle: WorkflowBundle;
-  let results: Map<string, Error | undefined>;
-  beforeAll(async () => {
-    bundle = { codePath: inject('workflowBundle') };
-    results = await replay(bundle, new Map(files.map((file) => [file, read(file)])));
-  });
-
   it('is recorded', () => {
-    const recorded = new Set(files.map((file) => file.split('.')[0]));
+    const recorded = new Set(names.map((name) => name.split('.')[0]));
     expect(recorded).toEqual(new Set(Object.keys(PATHS)));
   });
 
-  it.each(files)('is taken again by the code of today: %s', (file) => {
-    expect(results.has(file)).toBe(true);
-    expect(results.get(file)).toBeUndefined();
+  it('is taken again by the code of today', async () => {
+    expect(await replayFiles(files, bundle)).toHaveLength(files.length);
   });
 
   it('is taken again after an operator has turned on encryption and traces', async () => {
@@ -65,16 +30,31 @@ describe('every path through the workflows', () => {
       workflowInterceptorModules: [resolve('../src/workflows/shared/trace-headers.cjs')],
     });
 
-    expect(await replay(extended, new Map(files.map((file) => [file, read(file)])))).toEqual(results);
+    expect(await replayFiles(files, extended)).toHaveLength(files.length);
   });
+});
 
-  it('fails to replay if the code has changed its commands', async () => {
-    const history = read(files.find((name) => name.startsWith('approval-signalled.')) ?? '');
-    const other = JSON.parse(JSON.stringify(history).replace('"name":"judge"', '"name":"judgeLater"')) as History;
-    expect(other).not.toEqual(history);
+it('names each history that does not replay, with its cause', async () => {
+  const folder = await mkdtemp(path.join(tmpdir(), 'mandate-histories-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const recorded = await readFile(path.join(HISTORIES, 'approval-signalled.1-approval.json'), 'utf8');
+  const texts = {
+    good: recorded,
+    changed: recorded.replace('"name":"judge"', '"name":"judgeLater"'),
+    cut: recorded.slice(0, 99),
+    foreign: recorded.replaceAll('"name":"approval"', '"name":"returnOrder"'),
+    other: '{}',
+  };
+  const toFile = (name: string): string => path.join(folder, `${name}.json`);
+  for (const [name, text] of Object.entries(texts)) await writeFile(toFile(name), text);
 
-    const found = await replay(bundle, new Map([['other', other]]));
-
-    expect(found.get('other')).toMatchObject({ name: 'DeterminismViolationError' });
+  await expect(replayFiles(Object.keys(texts).map(toFile), bundle)).rejects.toMatchObject({
+    message: expect.stringMatching(/^4 of 5 histories .*changed\.json: .*judgeLater/s),
+    errors: [
+      { message: expect.stringContaining('changed.json'), cause: { name: 'DeterminismViolationError' } },
+      { message: expect.stringContaining('cut.json'), cause: { name: 'SyntaxError' } },
+      { message: expect.stringMatching(/foreign\.json: .*returnOrder.* not a workflow of Mandate/) },
+      { message: expect.stringContaining('other.json: The file is no history') },
+    ],
   });
 });

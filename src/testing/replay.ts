@@ -10,10 +10,19 @@ import { errorMessage } from '../contract/text.ts';
 import { decodeTextFile } from '../files/decode-text.ts';
 import { createCodec } from '../temporal/encryption.ts';
 import { loadWorkflowBundle, type WorkflowBundle } from '../worker/workflow-bundle.ts';
+import type * as workflows from '../workflows/index.ts';
 import { hasCompletedTask } from './histories.ts';
 import { parseHistory, type History } from './history-json.ts';
 import { isPathOrUrl, toPath } from './paths.ts';
 import { installQuietRuntime } from './runtime.ts';
+
+const WORKFLOW_TYPES: Record<keyof typeof workflows, true> = {
+  action: true,
+  agentRun: true,
+  approval: true,
+  governedRun: true,
+  reply: true,
+};
 
 const NO_KEYS: PayloadKeys = { current: undefined, all: [], lost: [] };
 
@@ -107,9 +116,14 @@ async function readHistory(file: string): Promise<Omit<ReplayedHistory, 'file'> 
   const started = history.events?.[0]?.workflowExecutionStartedEventAttributes;
   if (!started)
     throw new Error('The file is no history, because it has no "events" that begin with a workflow\'s start.');
+  const workflowType = started.workflowType?.name ?? '';
+  if (!Object.hasOwn(WORKFLOW_TYPES, workflowType))
+    throw new Error(
+      `"${workflowType}" is not a workflow of Mandate. Replay it with Temporal's Worker.runReplayHistory.`,
+    );
   if (!hasCompletedTask(history))
     throw new Error('The history has nothing to replay, because no worker had run its workflow yet.');
-  return { history, workflowId: started.workflowId ?? '', workflowType: started.workflowType?.name ?? '' };
+  return { history, workflowId: started.workflowId ?? '', workflowType };
 }
 
 function listPayloads(value: unknown): Payload[] {

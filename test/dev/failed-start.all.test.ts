@@ -7,7 +7,7 @@ import { readConfig } from '../../src/config/config.ts';
 import { openStore } from '../../src/store/open.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
 import { describeHost } from '../../src/worker/host.ts';
-import { quietRuntime } from '../support/open-mandate.ts';
+import { installQuietRuntime } from '../../src/testing/runtime.ts';
 
 let folder: string;
 beforeAll(async () => {
@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true }));
 
 it('a worker that cannot be made leaves none of the others with the connection or the store', async () => {
-  quietRuntime();
+  installQuietRuntime();
   const store = await openStore({ file: join(folder, 'mandate.db') });
   await store.migrate();
   const connection = await NativeConnection.connect({ address: inject('temporalAddress') });

@@ -2,13 +2,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { Client, Connection } from '@temporalio/client';
-import { IllegalStateError } from '@temporalio/common';
-import { DefaultLogger, NativeConnection, Runtime } from '@temporalio/worker';
+import { NativeConnection } from '@temporalio/worker';
 import { readConfig, type Config } from '../../src/config/config.ts';
 import { TASK_QUEUES } from '../../src/contract/ids.ts';
 import { verifyLedger, type Verification } from '../../src/policy/verify-ledger.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
+import { installQuietRuntime } from '../../src/testing/runtime.ts';
 import { ROLES, type WorkerRole } from '../../src/worker/required-settings.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
 import { describeHost } from '../../src/worker/host.ts';
@@ -63,7 +63,7 @@ const LAX = MinimumApprovalRules.parse(LAX_RULES);
 
 /** Starts Mandate in this process with its own store and data folder. */
 export async function openMandate(where: Where, options: MandateOptions = {}): Promise<Mandate> {
-  quietRuntime();
+  installQuietRuntime();
   const { address, namespace, bundle } = where;
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-test-data-'));
   const read = readConfig({ MANDATE_DATA: folder, MANDATE_TRUST_NAMESPACE: 'yes', ...options.env });
@@ -156,18 +156,5 @@ async function terminateOpen(client: Client, startedBy?: Date): Promise<void> {
       .getHandle(open.workflowId, open.runId)
       .terminate('the test is over')
       .catch(() => undefined);
-  }
-}
-
-/** Hides the log, since refused messages and failed tasks are expected. */
-export function quietRuntime(): void {
-  try {
-    Runtime.install({
-      logger: new DefaultLogger('ERROR'),
-      telemetryOptions: { logging: { filter: 'ERROR', forward: {} } },
-    });
-  } catch (error) {
-    // The runtime exists until its last connection is closed.
-    if (!(error instanceof IllegalStateError)) throw error;
   }
 }

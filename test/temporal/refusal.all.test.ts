@@ -12,7 +12,7 @@ import { explainRefusal } from '../../src/temporal/refusal.ts';
 import { readTemporalSettings } from '../../src/temporal/settings.ts';
 import { GRPC } from '../../src/temporal/status-codes.ts';
 import { explainTlsRefusal } from '../../src/temporal/tls-refusal.ts';
-import { quietRuntime } from '../support/open-mandate.ts';
+import { installQuietRuntime } from '../../src/testing/runtime.ts';
 import { SELF_SIGNED } from '../support/self-signed.ts';
 
 /** Starts a gRPC server that answers each call with a status. Returns its settings, and the keys that it has seen. */
@@ -50,7 +50,7 @@ describe.each([
 
   it('is named as refusing by a worker', async () => {
     const { env, keys } = await startRefusing(status);
-    quietRuntime();
+    installQuietRuntime();
     const error = await NativeConnection.connect(readTemporalSettings(env).connectionOptions).catch((e: unknown) => e);
 
     expect(explainRefusal(error) ?? String(error)).toContain(words);

@@ -12,8 +12,8 @@ import type {
 } from '../../../src/contract/approval/request-progress.ts';
 import { TASK_QUEUES } from '../../../src/contract/ids.ts';
 import { decideUpdate } from '../../../src/workflows/messages.ts';
+import { installQuietRuntime } from '../../../src/testing/runtime.ts';
 import { signalRaw } from '../../support/ask.ts';
-import { quietRuntime } from '../../support/open-mandate.ts';
 import { until } from '../../support/until.ts';
 
 /** The answers of the activities. Each test sets those that it needs. */
@@ -28,7 +28,7 @@ let script: Script = {};
 let client: Client;
 let stop: () => Promise<void>;
 beforeAll(async () => {
-  quietRuntime();
+  installQuietRuntime();
   const address = inject('temporalAddress');
   const namespace = `pool-${process.env['VITEST_POOL_ID'] ?? '1'}`;
   const connection = await NativeConnection.connect({ address });

@@ -6,12 +6,13 @@ import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rule
 import { openStore, type Store } from '../../../src/store/open.ts';
 import { createWorkers } from '../../../src/worker/create-workers.ts';
 import { describeHost } from '../../../src/worker/host.ts';
-import { LAX_RULES, quietRuntime } from '../../support/open-mandate.ts';
+import { installQuietRuntime } from '../../../src/testing/runtime.ts';
+import { LAX_RULES } from '../../support/open-mandate.ts';
 import type { ChildOptions } from '../../support/start-child-worker.ts';
 
 const { address, namespace, bundle, roles, holdAt } = JSON.parse(process.argv[2] ?? '') as ChildOptions;
 
-quietRuntime();
+installQuietRuntime();
 const config = { ...readConfig(process.env), approvalRules: MinimumApprovalRules.parse(LAX_RULES) };
 const store = await openStore(getStoreLocation(config));
 const workers = await createWorkers({

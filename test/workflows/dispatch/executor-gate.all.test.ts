@@ -7,8 +7,8 @@ import {
 import { describe, expect, inject, it } from 'vitest';
 import { refuseEffectsOnShutdown } from '../../../src/worker/interceptors.ts';
 import { createRoleWorker, type RoleWorker } from '../../../src/worker/role-worker.ts';
+import { installQuietRuntime } from '../../../src/testing/runtime.ts';
 import { createActivityEnvironment } from '../../support/activity-environment.ts';
-import { quietRuntime } from '../../support/open-mandate.ts';
 import { until } from '../../support/until.ts';
 
 const ENDING = /This executor is shutting down\. Another executor/;
@@ -17,7 +17,7 @@ const ENDING = /This executor is shutting down\. Another executor/;
 async function withExecutor(
   test: (executor: RoleWorker, gate: ActivityInboundCallsInterceptor) => Promise<void>,
 ): Promise<void> {
-  quietRuntime();
+  installQuietRuntime();
   const connection = await NativeConnection.connect({ address: inject('temporalAddress') });
   const interceptor: ActivityInterceptorsFactory = refuseEffectsOnShutdown(() => worker);
   const worker: Worker = await Worker.create({
