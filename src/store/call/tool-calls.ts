@@ -35,11 +35,15 @@ export function createToolCalls(database: Database) {
      */
     listEqual: (identity: string, callId: string, joinedId = ''): Promise<StoredCall[]> =>
       list(async (db) => {
+        // Most identities have one action, so the index of call ids has only the further ones. With `> 0`, SQLite
+        // would read all of those through the index of identities.
+        const ofCall = sql`identity = ${identity} and call_id = ${callId} and call_id <> ''`;
         // One statement, because each call waits for it. A tool that is repeated often has many ended actions.
         const { rows } = await sql<Row>`
           select version, execution, given, last_call, state from requests join (
             select id, repetition from tool_calls where identity = ${identity} and ended = 0
-            union select id, repetition from tool_calls where identity = ${identity} and call_id = ${callId} and call_id <> ''
+            union select id, repetition from tool_calls where ${ofCall} and repetition = 0
+            union select id, repetition from tool_calls where ${ofCall} and repetition <> 0
             union select id, repetition from tool_calls where id = ${joinedId}
             union select id, repetition from tool_calls where edited_identity = ${identity}
             union select id, repetition from tool_calls where sole_identity = ${identity}
