@@ -1,4 +1,5 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
+import { z } from 'zod';
 import { acceptLostWorkflows, type AcceptedWorkflow } from '../worker/accept-lost.ts';
 import { guardAgainstLoss } from '../activities/recovery/compare.ts';
 import { readRestoredRestrictions, type RestoredRestrictions } from '../activities/recovery/restored-restrictions.ts';
@@ -7,6 +8,7 @@ import type { Gap } from '../contract/global-stop.ts';
 import { findEnvironment } from '../dev/environment.ts';
 import { CLOSE_GAP, describeGap } from '../policy/dispatch/gap.ts';
 import { escapeControls } from '../policy/plain-text.ts';
+import { requireDirectDatabaseAccess } from './access/api.ts';
 import { requireOperator } from './access/operator.ts';
 import { withStore } from './access/store.ts';
 import { CommandError, EXIT, usageError } from './errors.ts';
@@ -17,6 +19,7 @@ import { fitText } from './wrap-text.ts';
 interface Options {
   readonly accept?: boolean;
   readonly closeGap?: boolean;
+  readonly setBackTo?: string;
   readonly reason?: string;
   readonly as?: string;
   readonly json?: boolean;
@@ -29,13 +32,47 @@ export function addRestoredCommand(program: Command): void {
     .option('--accept', 'copy these results from the Temporal server into the database')
     .option('--close-gap', 'let calls and actions run unasked again, after you have checked the time that is lost')
     .option('--reason <text>', 'what you have checked, for the ledger (required with --close-gap)')
+    .addOption(
+      new Option(
+        '--set-back-to <time>',
+        'record that other tools have restored the database to this time (before you start Mandate)',
+      ).conflicts(['accept', 'closeGap']),
+    )
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--json', 'print one JSON document: {accepted, workflows, restrictions, gap, closedGap}')
+    .option(
+      '--json',
+      'print one JSON document: {accepted, workflows, restrictions, gap, closedGap}; with --set-back-to: {held}',
+    )
     .addHelpText(
       'after',
       '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nPauses, revocations and applied rules come back without --accept. The command lists them, and says from which moment some may be missing.\n\nA gap is a time that neither the database nor Temporal knows. Until it is closed, all calls and actions ask.\n\nExit codes: 0 the database is complete, or the change was made; 3 results are missing, or a gap is open',
     )
-    .action(reportLostResults);
+    .action(async (options: Options) =>
+      options.setBackTo === undefined ? reportLostResults(options) : recordSetBack(options.setBackTo, options),
+    );
+}
+
+async function recordSetBack(given: string, { as, json = false }: Options): Promise<void> {
+  // A time without its zone could hide hours of the gap.
+  const timeMs = z.iso.datetime({ offset: true }).safeParse(given).success ? Date.parse(given) : NaN;
+  if (!(timeMs <= Date.now())) {
+    const message = `--set-back-to needs a past time with its zone, such as 2026-01-31T02:00:00Z; given "${given}".`;
+    throw usageError(message, { field: 'setBackTo' });
+  }
+  const time = new Date(timeMs).toISOString();
+  const config = readConfig(process.env);
+  requireDirectDatabaseAccess(config);
+  const { holdRestoredDatabase } = await import('./operations/restore-backup.ts');
+  const held = await holdRestoredDatabase(config, time, () =>
+    withStore((store) => requireOperator(as, 'restored --set-back-to', store)),
+  );
+  printAnswer(json, { held }, () =>
+    [
+      `Everything is stopped, because the database lacks what happened after ${time}.`,
+      `Open runs: ${held.runs}. Open actions that need a confirmation: ${held.actions}.`,
+      'Start Mandate, and then store the results that Temporal still knows with: mandate restored --accept',
+    ].join('\n'),
+  );
 }
 
 async function reportLostResults(options: Options): Promise<void> {

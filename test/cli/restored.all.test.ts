@@ -57,6 +57,13 @@ describe('mandate restored', () => {
     expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
   });
 
+  it.each(['yesterday', '2020-01-31T02:00:00', '9999-01-31T02:00:00Z'])('refuses --set-back-to %s', async (time) => {
+    const { exitCode, stderr } = await cli.run(['restored', '--set-back-to', time]);
+
+    expect({ exitCode, stderr }).toEqual({ exitCode: 2, stderr: expect.stringContaining('a past time with its zone') });
+    expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
+  });
+
   it('lists missing results of a restored database, and stores them with --accept', async () => {
     const scope = { agents: ['packer'], targets: [{ url: `${receiver.url}/**` }] };
     const once = await grantIn(mandate.store, aMandate({ maxUses: 1 }, scope));

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { createBackup } from '../../src/cli/operations/create-backup.ts';
-import { restoreBackup, type Restored } from '../../src/cli/operations/restore-backup.ts';
+import { holdRestoredDatabase, restoreBackup, type Restored } from '../../src/cli/operations/restore-backup.ts';
 import { readConfig, type Config } from '../../src/config/config.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { migrate } from '../../src/store/database/migrate.ts';
@@ -110,6 +110,23 @@ describeOnEachDatabase('a backup', (fresh) => {
     );
   });
 
+  it('of other tools is stopped in place, with its open work held and its lost time recorded', async () => {
+    const config = configOf('source', urlOf((await fresh()).location));
+    await fill(config);
+
+    // PostgreSQL lists a closed connection for a moment.
+    const held = await vi.waitFor(() => holdRestoredDatabase(config, THEN, async () => 'olga'), 20_000);
+
+    expect(held).toEqual(RESTORED.held);
+    await withStore(config, async (store) => {
+      expect(await store.gaps.getLoss()).toMatchObject({ from: THEN, hasTemporalSurvived: false });
+      expect(await store.readStatus(Date.now())).toMatchObject({
+        unknown: { count: 1 },
+        stopped: ['decisions', 'effects', 'runs'],
+      });
+    });
+  });
+
   it('is made before a migration, and migrated by the restore', async () => {
     const source = configOf('source', urlOf((await fresh({ isEmpty: true })).location));
     const database = await openDatabase(locationOf(source));
@@ -150,8 +167,10 @@ describeOnPostgresql('a restore', (fresh) => {
     await createBackup(configOf('source'), folder);
     const database = await fresh();
     await (await database.open()).requireCompatibleSchema();
+    const target = configOf('target', urlOf(database.location));
 
-    await expect(restoreBackup(configOf('target', urlOf(database.location)), folder, 'olga')).rejects.toMatchObject({
+    await expect(restoreBackup(target, folder, 'olga')).rejects.toMatchObject({ type: 'AlreadyRunning' });
+    await expect(holdRestoredDatabase(target, THEN, async () => 'olga')).rejects.toMatchObject({
       type: 'AlreadyRunning',
     });
   });

@@ -82,6 +82,32 @@ export async function restoreBackup(config: Config, folder: string, by: string):
   }
 }
 
+/**
+ * Prepares a database that other tools have set back to a time, as `restoreBackup` prepares its copy. Calls
+ * `findOperator` after it has seen that Mandate is stopped, because that opens further connections.
+ */
+export async function holdRestoredDatabase(
+  config: Config,
+  setBackTo: string,
+  findOperator: () => Promise<string>,
+): Promise<Restored['held']> {
+  const target = config.databaseUrl === undefined ? undefined : await openDatabase({ url: config.databaseUrl });
+  try {
+    await requireStopped(config, target && (await findLoadObstacle(target)));
+  } finally {
+    await target?.close();
+  }
+  const by = await findOperator();
+  const database = await openDatabase(getStoreLocation(config));
+  try {
+    const held = await holdOpenWork(database, setBackTo, by);
+    await stopHooks(config);
+    return held;
+  } finally {
+    await database.close();
+  }
+}
+
 /** The hooks' copy of the stops is that of the backup, or of the lost database. */
 async function stopHooks(config: Config): Promise<void> {
   const store = await openStore(getStoreLocation(config));
@@ -92,9 +118,8 @@ async function stopHooks(config: Config): Promise<void> {
   }
 }
 
-async function requireUnused(config: Config, target: Database | undefined): Promise<void> {
+async function requireStopped(config: Config, obstacle: Awaited<ReturnType<typeof findLoadObstacle>>): Promise<void> {
   const { dataFolder } = config;
-  const obstacle = target && (await findLoadObstacle(target));
   const server = (await findDevServer(config)) ?? (await findRunningPageServer(dataFolder, { wakes: false }));
   if (server !== undefined || obstacle === 'used') {
     const where = server === undefined ? 'on the database in DATABASE_URL' : `on ${dataFolder} (process ${server.pid})`;
@@ -102,6 +127,12 @@ async function requireUnused(config: Config, target: Database | undefined): Prom
       hint: 'Stop all of its processes first; if they run on this machine, with: mandate dev --stop',
     });
   }
+}
+
+async function requireUnused(config: Config, target: Database | undefined): Promise<void> {
+  const { dataFolder } = config;
+  const obstacle = target && (await findLoadObstacle(target));
+  await requireStopped(config, obstacle);
   if (obstacle === 'filled') {
     throw new CommandError('NotEmpty', 'The database in DATABASE_URL has data, and a restore replaces nothing.', {
       hint: 'Create a new database, and name it in DATABASE_URL.',
