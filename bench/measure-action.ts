@@ -56,7 +56,7 @@ export async function measureAction(
     figureOfTimes('approve to effect begun, p50', times, 0.5, LATENCY_GOAL),
     figureOfTimes('approve to effect begun, p95', times, 0.95),
     figureOfTimes(`approve to effect begun, clock ${CLOCK_AHEAD_MS} ms ahead, p50`, ahead.times, 0.5, LATENCY_GOAL),
-    await measureMemory(environment, { parked, warmUp }),
+    ...(await measureMemory(environment, { parked, warmUp })),
     allowed,
   ];
 }

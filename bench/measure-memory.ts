@@ -11,39 +11,46 @@ const CACHED_PER_ACTION = 2;
 const QUIET_SECONDS_A_SECOND = 0.05;
 const QUIET_WITHIN_MS = 15_000;
 
-/** What each parked action adds to its worker's resident memory while the worker keeps all of them cached. */
+/** The resident memory of a worker, and the live heap of its workflows. */
+type Memory = Readonly<Record<'rss' | 'heap', number>>;
+
+/** What each parked action adds to its worker's memory while the worker keeps all of them cached. */
 export async function measureMemory(
   { client, variants: [bare, mandate], startWorker }: BenchEnvironment,
   { parked, warmUp }: { readonly parked: number; readonly warmUp: number },
-): Promise<Figure> {
-  const kibEach = async (variant: Variant): Promise<number> => {
+): Promise<Figure[]> {
+  const kibEach = async (variant: Variant): Promise<Memory> => {
     const worker = await startWorker(variant, Math.max(CACHED_PER_ACTION * parked, 100));
     const warm = newIds(warmUp);
     await startAndWait(client, variant, warm);
     await approveAll(client, variant, warm);
-    const before = await quietRss(worker);
+    const before = await measureQuiet(worker);
     await startAndWait(client, variant, newIds(parked));
-    const after = await quietRss(worker);
+    const after = await measureQuiet(worker);
     await worker.stop();
-    return (after - before) / 1024 / parked;
+    return { rss: (after.rss - before.rss) / 1024 / parked, heap: (after.heap - before.heap) / 1024 / parked };
   };
   const [bareKib, mandateKib] = await Promise.all([kibEach(bare), kibEach(mandate)]);
-  return {
-    name: `worker memory per parked action (${parked} parked)`,
+  const toFigure = (name: string, part: keyof Memory): Figure => ({
+    name: `${name} per parked action (${parked} parked)`,
     unit: 'KiB',
-    bare: bareKib,
-    mandate: mandateKib,
+    bare: bareKib[part],
+    mandate: mandateKib[part],
     goal: { atMost: 1.5 },
-  };
+  });
+  // Resident memory also moves with the garbage collector and the operating system. The heap shows which is the cause.
+  return [toFigure('worker memory', 'rss'), toFigure('heap of workflows', 'heap')];
 }
 
 /** Once nothing is under way any more: what was parked last may still be writing. */
-async function quietRss(worker: WorkerChild): Promise<number> {
+async function measureQuiet(worker: WorkerChild): Promise<Memory> {
   const giveUpAt = Date.now() + QUIET_WITHIN_MS;
   for (let busy = true; busy && Date.now() < giveUpAt;) {
     const before = await worker.ask('cpuSeconds');
     await sleep(1_000);
     busy = (await worker.ask('cpuSeconds')) - before > QUIET_SECONDS_A_SECOND;
   }
-  return worker.ask('rssBytes');
+  // This comes first, because it collects the garbage of the workflows.
+  const heap = await worker.ask('heapBytes');
+  return { heap, rss: await worker.ask('rssBytes') };
 }

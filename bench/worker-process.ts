@@ -8,6 +8,7 @@ import { describeHost } from '../src/worker/host.ts';
 import { bareActivities } from './bare-activities.ts';
 import { BARE_TASK_QUEUE } from './bare-messages.ts';
 import type { WorkerQuestion, WorkerSettings } from './worker-settings.ts';
+import { measureWorkflowHeap } from './workflow-heap.ts';
 
 // One variant's workers in a process of their own, so that its processor time and memory are theirs alone.
 const settings = JSON.parse(process.argv[2] ?? '') as WorkerSettings;
@@ -20,7 +21,11 @@ const connection = await NativeConnection.connect({ address: settings.address })
 const workers = settings.variant === 'bare' ? [await createBareWorker()] : await createMandateWorkers();
 const running = Promise.all(workers.map((worker) => worker.run()));
 
-const answers: Record<WorkerQuestion, () => number | Promise<number>> = { cpuSeconds, rssBytes };
+const answers: Record<WorkerQuestion, () => number | Promise<number>> = {
+  cpuSeconds,
+  rssBytes,
+  heapBytes: measureWorkflowHeap,
+};
 process.on('message', (message: WorkerQuestion | number) => {
   const answer = typeof message === 'number' ? advanceClock(message) : answers[message]();
   void Promise.resolve(answer).then((value) => process.send?.(value));

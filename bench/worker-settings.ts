@@ -11,5 +11,8 @@ export interface WorkerSettings {
   readonly withAgents?: boolean;
 }
 
-/** What a worker's process can be asked: processor seconds of all its threads since it began, or resident bytes after a full collection. */
-export type WorkerQuestion = 'cpuSeconds' | 'rssBytes';
+/**
+ * What a worker's process can be asked: processor seconds of all its threads since it began, or, after a full
+ * collection, its resident bytes or those of the heap of its workflows.
+ */
+export type WorkerQuestion = 'cpuSeconds' | 'rssBytes' | 'heapBytes';
