@@ -39,7 +39,9 @@ beforeAll(async () => {
     Temporal: await openCli(temporal),
   };
   const call = { id: 'one', call: 'git push -f', rule: 'rewrite-shared-branch', because: 'others use it' };
-  await store.agentSessions.recordCall({ ...call, sessionId: SESSION, folder: '/shop', time: TIME, result: 'denied' });
+  // Workers prune old sessions a minute after their start.
+  const time = new Date().toISOString();
+  await store.agentSessions.recordCall({ ...call, sessionId: SESSION, folder: '/shop', time, result: 'denied' });
 });
 afterAll(async () => {
   await Promise.all(Object.values(clis).map((cli) => cli.remove()));
