@@ -319,6 +319,17 @@ describe('mandate prove', () => {
     expect(ended).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringContaining(why) });
   });
 
+  it('takes the id of a workflow, and a chosen id without a database', async () => {
+    const env = { MANDATE_TOKEN: ana, TEMPORAL_ADDRESS: silent.address, MANDATE_DATA: join(cli.folder, 'none') };
+
+    const args = ['prove', 'approve', 'approval/refund-17', '--digest', `sha256:${'5'.repeat(64)}`];
+
+    const { stdout, stderr } = await cli.run(args, { env });
+
+    expect(JSON.parse(stdout)).toMatchObject({ proof: expect.stringMatching(/^mp1\./) });
+    expect(stderr).not.toContain('approval/approval/');
+  });
+
   it('needs a token', async () => {
     const ended = await cli.run(['prove', 'approve', 'r1', '--digest', `sha256:${'5'.repeat(64)}`]);
 
