@@ -14,6 +14,8 @@ export interface WorkflowInfo extends Pick<
 export interface DescribedWorkflow extends WorkflowInfo {
   /** Whether it waits for no workflow task and no activity. */
   readonly isIdle: boolean;
+  /** The attempt of its pending workflow task, or 0. */
+  readonly taskAttempt: number;
 }
 
 type RawInfo = WorkflowExecutionInfo['raw'];
@@ -60,7 +62,8 @@ export async function describeWorkflow(
     const request = { namespace: workflows.options.namespace, execution: { workflowId, runId } };
     const described = await workflows.workflowService.describeWorkflowExecution(request);
     const isIdle = !described.pendingWorkflowTask && described.pendingActivities.length === 0;
-    return { ...toWorkflowInfo(described.workflowExecutionInfo ?? {}), isIdle };
+    const taskAttempt = described.pendingWorkflowTask?.attempt ?? 0;
+    return { ...toWorkflowInfo(described.workflowExecutionInfo ?? {}), isIdle, taskAttempt };
   } catch (cause) {
     const code: number | undefined = isGrpcServiceError(cause) ? cause.code : undefined;
     // A missing namespace has the same code, and says nothing about the workflow.

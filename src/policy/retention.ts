@@ -75,7 +75,6 @@ function emptyQuestion({
   subject,
   approval,
   lastRefusal: _refusal,
-  passed: _passed,
   withdrawal: _withdrawal,
   ...question
 }: ApprovalQuestion): ApprovalQuestion {

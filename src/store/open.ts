@@ -28,6 +28,7 @@ import { createPauses } from './run/pauses.ts';
 import { createPrincipals } from './approval/principals.ts';
 import { createUsedProofs } from './approval/proofs.ts';
 import { createDatabaseRestoreGuard } from './recovery.ts';
+import { createPassedDecisions } from './approval/passed-decisions.ts';
 import { createRejectionStore } from './approval/rejections.ts';
 import { createSignedInRequesters } from './approval/requesters.ts';
 import { createRequestPageQueries } from './approval/request-pages.ts';
@@ -136,6 +137,7 @@ function createStore(
     recovery: createDatabaseRestoreGuard(database, notifications),
     gaps: createGaps(database),
     rejections: createRejectionStore(database),
+    passedDecisions: createPassedDecisions(database),
     globalStops: createGlobalStops(database),
     pauses: createPauses(database),
     accessSettings: createSavedAccessSettings(database),

@@ -5,6 +5,7 @@ import {
   approveSignal,
   decideUpdate,
   goOnSignal,
+  holdsDecisionsQuery,
   openRequestsQuery,
   reconcileUpdate,
   rejectSignal,
@@ -41,6 +42,7 @@ export async function runRequest(
       (signal) => takesAllSignals() && request.receive('unknown', signal),
     );
     setHandler(openRequestsQuery, () => request.listOpen(), OPEN_REQUESTS);
+    setHandler(holdsDecisionsQuery, () => request.holdsRejections);
     // Signals of the first task were sent before its updates, so they are handled first.
     setHandler(decideUpdate, (payload) => request.decide(payload), DECIDE);
     void outside.cancelRequested.catch(() => request.receive('cancel'));

@@ -39,7 +39,7 @@ export const goOnSignal = defineSignal('goOn');
  */
 export const waitingSignal = defineSignal<[unknown]>('waiting');
 
-/** Tells whether a `governedRun` has received decisions that it has not passed on yet. Its requests ask that. */
+/** Tells whether a run holds decisions that it has not passed on, or a request rejections that it has not judged. */
 export const holdsDecisionsQuery = defineQuery<boolean>('holdsDecisions');
 
 /** Settles the unknown outcome of an `action`: `{by, outcome: 'happened' | 'did_not_happen', url?, reason?}`. */

@@ -19,10 +19,10 @@ const KIND_OF_SIGNAL = new Map<string, RequestMessage['kind']>([...VERDICT_OF_SI
 export function dependsOnArrivalTimes(
   messages: readonly RequestMessage[],
   existing: StoredRequest | undefined,
+  hasPassed: boolean,
 ): boolean {
   const { status, deadlineMs = Infinity } = existing?.state.question?.approval ?? {};
   if (messages.length > 1 && messages.some(({ kind }) => kind === 'cancel')) return true;
-  const hasPassed = existing?.state.question?.passed !== undefined;
   if (hasPassed && messages.some(({ kind }) => kind === CANCEL || KIND_OF_SIGNAL.has(kind))) return true;
   return status === 'pending' && messages.some(({ atMs }) => atMs >= deadlineMs);
 }

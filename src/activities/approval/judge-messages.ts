@@ -34,8 +34,9 @@ import { findEarlierRejections, type EarlierRejections } from './earlier-rejecti
 import { dependsOnArrivalTimes, replaceWithArrivalTimes } from './arrival-times.ts';
 import { findPathForUncoveredDraft, applyApprovalPath } from './approval-path.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
-import { readObjections, recordObjections } from './objections.ts';
-import { mergePassed, requireRunCaughtUp } from './passed-decisions.ts';
+import { readObjections, showObjections } from './objections.ts';
+import { requireRunCaughtUp } from './catch-up.ts';
+import { mergePassed } from './merge-passed.ts';
 import { prepareMessage, type PreparedMessage } from './prepare-message.ts';
 import {
   endRestoredRequest,
@@ -59,9 +60,12 @@ export async function judgeMessages(
   const { store } = deps;
   const { nowMs } = call;
   const existing = await store.requests.get(id);
-  if (existing?.version === seen) await requireRunCaughtUp(existing.state, messages, nowMs, store);
-  const own = dependsOnArrivalTimes(messages, existing) ? await replaceWithArrivalTimes(messages) : messages;
-  const arrived = mergePassed(own, existing?.state.question?.passed ?? []);
+  const backlog =
+    existing?.version === seen ? await requireRunCaughtUp(existing.state, messages, nowMs, store) : undefined;
+  const passed = existing?.state.question?.subject.run === undefined ? [] : await store.passedDecisions.list(id);
+  const needsTimes = dependsOnArrivalTimes(messages, existing, passed.length > 0);
+  const own = needsTimes ? await replaceWithArrivalTimes(messages) : messages;
+  const { merged: arrived, judgedPassed } = mergePassed(own, passed, untilMs);
   const ready = await Promise.all(arrived.map((message) => prepareMessage(message, existing, call, deps)));
   const approvalPath = existing && (await findPathForUncoveredDraft(existing.state, nowMs, deps));
   const refusedBefore = await store.proofs.findAnswers(listPossiblyRefusedProofs(ready, existing));
@@ -75,7 +79,7 @@ export async function judgeMessages(
   const facts = hasFacts ? await store.callLog.getFacts(id) : undefined;
   const isConcerned = isSilent || ready.some(({ kind }) => kind === 'decision');
   const globalStop = isConcerned ? await store.globalStops.getGlobalStop() : undefined;
-  const heedObjections = await readObjections(approval, subject?.run, store);
+  const heedObjections = await readObjections(approval, subject?.run, store, isSilent && backlog === 'stuck');
   const requester = existing === undefined ? await readRequesterFromHistory(call.workflowId) : undefined;
   const judged = await store.requests.updateRequest<JudgedMessages | 'lost'>(
     { id, call: call.call, nowMs },
@@ -97,11 +101,16 @@ export async function judgeMessages(
       const update = buildRequestUpdate(state, changes, nowMs);
       // The workflow expects answers only to its own messages.
       const answered = { ...refused, answers: own.map((message) => answers[arrived.indexOf(message)] ?? null) };
-      return { ...update, createCallerAnswer: (version) => ({ ...update.createCallerAnswer(version), ...answered }) };
+      return {
+        ...update,
+        judgedPassed,
+        objectors: refused.objectors,
+        createCallerAnswer: (version) => ({ ...update.createCallerAnswer(version), ...answered }),
+      };
     },
   );
   if (judged !== 'lost') {
-    if (subject?.run !== undefined) await recordObjections(subject.run, judged.objectors ?? [], store);
+    if (subject?.run !== undefined) await showObjections(subject.run, judged.objectors ?? [], store);
     const hasStoppedAsking = approval !== undefined && judged.waiting?.found === undefined;
     if (subject?.run !== undefined && hasStoppedAsking && mayHoldRun(approval, nowMs))
       await signalRunToContinue(subject.run, store);
@@ -138,7 +147,7 @@ function applyMessages(
   const { refusedBefore, globalStop, rejected } = circumstances;
   let now = repeatRejection(state, rejected, changes, nowMs);
   if (areDecisionsFrozen(globalStop)) now = changeApproval(now, (approval) => preventDueAutoApproval(approval, nowMs));
-  now = applyRights(changeApproval(removePassed(now), circumstances.heedObjections), circumstances.entitled, changes);
+  now = applyRights(changeApproval(now, circumstances.heedObjections), circumstances.entitled, changes);
   const objectors: string[] = [];
   const cancellation = messages.find(({ kind }) => kind === 'cancel');
   const answers = messages.map((message) => {
@@ -185,12 +194,6 @@ function applyMessages(
     ...(refusals.length > 0 && { refusals }),
     ...(objectors.length > 0 && { objectors }),
   };
-}
-
-function removePassed(state: RequestState): RequestState {
-  if (state.question === undefined) return state;
-  const { passed: _passed, ...question } = state.question;
-  return { ...state, question };
 }
 
 function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {

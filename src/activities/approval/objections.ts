@@ -8,7 +8,7 @@ import {
 import type { ApprovalState } from '../../policy/approval/state.ts';
 import type { Store } from '../../store/open.ts';
 import { signalToContinue } from '../run/continue-run.ts';
-import { verifyDecider, type VerifyDeps } from './verify-decision.ts';
+import { verifyOneDecision, type VerifyDeps } from './verify-decision.ts';
 
 // Further requests learn of an objection at their deadline.
 const MAX_UPDATED = 200;
@@ -24,18 +24,15 @@ export async function findObjector(
   // Only Mandate sends decisions by e-mail, and it reads the answer.
   if (decision.proof?.startsWith(MAIL_PROOF_PREFIX) === true) return undefined;
   const times = { createdAt: new Date(0).toISOString(), arrivedAt: new Date(arrivedAtMs).toISOString() };
-  const author = await verifyDecider({ requestId: named, ...times, decision }, deps);
+  const author = await verifyOneDecision({ requestId: named, ...times, decision }, deps);
   return author.ok ? author.by : undefined;
 }
 
-/** Saves objections, and has the open requests of the run show that their timeout no longer approves. */
-export async function recordObjections(run: string, objectors: readonly string[], store: Store): Promise<void> {
-  if (objectors.length === 0 || !(await store.rejections.addObjectors(run, objectors))) return;
-  for (const { workflowId, question } of await store.requests.listStates({
-    run,
-    openStatus: 'pending',
-    limit: MAX_UPDATED,
-  })) {
+/** Has the open requests of a run show that their timeout no longer approves. */
+export async function showObjections(run: string, objectors: readonly string[], { requests }: Store): Promise<void> {
+  if (objectors.length === 0) return;
+  const open = await requests.listStates({ run, openStatus: 'pending', limit: MAX_UPDATED });
+  for (const { workflowId, question } of open) {
     if (question !== undefined && applyObjections(question.approval, objectors) !== question.approval)
       await signalToContinue(workflowId);
   }
@@ -46,8 +43,10 @@ export async function readObjections(
   approval: ApprovalState | undefined,
   run: string | undefined,
   { rejections, runs }: Pick<Store, 'rejections' | 'runs'>,
+  isRunStuck = false,
 ): Promise<(state: ApprovalState) => ApprovalState> {
   if (approval === undefined || run === undefined || !approvesOnTimeout(approval)) return (state) => state;
+  if (isRunStuck) return (state) => preventApprovalOnTimeout(state, 'its run keeps failing, and may hold a rejection');
   if ((await runs.get(run))?.restoredFrom !== undefined)
     return (state) => preventApprovalOnTimeout(state, 'a restored backup may lack rejections of its run');
   const objectors = await rejections.listObjectors(run);

@@ -1,4 +1,3 @@
-import { log } from '@temporalio/activity';
 import { parseDecision, type IncomingDecision } from '../../contract/approval/decision.ts';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
@@ -9,13 +8,12 @@ import { isRequester } from '../../policy/approval/quorum.ts';
 import { explainUnknownSignal } from '../../policy/approval/refused-signal.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
-import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { didRejectActionOf } from './earlier-rejections.ts';
 import { findObjector } from './objections.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { listAuthors } from './requester.ts';
-import { verifyDecider } from './verify-decision.ts';
+import { verifyOneDecision } from './verify-decision.ts';
 
 /** A message with everything that judging it needs, so that the transaction makes no further calls. */
 export type PreparedMessage =
@@ -85,7 +83,9 @@ export async function prepareMessage(
         const objector = kind === 'reject' ? await findAuthor(payload) : undefined;
         return { kind: 'unread', message: problem, name: kind, objector };
       }
-      const verified = await verifyOneDecision(read.wire, existing, atMs, call, deps);
+      const createdAt = new Date(existing?.state.createdAtMs ?? atMs).toISOString();
+      const arrivedAt = new Date(atMs).toISOString();
+      const verified = await verifyOneDecision({ requestId, createdAt, arrivedAt, decision: read.wire }, deps);
       const permitted = await refuseNewAuthor(verified, existing, deps);
       return { kind: 'decision', wire: read.wire, verified: permitted, atMs, isSignal: kind !== 'decide' };
     }
@@ -94,29 +94,6 @@ export async function prepareMessage(
 
 function explainOtherRequest(named: string | undefined, requestId: string): string {
   return `The signal names request ${JSON.stringify(named)}, but was sent to request ${requestId}. Send it to the named request, or to its run.`;
-}
-
-/** An error refuses only this decision. An unavailable database is retried. */
-async function verifyOneDecision(
-  decision: IncomingDecision,
-  existing: StoredRequest | undefined,
-  atMs: number,
-  { workflowId }: ActivityCall,
-  deps: RequestDeps,
-): Promise<AuthorVerification> {
-  const requestId = existing?.state.requestId ?? workflowId;
-  const createdAt = new Date(existing?.state.createdAtMs ?? atMs).toISOString();
-  try {
-    return await verifyDecider({ requestId, createdAt, arrivedAt: new Date(atMs).toISOString(), decision }, deps);
-  } catch (error) {
-    if (error instanceof StoreUnavailable) throw error;
-    log.error(`a decision on request ${requestId} could not be verified; the approver must decide again`, {
-      requestId,
-      error: String(error),
-    });
-    const message = `Your decision on request ${requestId} does not count, because an error occurred while Mandate verified it. Decide again. If the error repeats, see the worker's log.`;
-    return { ok: false, outcome: 'Invalid', message };
-  }
 }
 
 /** Refuses an approver who turned out to be an author after the request was made, for example by a new link. */

@@ -1,8 +1,10 @@
+import { log } from '@temporalio/activity';
 import { MAIL_PROOF_PREFIX } from '../../contract/approval/decision.ts';
 import type { AuthorVerification, VerifyInput } from '../../contract/approval/proof.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { validateTokenProofFormat, toSignableDecision } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson, type Roles } from '../../policy/roles.ts';
+import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import { authenticateAuthor, type AuthorDeps } from './author.ts';
 
 export interface VerifyDeps extends AuthorDeps, Pick<Roles, 'auditors'> {
@@ -26,6 +28,23 @@ export async function verifyDecider(input: VerifyInput, deps: VerifyDeps): Promi
   );
   if (message === undefined) return verified;
   return { ok: false, outcome: 'NotAnApprover', message, ...omitUndefined({ genuine: verified.genuine }) };
+}
+
+/** Like `verifyDecider`, but an error refuses only this decision. An unavailable database is retried. */
+export async function verifyOneDecision(input: VerifyInput, deps: VerifyDeps): Promise<AuthorVerification> {
+  const { requestId } = input;
+  try {
+    return await verifyDecider(input, deps);
+  } catch (error) {
+    if (error instanceof StoreUnavailable) throw error;
+    log.error(`a decision on request ${requestId} could not be verified; the approver must decide again`, {
+      requestId,
+      error: String(error),
+    });
+    return createInvalidResult(
+      `Your decision on request ${requestId} does not count, because an error occurred while Mandate verified it. Decide again. If the error repeats, see the worker's log.`,
+    );
+  }
 }
 
 async function verifyAuthor(input: VerifyInput, deps: VerifyDeps): Promise<AuthorVerification> {

@@ -1,5 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
 import { parseDecision, salvageRejection, type IncomingDecision } from '../../contract/approval/decision.ts';
-import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import { resemblesRejection, type UnknownSignal } from '../../contract/approval/signal-names.ts';
 import { MAX_APPROVERS } from '../../contract/approval/terms.ts';
 import { canCanonicalize } from '../../contract/canonical.ts';
@@ -8,26 +8,23 @@ import type { PassInput, PassResult, RunSignal } from '../../contract/run/run-pr
 import { newId } from '../../lib/new-id.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { describeRefusals, explainUnknownSignal, type RefusedMessage } from '../../policy/approval/refused-signal.ts';
-import {
-  createClosedRequestAnswer,
-  createEmptyChanges,
-  type RequestState,
-} from '../../policy/approval/request-state.ts';
+import { createClosedRequestAnswer, type RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import { parseTokenProof, toSignableDecision } from '../../policy/approval/token.ts';
 import { placeDecision, type OpenedRequest } from '../../policy/run/place-decision.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
+import type { PassedDecision } from '../../store/approval/passed-decisions.ts';
 import type { Store } from '../../store/open.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { listDecisionArrivals } from '../approval/arrival-times.ts';
 import { isValidProof } from '../approval/decision-proof.ts';
-import { findObjector, recordObjections } from '../approval/objections.ts';
+import { findObjector, showObjections } from '../approval/objections.ts';
 import { signalToContinue } from './continue-run.ts';
 import { requireOwnRun, type RunDeps } from './judge-run.ts';
 
 const KNOWN_SIGNALS = ['approve', 'reject', ...RunOrder.options];
 
-// Limits of the decisions that wait in the row of a request, which one activity must judge. Only a flood reaches them.
+// Limits of the decisions that wait for a request, which one activity must judge. Only a flood reaches them.
 const MAX_PASSED = { count: MAX_APPROVERS, characters: 512 * 1_024 };
 
 // A proof is tried against the open requests, and against this many ended ones.
@@ -35,6 +32,8 @@ const MAX_ENDED_TRIED = 20;
 
 /** A signal with the time of its arrival at the server. */
 interface Arrived extends RunSignal {
+  /** The same in each attempt. */
+  readonly id: string;
   readonly isRepeatedByReset: boolean;
 }
 
@@ -64,19 +63,20 @@ export async function passDecisions(
   const { store } = deps;
   const run = await requireOwnRun(runId, call, store);
   const requests = await store.requests.listOpened(runId);
-  const signals = await addArrivalTimes(input);
+  const signals = await addArrivalTimes(input, call);
   const results = await Promise.all(signals.map((signal) => placeSignal(signal, requests, store)));
   const refusals = results.filter((each) => 'outcome' in each);
   const placed = results.filter((each) => 'wire' in each);
   for (const id of new Set(placed.map(({ requestId }) => requestId))) {
     const decisions = placed.filter(({ requestId }) => requestId === id);
-    refusals.push(...(await passToRequest(id, decisions, call, store)));
+    refusals.push(...(await passToRequest(id, decisions, store)));
   }
   if (refusals.length === 0) return { refusals: [] };
 
   const authors = await Promise.all(refusals.map((refusal) => findAuthorOfRejection(refusal, requests, deps)));
   const objectors = authors.filter((author) => author !== undefined);
-  await recordObjections(runId, objectors, store);
+  await store.rejections.addObjectors(runId, objectors);
+  await showObjections(runId, objectors, store);
   await store.runs.upsert({ id: runId, seen: Infinity, call: call.call, nowMs: call.nowMs }, (current = run) => {
     const changing = new RunLifecycle(current, call.nowMs, newId);
     for (const refusal of refusals) changing.refuseDecision(refusal);
@@ -85,12 +85,13 @@ export async function passDecisions(
   return { refusals: describeRefusals(refusals) };
 }
 
-async function addArrivalTimes({ signals, earlierDecisions }: PassInput): Promise<Arrived[]> {
+async function addArrivalTimes({ signals, earlierDecisions }: PassInput, { call }: ActivityCall): Promise<Arrived[]> {
   const hasDecisions = signals.some(({ kind }) => kind !== 'unknown');
   const arrivals = hasDecisions ? (await listDecisionArrivals()).slice(earlierDecisions) : [];
-  return signals.map((signal) => {
+  return signals.map((signal, index) => {
     const atMs = signal.kind === 'unknown' ? signal.atMs : arrivals.shift();
-    return { ...signal, atMs: atMs ?? signal.atMs, isRepeatedByReset: atMs === undefined };
+    const id = `${String(earlierDecisions + index).padStart(6, '0')}/${call}`;
+    return { ...signal, id, atMs: atMs ?? signal.atMs, isRepeatedByReset: atMs === undefined };
   });
 }
 
@@ -107,7 +108,7 @@ async function placeSignal(
   const { wire } = read;
   const requestId = read.requestId ?? (await findSignedRequest(wire, requests, store));
   const arrivedAtMs = signal.isRepeatedByReset ? undefined : signal.atMs;
-  const placement = placeDecision({ verdict: kind, requestId, arrivedAtMs }, requests);
+  const placement = placeDecision({ verdict: kind, requestId, arrivedAtMs, listed: signal.listed }, requests);
   if ('refusal' in placement) return { ...invalid, name: kind, by: wire.by, message: placement.refusal };
   return { signal, wire, requestId: placement.requestId };
 }
@@ -135,39 +136,21 @@ async function findSignedRequest(
   return signed?.requestId;
 }
 
-/** Saves decisions in the row of their request, and has its workflow judge them. Returns those that it cannot take. */
-async function passToRequest(
-  id: string,
-  decisions: readonly Placed[],
-  call: ActivityCall,
-  { requests }: Store,
-): Promise<Refusal[]> {
-  const messages = decisions.map(({ signal: { kind, payload, atMs } }) => ({ kind, payload, atMs }));
-  const workflowId = await requests.updateRequest({ id, call: call.call, nowMs: call.nowMs }, (current) => {
-    const state = current && addPassed(current.state, messages);
-    const saved = state && { state, changes: createEmptyChanges() };
-    return { ...saved, createCallerAnswer: () => state?.workflowId ?? null };
-  });
-  if (workflowId !== null && (await signalToContinue(workflowId))) return [];
-  const state = (await requests.get(id))?.state;
-  const question = state?.question;
-  if (state === undefined || question === undefined) return [];
-  // The workflow may have judged the decisions and ended before the signal.
-  if (workflowId !== null && question.passed === undefined) return [];
-  const isFull = workflowId === null && !isEnded(question.approval);
-  const { outcome, message } = isFull ? TOO_MANY : createClosedRequestAnswer(toInboxItem(state, question));
-  const isRejected = question.approval.status === 'rejected';
-  return decisions
-    .filter(({ wire }) => !hasCounted(question.approval, wire))
-    .map(({ signal, wire }) => ({
-      signal,
-      name: wire.verdict,
-      by: wire.by,
-      requestId: id,
-      outcome,
-      message,
-      isRejected,
-    }));
+/** Saves decisions for their request, and has its workflow judge them. Returns those that it cannot take. */
+async function passToRequest(requestId: string, decisions: readonly Placed[], store: Store): Promise<Refusal[]> {
+  const state = (await store.requests.get(requestId))?.state;
+  if (state?.question === undefined || isEnded(state.question.approval)) return refuseClosed(decisions, state);
+  const fitting = selectFitting(decisions, await store.passedDecisions.list(requestId));
+  const refusals = decisions.filter((each) => !fitting.includes(each)).map((each) => toRefusal(each, TOO_MANY));
+  if (fitting.length === 0) return refusals;
+  await store.passedDecisions.add(requestId, fitting.map(toPassedDecision));
+  if (await signalToContinue(state.workflowId)) return refusals;
+
+  // The workflow has ended since, before or after it has judged them.
+  const left = (await store.passedDecisions.list(requestId)).map(({ id }) => id);
+  await store.passedDecisions.remove(requestId, left);
+  const unjudged = fitting.filter(({ signal }) => left.includes(signal.id));
+  return [...refusals, ...refuseClosed(unjudged, (await store.requests.get(requestId))?.state)];
 }
 
 const TOO_MANY = {
@@ -175,20 +158,41 @@ const TOO_MANY = {
   message: 'Too many decisions wait for this request. Send the signal again later.',
 };
 
-/** Returns undefined if the request takes no more decisions. */
-function addPassed(state: RequestState, messages: readonly RequestMessage[]): RequestState | undefined {
-  const { question } = state;
-  if (question === undefined || isEnded(question.approval)) return undefined;
-  const passed = [...(question.passed ?? []), ...messages];
-  if (passed.length > MAX_PASSED.count || JSON.stringify(passed).length > MAX_PASSED.characters) return undefined;
-  return { ...state, question: { ...question, passed } };
+function selectFitting(decisions: readonly Placed[], waiting: readonly PassedDecision[]): Placed[] {
+  const earlier = waiting.filter(({ id }) => !decisions.some(({ signal }) => signal.id === id));
+  let characters = JSON.stringify(earlier).length;
+  const fitting: Placed[] = [];
+  for (const decision of decisions) {
+    const { length } = JSON.stringify(toPassedDecision(decision));
+    if (earlier.length + fitting.length >= MAX_PASSED.count || characters + length > MAX_PASSED.characters) continue;
+    characters += length;
+    fitting.push(decision);
+  }
+  return fitting;
 }
 
-/** Returns whether a decision repeats one that its request has accepted. */
+function toPassedDecision({ signal: { id, kind, payload, atMs } }: Placed): PassedDecision {
+  return { id, message: { kind, payload, atMs } };
+}
+
+/** Refuses the decisions for a closed request, except those that it has counted before. */
+function refuseClosed(decisions: readonly Placed[], state: RequestState | undefined): Refusal[] {
+  if (state?.question === undefined) return [];
+  const { approval } = state.question;
+  const answer = createClosedRequestAnswer(toInboxItem(state, state.question));
+  return decisions
+    .filter(({ wire }) => !hasCounted(approval, wire))
+    .map((each) => ({ ...toRefusal(each, answer), isRejected: approval.status === 'rejected' }));
+}
+
+function toRefusal({ signal, wire, requestId }: Placed, { outcome, message }: RefusedMessage): Refusal {
+  return { signal, name: wire.verdict, by: wire.by, requestId, outcome, message };
+}
+
 function hasCounted({ accepted }: ApprovalState, wire: IncomingDecision): boolean {
-  return accepted.some(({ decision: { by, verdict, decisionId } }) => {
+  return accepted.some(({ decision: { by, verdict, decisionId, edits } }) => {
     const isSame = wire.decisionId === undefined ? by === wire.by : decisionId === wire.decisionId;
-    return isSame && verdict === wire.verdict;
+    return isSame && verdict === wire.verdict && isDeepStrictEqual(edits, wire.edits);
   });
 }
 

@@ -43,6 +43,8 @@ export interface RunSignal {
   readonly kind: Verdict | 'unknown';
   readonly payload?: unknown;
   readonly atMs: number;
+  /** The first requests that the query `openRequests` listed when the signal came. */
+  readonly listed?: readonly string[];
 }
 
 export interface PassInput {

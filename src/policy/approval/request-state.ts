@@ -1,4 +1,3 @@
-import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { ApprovalRequest, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApproverList, Verdict } from '../../contract/approval/terms.ts';
 import type { CallRecord } from '../call/logged-call.ts';
@@ -41,8 +40,6 @@ export interface ApprovalQuestion {
   readonly refused: number;
   /** Why the last refused decision did not count. */
   readonly lastRefusal?: string;
-  /** Decisions that the request's run has received and that are not judged yet, with their times of arrival. */
-  readonly passed?: readonly RequestMessage[];
   /** Says which agent has withdrawn the request, and why. */
   readonly withdrawal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */

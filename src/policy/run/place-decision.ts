@@ -13,6 +13,8 @@ export interface SentDecision {
   readonly requestId: string | undefined;
   /** When the decision reached the server. Undefined if a reset of the run has repeated it. */
   readonly arrivedAtMs: number | undefined;
+  /** Requests that the run listed at that moment. They were open, even if a worker's clock is ahead of the server's. */
+  readonly listed?: readonly string[] | undefined;
 }
 
 /** The request that a decision is for, or why it has none. */
@@ -25,24 +27,25 @@ const NAME_IT = 'Send it again with the "requestId" from the query openRequests.
  * worker or a repeated activity never gives the decision to a request that its sender could not have seen.
  */
 export function placeDecision(decision: SentDecision, requests: readonly OpenedRequest[]): Placement {
-  const { verdict, requestId, arrivedAtMs } = decision;
+  const { verdict, requestId, arrivedAtMs, listed = [] } = decision;
   if (requestId !== undefined) {
     if (requests.some((each) => each.requestId === requestId)) return { requestId };
     return { refusal: `This run has no request ${JSON.stringify(requestId)}. List them with the query openRequests.` };
   }
   if (arrivedAtMs === undefined)
     return { refusal: `The signal names no request, and a reset of the run has repeated it. ${NAME_IT}` };
-  const opened = requests.filter(({ askedAtMs }) => askedAtMs <= arrivedAtMs);
+  const opened = requests.filter((each) => each.askedAtMs <= arrivedAtMs || listed.includes(each.requestId));
   const [first] = opened;
   if (first === undefined)
     return { refusal: 'The signal came before the run had opened a request. Send it again when the run waits.' };
-  // The request itself explains a late decision, and recognizes a repeated one.
-  if (opened.length === 1) return { requestId: first.requestId };
-  // A repeated approval of the first gate must not open the second.
-  if (verdict === 'approve')
+  if (verdict === 'approve') {
+    // The request explains a late approval, and recognizes a repeated one. That must not open the second gate.
+    if (opened.length === 1) return { requestId: first.requestId };
     return { refusal: `The approval names no request, but the run has opened ${opened.length} so far. ${NAME_IT}` };
+  }
   const open = opened.filter(({ endedAtMs = Infinity }) => arrivedAtMs <= endedAtMs);
   const [only] = open;
   if (only !== undefined && open.length === 1) return { requestId: only.requestId };
-  return { refusal: `The rejection names no request, and ${open.length} were open. ${NAME_IT}` };
+  const state = open.length === 0 ? 'none was' : `${open.length} were`;
+  return { refusal: `The rejection names no request, and ${state} open. ${NAME_IT}` };
 }

@@ -47,17 +47,8 @@ export function createRejectionStore(database: Database) {
       return rows.map(({ person }) => person);
     },
 
-    /** Returns whether one of the people had not objected before. */
-    addObjectors: (run: string, people: readonly string[]): Promise<boolean> =>
-      database.write(async (tx) => {
-        const added = await tx
-          .insertInto('objections')
-          .values([...new Set(people)].map((person) => ({ run, person })))
-          .onConflict((conflict) => conflict.doNothing())
-          .returning('person')
-          .execute();
-        return added.length > 0;
-      }),
+    addObjectors: (run: string, people: readonly string[]): Promise<void> =>
+      database.write((tx) => saveObjectors(tx, run, people)),
 
     /** Removes the rejections of these requests and appends `fact` to the ledger. */
     removeRejections: (requestIds: readonly string[], fact: LedgerFact): Promise<void> =>
@@ -85,6 +76,19 @@ export async function saveRejections(
     tx,
     digests.map((digest) => ({ run, digest, requestId })),
   );
+}
+
+export async function saveObjectors(
+  tx: Transaction<Tables>,
+  run: string | undefined,
+  people: readonly string[],
+): Promise<void> {
+  if (run === undefined || people.length === 0) return;
+  await tx
+    .insertInto('objections')
+    .values([...new Set(people)].map((person) => ({ run, person })))
+    .onConflict((conflict) => conflict.doNothing())
+    .execute();
 }
 
 async function insertRejections(tx: Transaction<Tables>, rows: readonly Tables['rejections'][]): Promise<void> {

@@ -190,17 +190,17 @@ export function createRequestListQueries(database: Database) {
       const rows = await database.read((db) =>
         db
           .selectFrom('requests')
-          .select(['id', 'createdAt', 'decidedAt', 'status'])
+          .select(['id', 'createdAt', 'askedAt', 'decidedAt', 'status'])
           .where('run', '=', run)
           .where('summary', 'is not', null)
           .orderBy('createdAt', 'desc')
           .execute(),
       );
-      return rows.map(({ id, createdAt, decidedAt, status }) => {
+      return rows.map(({ id, createdAt, askedAt, decidedAt, status }) => {
         const isOpen = decidedAt === null && (status === 'pending' || status === 'suspended');
         // An inherited approval has no time of decision, and was never open.
         const end = isOpen ? {} : { endedAtMs: Date.parse(decidedAt ?? createdAt) };
-        return { requestId: id, askedAtMs: Date.parse(createdAt), ...end };
+        return { requestId: id, askedAtMs: Date.parse(askedAt ?? createdAt), ...end };
       });
     },
 

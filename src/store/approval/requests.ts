@@ -42,8 +42,9 @@ import { countCall, toCallFact } from '../agent/agent-sessions.ts';
 import { OvertakenClaim, requireNoNewRepeat, type SeenGists } from '../call/gists.ts';
 import { saveCall } from '../call/save-call.ts';
 import { saveDecision } from '../overview/decisions.ts';
+import { removePassedDecisions } from './passed-decisions.ts';
 import { saveUsedProofs } from './proofs.ts';
-import { saveRejections } from './rejections.ts';
+import { saveObjectors, saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
 import { RequestWatch } from './request-watch.ts';
 import { savePromotions } from '../agent/trust.ts';
@@ -71,6 +72,10 @@ export interface RequestUpdate<Answer> {
   readonly versionFrom?: number;
   /** Set if the update saves a claim. */
   readonly claimEnd?: ClaimEnd | undefined;
+  /** The ids of the decisions from the request's run that the update has judged. */
+  readonly judgedPassed?: readonly string[];
+  /** The authors of signalled rejections that the update has refused. */
+  readonly objectors?: readonly string[] | undefined;
   /** Returns the answer to the caller as plain JSON. The answer is saved for repeated calls. */
   readonly createCallerAnswer: (version: number) => Answer;
 }
@@ -279,21 +284,25 @@ async function saveRequestChange<Answer>(
   tx: Transaction<Tables>,
   { id, call, nowMs }: RequestCaller,
   current: StoredRequest | undefined,
-  { state, changes, execution, versionFrom = 0, claimEnd, createCallerAnswer }: RequestUpdate<Answer>,
+  update: RequestUpdate<Answer>,
   opening: Pick<StoredRequest, 'execution' | 'given'>,
 ): Promise<Answer> {
+  const { state, changes, execution, versionFrom = 0, claimEnd, createCallerAnswer } = update;
   const version = Math.max(current?.version ?? 0, versionFrom) + (state === undefined ? 0 : 1);
   const result = createCallerAnswer(version);
   if (state === undefined) {
     await notices.enqueue(tx, changes?.notices ?? [], { key: `${id}/${version}/unchanged`, nowMs });
     return result;
   }
+  const isNewQuestion = state.question !== undefined && current?.state.question === undefined;
   const columns = {
     version,
     lastCall: call,
     lastAnswer: JSON.stringify(result),
     state: JSON.stringify(state),
     ...toRequestColumns(state),
+    // Not `nowMs`: the checks since then may have taken seconds, in which no approver could see the request.
+    ...(isNewQuestion && { askedAt: new Date(Math.max(Date.now(), nowMs)).toISOString() }),
   };
   const createdAt = new Date(state.createdAtMs).toISOString();
   const first = { id, workflowId: state.workflowId, createdAt, execution: opening.execution, given: opening.given };
@@ -308,6 +317,8 @@ async function saveRequestChange<Answer>(
   );
   await savePendingApproverRows(tx, id, state, current?.state);
   await saveRejections(tx, state, current?.state);
+  await saveObjectors(tx, state.question?.subject.run, update.objectors ?? []);
+  await removePassedDecisions(tx, id, update.judgedPassed ?? []);
   await saveDecision(tx, state, current?.state);
   if (changes === undefined) return result;
   await notices.enqueue(tx, changes.notices, { key: `${id}/${version}`, nowMs });

@@ -35,7 +35,7 @@ import { restrictions } from './migrations/0043-restrictions.ts';
 import { callSeries } from './migrations/0044-call-series.ts';
 import { laterCalls } from './migrations/0045-later-calls.ts';
 import { limitsAndKeptApprovals } from './migrations/0046-limits-and-kept-approvals.ts';
-import { objections } from './migrations/0047-objections.ts';
+import { runDecisions } from './migrations/0047-run-decisions.ts';
 import { smallerIndexes } from './migrations/0048-smaller-indexes.ts';
 import { prunedProposals } from './migrations/0049-pruned-proposals.ts';
 
@@ -90,7 +90,7 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0044_call_series': { ...callSeries, worksFrom: '0038_call_context' },
   '0045_later_calls': { ...laterCalls, worksFrom: '0044_call_series' },
   '0046_limits_and_kept_approvals': { ...limitsAndKeptApprovals, worksFrom: '0044_call_series' },
-  '0047_objections': { ...objections, worksFrom: '0044_call_series' },
+  '0047_run_decisions': { ...runDecisions, worksFrom: '0044_call_series' },
   '0048_smaller_indexes': { ...smallerIndexes, worksFrom: '0044_call_series' },
   '0049_pruned_proposals': { ...prunedProposals, worksFrom: '0044_call_series' },
 };

@@ -574,6 +574,16 @@ export const TABLES = {
     prunedAt: asNullable(text),
     /** The time of the restored backup after which the action may have happened. */
     restoredFrom: asNullable(text),
+    /** When people could first see the request. Null if they were not asked, or by a version up to 0.3.0. */
+    askedAt: asNullable(text),
+  },
+
+  /** Decisions that a run has received, and that the workflow of their request has not judged yet. */
+  passed_decisions: {
+    requestId: asKey(text),
+    id: asKey(text),
+    /** As JSON, with the time of its arrival at the run. */
+    message: text,
   },
 
   /** Requests that ended after a vote, for the overview. Contains no content, so retention keeps it. */

@@ -109,7 +109,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
   await tx.deleteFrom('ledger_contents').where('requestId', 'in', ids).execute();
   const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
   await tx.deleteFrom('mail_answers').where('messageId', 'in', messages).execute();
-  for (const table of ['mails', 'mail_decisions'] as const)
+  for (const table of ['mails', 'mail_decisions', 'passed_decisions'] as const)
     await tx.deleteFrom(table).where('requestId', 'in', ids).execute();
 }
 

@@ -33,6 +33,10 @@ export class Request {
     return this.messages.length > 0;
   }
 
+  get holdsRejections(): boolean {
+    return this.messages.has((kind) => kind === 'reject' || kind === 'unknown');
+  }
+
   /** Whether the workflow may end or continue as new. Updates complete after their answer, so it waits for them. */
   get canClose(): boolean {
     const shouldContinue = this.attempt === undefined && workflowInfo().continueAsNewSuggested;

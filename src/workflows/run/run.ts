@@ -74,8 +74,13 @@ export class Run {
   }
 
   receiveDecision(verdict: Verdict, payload: unknown): void {
-    if (takesAllSignals()) this.messages.receive(verdict, payload);
-    else this.handledDecisions += 1;
+    if (!takesAllSignals()) {
+      this.handledDecisions += 1;
+      return;
+    }
+    // Two suffice, because a signal without a request id counts only if there is one.
+    const listed = this.shown.listOpen().slice(0, 2);
+    this.messages.receive(verdict, payload, { listed: listed.map(({ requestId }) => requestId) });
   }
 
   receiveUnknown(signal: UnknownSignal): void {

@@ -4,7 +4,12 @@ import { CancellationScope, condition } from '@temporalio/workflow';
 const LONGEST_PAYLOAD = 128 * 1_024;
 const BATCH = { messages: 50, length: 256 * 1_024 };
 
-interface Message<Kind> {
+/** What the workflow knew when a message came. */
+interface Circumstances {
+  readonly listed?: readonly string[];
+}
+
+interface Message<Kind> extends Circumstances {
   readonly kind: Kind;
   readonly payload?: unknown;
   /** When the workflow received it. */
@@ -35,18 +40,18 @@ export class MessageQueue<Kind extends string, Answer> {
   }
 
   /** Adds a message from outside. A payload that no activity could take is replaced by one that is refused. */
-  receive(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
+  receive(kind: Kind, payload?: unknown, known?: Circumstances): QueuedMessage<Kind, Answer> {
     try {
       const length = jsonLength(payload);
-      return this.add(kind, length > LONGEST_PAYLOAD ? { tooLong: length } : payload);
+      return this.add(kind, length > LONGEST_PAYLOAD ? { tooLong: length } : payload, known);
     } catch {
       return this.add(kind, { tooDeep: true });
     }
   }
 
   /** Adds a message that the workflow creates. */
-  add(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
-    const waiting = { message: { kind, payload, atMs: Date.now() }, length: jsonLength(payload) };
+  add(kind: Kind, payload?: unknown, known?: Circumstances): QueuedMessage<Kind, Answer> {
+    const waiting = { message: { kind, payload, atMs: Date.now(), ...known }, length: jsonLength(payload) };
     this.waiting.push(waiting);
     return waiting;
   }

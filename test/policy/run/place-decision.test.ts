@@ -12,6 +12,7 @@ it.each([
   ['an approval ignores a request that opened after it', 'approve', 15, [second, firstEnded], 'first'],
   ['an approval after the second request has none', 'approve', 35, [second, firstEnded], undefined],
   ['a rejection before the first request has none', 'reject', 5, [first], undefined],
+  ['a rejection after the only request has none', 'reject', 25, [firstEnded], undefined],
   ['a rejection goes to the only open request', 'reject', 35, [second, firstEnded], 'second'],
   ['a rejection of two open requests has none', 'reject', 35, [second, first], undefined],
   ['a rejection after all requests has none', 'reject', 45, [{ ...second, endedAtMs: 40 }, firstEnded], undefined],
@@ -27,6 +28,12 @@ it('gives a decision only to a named request of the same run', () => {
 
   expect(placeDecision({ ...decision, requestId: 'first' }, [second, first])).toEqual({ requestId: 'first' });
   expect(placeDecision({ ...decision, requestId: 'other' }, [first])).toHaveProperty('refusal');
+});
+
+it("trusts the run's own list more than the clock of a worker", () => {
+  const decision = { verdict: 'approve', requestId: undefined, arrivedAtMs: 5, listed: ['first'] } as const;
+
+  expect(placeDecision(decision, [first])).toEqual({ requestId: 'first' });
 });
 
 it('chooses the same request however late a worker reads the decision', () => {

@@ -47,6 +47,7 @@ const CALLS: readonly Call[] = [
   { taskQueue: JUDGES, activity: 'settle', input: { payload: { by: 'mal', outcome: 'did_not_happen' } } },
   { taskQueue: JUDGES, activity: 'openRun', input: { given: {}, execution: 'x' } },
   { taskQueue: JUDGES, activity: 'judgeRun', input: { messages: [], atWork: [] } },
+  { taskQueue: JUDGES, activity: 'passDecisions', input: { signals: [], earlierDecisions: 0 } },
   { taskQueue: EXECUTES, activity: 'carryOut', input: { seen: 0 } },
   { taskQueue: EXECUTES, activity: 'lookUp', input: { seen: 0, error: 'x' } },
 ];

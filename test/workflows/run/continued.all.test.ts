@@ -9,6 +9,7 @@ import { startCutProxy, type CutProxy } from '../../support/cut-proxy.ts';
 import { startImpatientServer, type OwnServer } from '../../support/impatient-server.ts';
 import { openMandate, type Mandate } from '../../support/open-mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
+import { PlainRun } from '../../support/plain-run.ts';
 import { until } from '../../support/until.ts';
 
 // In production 4,096 events.
@@ -85,7 +86,8 @@ it('continues in a new history also when only requests have reported to it', asy
   for (let sent = 0; sent < SUGGESTED_AT; sent += 1)
     await run.signal('waiting', { requestId: 'other', text: `${sent}` });
   await until('a new history', async () => (await run.describe()).runId !== first);
-  await castVote(client, request?.requestId ?? '', { by: 'ana', verdict: 'approve' });
+  expect(await new PlainRun(run).waitForRequest()).toMatchObject({ digest: request?.digest });
+  await run.signal('approve', 'ana');
 
   expect(await client.result(runId)).toMatchObject({ status: 'completed' });
   expect(await typesOf(runId, 'stage.started')).toBe(1);

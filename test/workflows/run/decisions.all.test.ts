@@ -1,7 +1,10 @@
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, proveDecision, type RunRequest } from '../../../src/client.ts';
 import { signRequest } from '../../../src/client/sign-request.ts';
+import { requestStatusText } from '../../../src/policy/approval/request-state.ts';
+import { openDatabase } from '../../../src/store/open.ts';
 import type { OpenRequest } from '../../../src/workflows/messages.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
@@ -34,6 +37,66 @@ async function listRefused({ id }: PlainRun): Promise<unknown[]> {
   const entries = await mandate.store.ledger.listEntries({ run: id });
   return entries.filter(({ type }) => type === 'approval.refused').map(({ body }) => body);
 }
+
+interface Receivers {
+  readonly run: PlainRun;
+  readonly request: PlainRun;
+  readonly requestId: string;
+}
+
+interface OutageCase {
+  readonly stages: (timeoutSeconds: number) => Stage[];
+  readonly gates?: number;
+  readonly inTime?: (receivers: Receivers) => Promise<unknown>;
+  readonly late?: (receivers: Receivers) => Promise<unknown>;
+  readonly end: string;
+}
+
+const oneGate = (onTimeout: 'approve' | 'reject') => (timeoutSeconds: number) => [
+  gate('ask', { ...BOTH, timeoutSeconds, onTimeout }),
+];
+const twoGates = (timeoutSeconds: number): Stage[] => [
+  together(gate('ask'), gate('other', { timeoutSeconds, onTimeout: 'approve' })),
+];
+const STALE = { ...ANA, digest: `sha256:${'0'.repeat(64)}` };
+
+async function rejectThenApprove(first: PlainRun, second: PlainRun): Promise<void> {
+  await first.signal('reject', ANA);
+  // Times of arrival are compared in milliseconds.
+  await sleep(5);
+  await second.signal('approve', { by: 'ben' });
+}
+
+/** Signals that are sent while no worker runs, before and after the deadline. */
+const OUTAGE: readonly OutageCase[] = [
+  { stages: oneGate('approve'), inTime: ({ run }) => run.signal('reject', ANA), end: 'rejected' },
+  { stages: oneGate('reject'), inTime: ({ run }) => run.signal('approve', ANA), end: 'approved' },
+  { stages: oneGate('reject'), late: ({ run }) => run.signal('approve', ANA), end: 'expired(reject)' },
+  { stages: oneGate('reject'), inTime: ({ run, request }) => rejectThenApprove(run, request), end: 'rejected' },
+  { stages: oneGate('reject'), inTime: ({ run, request }) => rejectThenApprove(request, run), end: 'rejected' },
+  {
+    stages: oneGate('approve'),
+    // One call of the activity cannot take all of these.
+    async inTime({ request }) {
+      for (const by of ['x', 'y', 'z']) await request.signal('approve', { by, long: 'x'.repeat(100_000) });
+      await request.signal('reject', ANA);
+    },
+    late: ({ run }) => run.signal('approve', { by: 'ben' }),
+    end: 'rejected',
+  },
+  {
+    stages: twoGates,
+    gates: 2,
+    inTime: ({ request }) => request.signal('reject', STALE),
+    end: 'cancelled expired(reject)',
+  },
+  {
+    stages: twoGates,
+    gates: 2,
+    inTime: ({ run, requestId }) => run.signal('reject', { ...STALE, requestId }),
+    end: 'cancelled expired(reject)',
+  },
+];
 
 describe('in a trusted namespace', () => {
   beforeAll(async () => {
@@ -186,6 +249,20 @@ describe('in a trusted namespace', () => {
       expect(await run.result()).toMatchObject({ status: 'rejected', stages: [{ error }] });
     });
 
+    it('keeps a later timeout from approving, if her first rejection has ended the only request', async () => {
+      const actions = [{ kind: 'ledger_done' as const, approval: BOTH }];
+      const run = await start([anAgentStage([aProposal(), 'answer', DONE], { actions }), gate('next', SOON_APPROVED)]);
+      await run.waitForRequest('work');
+      await run.signal('pause', ANA);
+
+      await run.signal('reject', ANA);
+      await until('the rejection', async () => (await run.listOpen()).length === 0);
+      await run.signal('reject', ANA);
+      await run.signal('resume', ANA);
+
+      expect((await run.result()).approvals).toMatchObject([{ status: 'rejected' }, { default: 'reject' }]);
+    });
+
     it("leaves the timeouts of other approvers' requests alone", async () => {
       const run = await start([gate('ask', SOON_APPROVED)], ['reject', { by: 'ben' }]);
 
@@ -194,7 +271,7 @@ describe('in a trusted namespace', () => {
 
     it.each([
       ['the run', () => ANA],
-      ['one of them', () => ({ ...ANA, digest: `sha256:${'0'.repeat(64)}` })],
+      ['one of them', () => STALE],
     ])('changes the timeouts of her open requests at once, if she sent it to %s', async (receiver, payload) => {
       const hers = { onTimeout: 'approve' } as const;
       const his = { ...hers, approvers: [{ id: 'ben' }] };
@@ -216,44 +293,52 @@ describe('in a trusted namespace', () => {
     });
   });
 
+  it('ends a request that a restored database has set back, although the run passes it an approval', async () => {
+    const run = await start([gate('ask')]);
+    const request = await run.waitForRequest();
+    await run.signal('approve', { by: 'mal' });
+    await ownWorkflow(request).waitForDetails('(NotAnApprover)');
+
+    const database = await openDatabase({ file: join(mandate.folder, 'mandate.db') });
+    await database.write((tx) =>
+      tx.updateTable('requests').set({ version: 1 }).where('id', '=', request.requestId).execute(),
+    );
+    await database.close();
+    await run.signal('approve', ANA);
+
+    expect((await run.result()).status).toBe('cancelled');
+  });
+
   it('counts decisions by their arrival, although no worker ran until after the deadline', async () => {
     await withEnoughTime(async (seconds) => {
-      const timeoutSeconds = 2 * seconds;
+      const timeoutSeconds = 3 * seconds;
       const deadlineMs = Date.now() + timeoutSeconds * 1_000;
-      const approvals = (['approve', 'reject', 'reject', 'reject', 'reject'] as const).map((onTimeout) => ({
-        ...BOTH,
-        timeoutSeconds,
-        onTimeout,
-      }));
-      const runs = await Promise.all(approvals.map((approval) => start([gate('ask', approval)])));
-      const requests = await Promise.all(
-        runs.map(({ id }) =>
-          until('a request', async () => (await mandate.store.requests.listStates({ run: id, limit: 1 }))[0]),
-        ),
+      const runs = await Promise.all(OUTAGE.map(({ stages }) => start(stages(timeoutSeconds))));
+      const receivers = await Promise.all(
+        runs.map(async (run, index) => {
+          const requests = await until('its requests', async () => {
+            const states = await mandate.store.requests.listStates({ run: run.id, limit: 2 });
+            return states.length >= (OUTAGE[index]?.gates ?? 1) && states;
+          });
+          const { requestId = '', workflowId = '' } =
+            requests.find(({ question }) => question?.subject.stage === 'ask') ?? {};
+          return { run, requestId, request: new PlainRun(mandate.client.workflow.getHandle(workflowId)) };
+        }),
       );
-      const openedAtMs = Date.now();
-      const [rejected, approved, toRunFirst, toRequestFirst, late] = runs;
-      const direct = (index: number) => mandate.client.workflow.getHandle(requests[index]?.workflowId ?? '');
+      const latestDeadlineMs = Date.now() + timeoutSeconds * 1_000;
       await mandate.rest();
-      const isInTime = await (async () => {
-        await rejected?.signal('reject', ANA);
-        await approved?.signal('approve', ANA);
-        await toRunFirst?.signal('reject', ANA);
-        await direct(3).signal('reject', ANA);
-        // Times of arrival are compared in milliseconds.
-        await sleep(5);
-        await direct(2).signal('approve', { by: 'ben' });
-        await toRequestFirst?.signal('approve', { by: 'ben' });
-        return Date.now() < deadlineMs;
-      })().catch(() => false);
-      await sleep(openedAtMs + timeoutSeconds * 1_000 + 100 - Date.now());
-      await late?.signal('approve', ANA).catch(() => undefined);
+      const sendAll = (when: 'inTime' | 'late') =>
+        Promise.allSettled(receivers.map(async (each, index) => OUTAGE[index]?.[when]?.(each)));
+      await sendAll('inTime');
+      const isInTime = Date.now() < deadlineMs;
+      await sleep(Math.max(latestDeadlineMs + 100 - Date.now(), 0));
+      await sendAll('late');
       await mandate.work();
       const reports = await Promise.all(runs.map((run) => run.result()));
       if (!isInTime) return false;
 
-      const statuses = reports.map(({ approvals: [request] }) => request?.status);
-      expect(statuses).toEqual(['rejected', 'approved', 'rejected', 'rejected', 'expired']);
+      const ends = reports.map(({ approvals }) => approvals.map(requestStatusText).sort().join(' '));
+      expect(ends).toEqual(OUTAGE.map(({ end }) => end));
       return true;
     });
   });
