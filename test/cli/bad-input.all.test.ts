@@ -432,6 +432,6 @@ describe('a production worker', () => {
     });
 
     expect(exitCode).toBe(1);
-    expect(stderr).toMatch(/^mandate: The database is outdated: it lacks .*\. Run: mandate migrate$/);
+    expect(stderr).toBe('mandate: The database has no tables of Mandate yet. Run: mandate migrate');
   });
 });

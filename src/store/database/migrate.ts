@@ -53,6 +53,8 @@ export async function migrate(
  */
 export async function requireCompatibleSchema(database: Database): Promise<void> {
   const { missing } = requireCompatibleMigrations(await database.read(readAppliedMigrations), MIGRATIONS);
+  if (missing.length === Object.keys(MIGRATIONS).length)
+    throw new SchemaMismatch('The database has no tables of Mandate yet. Run: mandate migrate');
   if (missing.length > 0) {
     throw new SchemaMismatch(`The database is outdated: it lacks ${describeMigrations(missing)}. Run: mandate migrate`);
   }
