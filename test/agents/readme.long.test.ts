@@ -1,13 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { compileFunction } from 'node:vm';
+import type { WorkflowHandle } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { createMandate, loadPipeline } from '../../src/client.ts';
 import { govern, runApproved } from '../../packages/tools/index.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
+import { PlainRun } from '../support/plain-run.ts';
 import { until } from '../support/until.ts';
 import { createFrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
@@ -74,16 +75,14 @@ it("governs the README's agent as its table says", async () => {
 });
 
 it("completes the README's run after its signal", async () => {
-  const { client, folder } = world.mandate;
   const gate = { kind: 'gate', name: 'review', approval: { title: 'Release?', approvers: [{ id: 'lea' }] } };
-  writeFileSync(join(folder, 'release.yaml'), JSON.stringify({ name: 'release', stages: [gate] }));
+  const code = RUN.replace(/^.*once it waits for her$/m, 'await waitForLea(run);\n$&');
 
-  const runId = await runBlock(`${RUN.replace(/^\/\/ Later.*$/m, 'await later(runId);')}return runId;`, {
-    createMandate,
-    client,
-    loadPipeline: (file: string) => loadPipeline(join(folder, file)),
-    later: (run: string) => until('the request', async () => (await world.client.inbox({ run }))[0]),
+  const report = await runBlock(`${code}return report;`, {
+    client: world.mandate.client,
+    input: { pipeline: { name: 'release', stages: [gate] }, requester: 'gus' },
+    waitForLea: (run: WorkflowHandle) => new PlainRun(run).waitForRequest('review'),
   });
 
-  expect(await world.client.result(runId)).toMatchObject({ status: 'completed' });
+  expect(report).toMatchObject({ runId: 'order-17', status: 'completed' });
 });

@@ -6,7 +6,6 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { ONLINE } from '../support/registries.ts';
-import { followPage } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const INSTALL_MS = 1_200_000;
@@ -42,11 +41,17 @@ const COMPILER_OPTIONS = {
   types: ['node'],
 };
 
-/** Defines the tests of the package in an empty project. `source` returns what npm installs. */
-export function checkInstallation(
-  source: (project: string) => Promise<string>,
-  tutorials: readonly string[] = [],
-): void {
+interface InstallationOptions {
+  /** Returns what npm installs as Mandate. */
+  readonly source: (project: string) => Promise<string>;
+  /** Further packages of the project. */
+  readonly packages?: readonly string[];
+  /** TypeScript's `module` and `moduleResolution` for each type check. */
+  readonly resolutions: readonly (readonly [string, string])[];
+}
+
+/** Defines the tests of the package in an empty project. Returns a function that gives further tests its folder. */
+export function checkInstallation({ source, packages = [], resolutions }: InstallationOptions): () => string {
   let project: string;
   const inProject = (program: string, args: readonly string[], input?: string) =>
     execa(program, args, { cwd: project, env: environment(project), extendEnv: false, ...(input && { input }) });
@@ -54,15 +59,8 @@ export function checkInstallation(
   beforeAll(async () => {
     project = await mkdtemp(path.join(tmpdir(), 'mandate-project-'));
     await writeFile(path.join(project, 'package.json'), JSON.stringify({ private: true, type: 'module' }));
-    const packages = [await source(project), '@temporalio/client', 'typescript', '@types/node'];
-    await inProject('npm', [
-      'install',
-      '--no-audit',
-      '--no-fund',
-      '--prefer-offline',
-      '--no-package-lock',
-      ...packages,
-    ]);
+    const wanted = [await source(project), '@temporalio/client', 'typescript', '@types/node', ...packages];
+    await inProject('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', '--no-package-lock', ...wanted]);
   }, INSTALL_MS);
   afterAll(() => rm(project, { recursive: true, force: true }));
 
@@ -73,14 +71,6 @@ export function checkInstallation(
     const [, url = ''] = /completed at (file:\S+)/.exec(stdout) ?? [];
     const published = await readFile(fileURLToPath(url));
     expect(published.subarray(0, 2).toString('hex')).toBe('1f8b');
-  });
-
-  it.each(tutorials)('does what %s shows', async (page) => {
-    const installed = path.join(project, 'node_modules', 'mandate');
-
-    const steps = await followPage(path.join(installed, page), path.join(installed, 'bin', 'mandate.js'));
-
-    expect(steps).toBeGreaterThan(0);
   });
 
   it('names no folder of the machine that built it in stack traces', async () => {
@@ -108,23 +98,25 @@ export function checkInstallation(
     expect(names).toContain('mandate/ask');
   });
 
-  it.each([
-    ['nodenext', 'nodenext'],
-    ['esnext', 'bundler'],
-  ])('type-checks a strict program that uses Temporal too (%s, %s)', async (module, moduleResolution) => {
-    const names = await exportsOf(project);
-    const imports = names.map((name, index) => `import * as export${index} from '${name}';\nvoid export${index};`);
-    await writeFile(path.join(project, 'program.ts'), [...imports, PROGRAM].join('\n'));
-    await writeFile(
-      path.join(project, 'tsconfig.json'),
-      JSON.stringify({ compilerOptions: { ...COMPILER_OPTIONS, module, moduleResolution }, files: ['program.ts'] }),
-    );
+  it.each(resolutions)(
+    'type-checks a strict program that uses Temporal too (%s, %s)',
+    async (module, moduleResolution) => {
+      const names = await exportsOf(project);
+      const imports = names.map((name, index) => `import * as export${index} from '${name}';\nvoid export${index};`);
+      await writeFile(path.join(project, 'program.ts'), [...imports, PROGRAM].join('\n'));
+      await writeFile(
+        path.join(project, 'tsconfig.json'),
+        JSON.stringify({ compilerOptions: { ...COMPILER_OPTIONS, module, moduleResolution }, files: ['program.ts'] }),
+      );
 
-    const { stdout } = await inProject('npx', ['tsc']).catch((error: { stdout: string }) => error);
-    const errors = stdout.split('\n').filter((line) => /^\S.*: error TS|^error TS/.test(line));
-    // Temporal's types use those of ms, which TypeScript does not find.
-    expect(errors.filter((line) => !line.startsWith('node_modules/@temporalio/'))).toEqual([]);
-  });
+      const { stdout } = await inProject('npx', ['tsc']).catch((error: { stdout: string }) => error);
+      const errors = stdout.split('\n').filter((line) => /^\S.*: error TS|^error TS/.test(line));
+      // Temporal's types use those of ms, which TypeScript does not find.
+      expect(errors.filter((line) => !line.startsWith('node_modules/@temporalio/'))).toEqual([]);
+    },
+  );
+
+  return () => project;
 }
 
 export async function packTarball(folder: string): Promise<string> {

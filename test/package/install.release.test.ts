@@ -1,3 +1,9 @@
 import { checkInstallation, gitUrl } from './check-installation.ts';
 
-checkInstallation(gitUrl);
+checkInstallation({
+  source: gitUrl,
+  resolutions: [
+    ['nodenext', 'nodenext'],
+    ['esnext', 'bundler'],
+  ],
+});

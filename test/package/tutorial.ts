@@ -1,6 +1,7 @@
-import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
@@ -8,9 +9,11 @@ import { tryTo } from '../../packages/tools/values.ts';
 import { ONLINE } from '../support/registries.ts';
 import { until } from '../support/until.ts';
 
-const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK)\b/g;
+const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK|DIGEST)\b/g;
 const ANSWER = /^> (approve)$/;
 const WAITS = 'In another terminal';
+const SERVER = /temporal server start-dev|npm run worker/;
+const LOOK = /^temporal workflow (query|describe|list) /;
 const NETWORK_SETTING = /^(PIP_.*|npm_config_registry|SSL_CERT_FILE|(https?|no)_proxy)$/i;
 const OUTPUT_SECONDS = 180;
 
@@ -21,41 +24,106 @@ interface Step {
   readonly lines: string[];
 }
 
-/**
- * Types the commands in the `console` blocks of a page, as a new user who has `program` on the PATH, and expects the
- * shown lines in their order. `…` stands for any text, and a placeholder for a word that later commands use. Returns the number of
- * steps.
- */
+/** Follows a whole page as a new user who has `program` on the PATH. Returns the number of steps. */
 export async function followPage(file: string, program: string): Promise<number> {
-  const home = await createHome(program);
-  const steps = readSteps(await readFile(file, 'utf8'));
-  const words = new Map<string, string>();
-  let current: Command | undefined;
-  for (const [index, { command, lines }] of steps.entries()) {
-    const next = steps[index + 1];
-    const typed = command
-      ?.replaceAll(PLACEHOLDER, (name) => words.get(name) ?? name)
-      .replaceAll('PATH_OF_MANDATE', path.dirname(path.dirname(program)));
-    if (typed !== undefined && current !== undefined) {
-      if (typed === 'mandate inbox') await findRequest(home);
-      const other = new Command(typed, home, 'second');
-      await other.expectLines(lines, words);
-      await other.expectSuccess();
-      continue;
-    }
-    if (typed !== undefined) current = new Command(typed, home, 'first');
-    if (current === undefined) throw new Error(`No command prints: ${lines.join('\n')}`);
-    await current.expectLines(lines, words);
-    if (lines.at(-1)?.includes(WAITS) === true) {
-      if (next?.command === 'mandate inbox') continue;
-      // The page leaves it to the reader to do what the agent says.
-      await new Command(`mandate approve ${await findRequest(home)}`, home, 'second').expectSuccess();
-    }
-    if (next !== undefined && next.command === undefined) continue;
-    await current.expectSuccess();
-    current = undefined;
+  const reader = await Reader.create(program);
+  return reader.follow(await readFile(file, 'utf8'));
+}
+
+/** A new user with an empty home folder and some terminals, which last until the end of the test. */
+export class Reader {
+  readonly home: string;
+  readonly #program: string;
+  readonly #words = new Map<string, string>();
+  readonly #servers = new Map<string, Command>();
+
+  private constructor(home: string, program: string) {
+    this.home = home;
+    this.#program = program;
   }
-  return steps.length;
+
+  /** Each terminal starts with `variables`. */
+  static async create(program: string, variables: Readonly<Record<string, string>> = {}): Promise<Reader> {
+    const home = await createHome(program);
+    const exports = Object.entries(variables).map(([name, value]) => `export ${name}='${value}'\n`);
+    await writeFile(path.join(home, '.profile'), exports.join(''));
+    return new Reader(home, program);
+  }
+
+  /**
+   * Types the commands in the `console` blocks, and expects the shown lines in their order. `…` stands for any text, and a
+   * placeholder for a word that later commands use. Returns the number of steps.
+   */
+  async follow(markdown: string): Promise<number> {
+    const { home } = this;
+    const words = this.#words;
+    const steps = readSteps(markdown);
+    let current: Command | undefined;
+    for (const [index, { command, lines }] of steps.entries()) {
+      const next = steps[index + 1];
+      const typed = command
+        ?.replaceAll(PLACEHOLDER, (name) => words.get(name) ?? name)
+        .replaceAll('PATH_OF_MANDATE', path.dirname(path.dirname(this.#program)));
+      if (typed !== undefined && (SERVER.test(typed) || LOOK.test(typed))) {
+        await (SERVER.test(typed) ? this.#startServer(typed, lines) : this.#lookUntil(typed, lines));
+        continue;
+      }
+      if (typed !== undefined && current !== undefined) {
+        if (typed === 'mandate inbox') await findRequest(home);
+        const other = new Command(typed, home, 'second');
+        await other.expectLines(lines, words);
+        await other.expectSuccess();
+        continue;
+      }
+      if (typed !== undefined) current = new Command(typed, home, 'first');
+      if (current === undefined) throw new Error(`No command prints: ${lines.join('\n')}`);
+      await current.expectLines(lines, words);
+      if (lines.at(-1)?.includes(WAITS) === true) {
+        if (next?.command === 'mandate inbox') continue;
+        // The page leaves it to the reader to do what the agent says.
+        await new Command(`mandate approve ${await findRequest(home)}`, home, 'second').expectSuccess();
+      }
+      if (next !== undefined && next.command === undefined) continue;
+      await current.expectSuccess();
+      current = undefined;
+    }
+    return steps.length;
+  }
+
+  /** Runs a command with the folder and the variables of the first terminal, and returns its standard output. */
+  async run(text: string): Promise<string> {
+    const { stdout } = await execa('bash', ['-c', `. ~/.first\n${text}`], readerOptions(this.home));
+    return stdout;
+  }
+
+  /** Presses Ctrl-C in the terminal of each server, the latest first. */
+  async stopServers(): Promise<void> {
+    for (const server of [...this.#servers.values()].toReversed()) await server.interrupt();
+  }
+
+  /** Starts a server in a terminal of its own, in which it replaces an earlier start of the same server. */
+  async #startServer(text: string, lines: readonly string[]): Promise<void> {
+    const [name = ''] = SERVER.exec(text) ?? [];
+    await this.#servers.get(name)?.interrupt();
+    const server = new Command(text, this.home, name.replaceAll(' ', '-'));
+    this.#servers.set(name, server);
+    await server.expectLines(lines, this.#words);
+  }
+
+  /** Repeats a command that only reads, because a test types faster than a workflow gets to the shown state. */
+  async #lookUntil(text: string, lines: readonly string[]): Promise<void> {
+    const giveUpAt = Date.now() + OUTPUT_SECONDS * 1_000;
+    for (;;) {
+      const look = new Command(text, this.home, 'first');
+      try {
+        await look.expectLines(lines, this.#words);
+        return await look.expectSuccess();
+      } catch (error) {
+        if (Date.now() > giveUpAt) throw error;
+        await sleep(1_000);
+      }
+    }
+  }
 }
 
 function readSteps(markdown: string): Step[] {
@@ -111,7 +179,7 @@ class Command {
 
   constructor(text: string, home: string, terminal: string) {
     const state = `~/.${terminal}`;
-    const script = `[ ! -f ${state} ] || . ${state}\n${text} || exit\n{ export -p; printf 'cd %q' "$PWD"; } > ${state}`;
+    const script = `if [ -f ${state} ]; then . ${state}; else . ~/.profile; fi\n${text} || exit\n{ export -p; printf 'cd %q' "$PWD"; } > ${state}`;
     this.#text = text;
     const options = readerOptions(home);
     this.#process = execa('bash', ['-c', `exec 2>&1\n${script}`], {
@@ -147,6 +215,12 @@ class Command {
     }
   }
 
+  /** Presses Ctrl-C, and waits until the command has ended. */
+  async interrupt(): Promise<void> {
+    process.kill(-Number(this.#process.pid), 'SIGINT');
+    await this.#process;
+  }
+
   async expectSuccess(): Promise<void> {
     const { exitCode } = await this.#process;
     if (exitCode !== 0) throw new Error(`${this.#text} ended with ${exitCode}. It printed:\n${this.#output}`);
@@ -160,6 +234,6 @@ function toPattern(line: string): RegExp {
     .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
     .replaceAll('…', '.*')
     .replaceAll(/ +/g, ' +')
-    .replaceAll(PLACEHOLDER, String.raw`(?<$1>\S+)`);
+    .replaceAll(PLACEHOLDER, String.raw`(?<$1>[^\s"]+)`);
   return new RegExp(`^ *${source} *\n`, 'm');
 }
