@@ -4,9 +4,9 @@ import { proveDecision } from '../../client/approval/prove-decision.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { signRequest } from '../../client/sign-request.ts';
 import { readConfig } from '../../config/config.ts';
-import { approvalWorkflowId, requestIdOf, TASK_QUEUES } from '../../contract/ids.ts';
+import { requestIdOf, TASK_QUEUES } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { toEscapedJson, escapeControls, quoteForShell } from '../../policy/plain-text.ts';
+import { toEscapedJson, quoteForShell } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { parseEditOptions, addEditOption } from './edits.ts';
@@ -100,8 +100,9 @@ function printSignedDecision(requestId: string, verdict: DecisionRequest['verdic
   });
   process.stdout.write(`${toEscapedJson(payload)}\n`);
   if (json) return;
+  // The id of a request does not say whether its workflow is approval/ID or action/ID.
   printToStderr(
-    `Save this decision as FILE and send it within 24 hours with: temporal workflow signal --workflow-id ${escapeControls(approvalWorkflowId(requestId))} --name ${verdict} --input-file FILE`,
+    `Save this decision as FILE, and send it within 24 hours to the workflow of the run or of the request: temporal workflow signal --workflow-id WORKFLOW_ID --name ${verdict} --input-file FILE`,
   );
 }
 

@@ -299,7 +299,7 @@ describe('mandate prove', () => {
       'proof',
       'reason',
     ]);
-    expect(proven.stderr).toContain(`--workflow-id approval/${requestId} --name approve`);
+    expect(proven.stderr).toContain('--workflow-id WORKFLOW_ID --name approve');
     expect(proven.stdout + proven.stderr).not.toContain(ana.slice(21));
   });
 
