@@ -8,7 +8,8 @@ import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { listSurface, readReleasedSurface, RELEASED_SURFACE } from './support/public-surface.ts';
 
 const { code } = await bundleWorkflows();
-const [script = ''] = code.split('//# sourceMappingURL=');
+// The code of a dependency may contain this text too.
+const script = code.slice(0, code.lastIndexOf('//# sourceMappingURL='));
 // Temporal finds workflows by their function names.
 const small = await transform(script, { minifySyntax: true, minifyWhitespace: true, legalComments: 'none' });
 // Temporal's worker requires a source map; an empty one halves the file.

@@ -17,34 +17,43 @@ let lastRelease: string;
 beforeAll(async () => {
   receiver = await startReceiver();
   mandate = await startMandate({ env: receiver.env, roles: [] });
-  lastRelease = path.join(mandate.folder, 'last-release.js');
-  const code = gunzipSync(await readFile(new URL('releases/last.js.gz', import.meta.url))).toString();
-  // A worker refuses a bundle unless its first line names the worker's SDK. The old bundle keeps its own SDK's code.
-  const [version] = (await readFile(inject('workflowBundle'), 'utf8')).split('\n', 1);
-  await writeFile(lastRelease, `${version}\n${code}`);
+  lastRelease = await unpackBundle('last');
 });
 afterAll(async () => {
   await mandate.stop();
   await receiver.close();
 });
 
+async function unpackBundle(name: string): Promise<string> {
+  const file = path.join(mandate.folder, `${name}-release.js`);
+  const code = gunzipSync(await readFile(new URL(`releases/${name}.js.gz`, import.meta.url))).toString();
+  // A worker refuses a bundle unless its first line names the worker's SDK. The old bundle keeps its own SDK's code.
+  const [version] = (await readFile(inject('workflowBundle'), 'utf8')).split('\n', 1);
+  await writeFile(file, `${version}\n${code}`);
+  return file;
+}
+
 // If this fails, open runs would stop after an upgrade: see "Compatibility" in CONTRIBUTING.md.
-it('runs that wait for people under the last release complete under the current workflows', async () => {
-  await mandate.work(undefined, lastRelease);
-  const runs: TemplateRun[] = [];
-  for (const name of TEMPLATES) runs.push(await startTemplate(name, { mandate, receiver }));
-  // This one has reached its gate.
-  const further = await startTemplate('repository-change', { mandate, receiver });
-  await further.approveNext();
-  await Promise.all([...runs, further].map((run) => run.waitsForPeople()));
+it.each(['early', 'last'])(
+  'runs that wait under the workflows in %s.js.gz complete under the current ones',
+  async (release) => {
+    await mandate.rest();
+    await mandate.work(undefined, await unpackBundle(release));
+    const runs: TemplateRun[] = [];
+    for (const name of TEMPLATES) runs.push(await startTemplate(name, { mandate, receiver }));
+    // This one has reached its gate.
+    const further = await startTemplate('repository-change', { mandate, receiver });
+    await further.approveNext();
+    await Promise.all([...runs, further].map((run) => run.waitsForPeople()));
 
-  await mandate.rest();
-  await mandate.work(undefined, inject('workflowBundle'));
-  const reports = await Promise.all([...runs, further].map((run) => run.finish()));
+    await mandate.rest();
+    await mandate.work(undefined, inject('workflowBundle'));
+    const reports = await Promise.all([...runs, further].map((run) => run.finish()));
 
-  expect(reports).toHaveLength(TEMPLATES.length + 1);
-  expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
-});
+    expect(reports).toHaveLength(TEMPLATES.length + 1);
+    expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+  },
+);
 
 it('a signal that a run of the last release has ignored stays without effect, and the next one counts', async () => {
   await mandate.rest();
