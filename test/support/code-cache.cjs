@@ -3,18 +3,18 @@
 'use strict';
 const { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } = require('node:fs');
 const Module = require('node:module');
-const { dirname, join } = require('node:path');
+const path = require('node:path');
 const { cachedDataVersionTag, deserialize, serialize } = require('node:v8');
 const { Script } = require('node:vm');
 
 const PACKAGES = ['@temporalio/client', '@temporalio/worker', 'pg', 'libsql'];
-const INSTALLED = join(__dirname, '..', '..', 'node_modules');
+const INSTALLED = path.join(__dirname, '..', '..', 'node_modules');
 // A plain script can have neither of these.
 const NEEDS_NODE = /^#!|\bimport\(/;
 
 // The tag changes with V8's version and options, and the folder with each installation.
-const { ino, mtimeMs } = statSync(join(INSTALLED, '@temporalio'));
-const FILE = join(INSTALLED, '.cache', 'test-code', [cachedDataVersionTag(), ino, mtimeMs].join('-'));
+const { ino, mtimeMs } = statSync(path.join(INSTALLED, '@temporalio'));
+const FILE = path.join(INSTALLED, '.cache', 'test-code', [cachedDataVersionTag(), ino, mtimeMs].join('-'));
 
 // Node has no public hooks for `require` before version 22, and later versions change these private ones.
 if (process.versions.node.startsWith('20.')) {
@@ -41,7 +41,7 @@ function writeCache() {
   // After a script has run, its cache also has the functions that it called.
   const code = new Map([...scripts].map(([filename, script]) => [filename, script.createCachedData()]));
   const unfinished = `${FILE}.${process.pid}`;
-  mkdirSync(dirname(FILE), { recursive: true });
+  mkdirSync(path.dirname(FILE), { recursive: true });
   writeFileSync(unfinished, serialize({ paths, code }));
   renameSync(unfinished, FILE);
 }
@@ -67,7 +67,9 @@ function hookCompilation(findScript) {
     const load = Object.assign((id) => this.require(id), {
       resolve: (request, options) => Module._resolveFilename(request, this, false, options),
       cache: require.cache,
-      extensions: require.extensions,
+      extensions: Module._extensions,
+      // In a preloaded file, `require.main` stays undefined.
+      // oxlint-disable-next-line typescript/no-deprecated
       main: process.mainModule,
     });
     return script.runInThisContext().call(this.exports, this.exports, load, this, filename, this.path);
