@@ -82,7 +82,8 @@ export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): Re
   return { ok: true, wire: { ...fields, verdict: verdictFromSignal }, ...omitUndefined({ requestId }) };
 }
 
-const NO_PAYLOAD = 'The signal has no input. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
+const NO_PAYLOAD =
+  'The input of the signal is missing. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
 
 /** Returns the valid fields of a rejection that may be malformed, so that its author can still be verified. */
 export function salvageRejection(payload: unknown): Extract<ReadDecision, { ok: true }> {
