@@ -138,11 +138,15 @@ export class RequestOnStore {
     return {
       options: { loadedDataConverter: defaultDataConverter },
       workflow: {
+        options: { namespace: 'default' },
+        // The run of a request, if it has one, waits for nothing.
+        workflowService: { describeWorkflowExecution: async () => ({ pendingActivities: [] }) },
         getHandle: (workflowId: string) => ({
           fetchHistory: async () => ({ events }),
           signal: async (name: string, payload: unknown) => void this.signals.push({ workflowId, name, payload }),
         }),
       },
+      withDeadline: <T>(_deadline: number, work: () => T) => work(),
       withAbortSignal: <T>(_signal: AbortSignal, work: () => T) => work(),
     } as unknown as Client;
   }

@@ -39,7 +39,7 @@ export async function requireRunCaughtUp(
   const run = question?.subject.run;
   if (question === undefined || run === undefined || isEnded(question.approval)) return undefined;
   const due = advanceRequest(question.approval, nowMs);
-  if (!isEnded(due) && !messages.some(({ kind }) => kind === 'approve' || kind === 'decide')) return undefined;
+  if (!isEnded(due) && !messages.some(mayApprove)) return undefined;
   const workflowId = await store.requests.findRunWorkflowId(requestId);
   if (workflowId === undefined) return undefined;
   const backlog = await readBacklog(workflowId);
@@ -50,6 +50,10 @@ export async function requireRunCaughtUp(
   const message = `Request ${requestId} waits until its run ${run} has handled the decisions that it has received.`;
   // Benign failures are not logged as errors.
   throw ApplicationFailure.create({ message, category: 'BENIGN' });
+}
+
+function mayApprove({ kind, payload }: RequestMessage): boolean {
+  return kind === 'approve' || (kind === 'decide' && (payload as { verdict?: unknown } | null)?.verdict === 'approve');
 }
 
 /** Returns whether other requests of the run hold rejections, which may be refused and so become objections. */
