@@ -78,6 +78,8 @@ it('a signal that a run of the last release has ignored stays without effect, an
 
   const decisions = await Promise.all(runs.map(async (run) => (await run.result()).approvals[0]?.decisions));
   expect(decisions).toMatchObject([[{ verdict: 'reject' }], [{ verdict: 'approve', reason: 'now' }]]);
+  // The query of an ended run replays its history, which has an ignored and a counted signal.
+  expect(await Promise.all(runs.map((run) => run.listOpen()))).toEqual([[], []]);
 });
 
 it('a task that waits for its review under the last release gets another round, and is pushed', async () => {
