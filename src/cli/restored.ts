@@ -35,7 +35,7 @@ export function addRestoredCommand(program: Command): void {
     .addOption(
       new Option(
         '--set-back-to <time>',
-        'record that other tools have restored the database to this time (before you start Mandate)',
+        'record that other tools have restored the database to this time; run it before you start Mandate (default: compare with Temporal)',
       ).conflicts(['accept', 'closeGap']),
     )
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')

@@ -21,7 +21,7 @@ interface ProveOptions {
 }
 
 export function addProveCommands(program: Command): void {
-  const prove = program.command('prove').description('sign a decision, a start or an API request without a server');
+  const prove = program.command('prove').description('sign a decision, a start or an API request offline');
   addEditOption(
     addProveDecisionCommand(prove, 'approve'),
     'a value that is valid JSON is read as JSON, so put quotes around numbers that are text',
