@@ -65,8 +65,8 @@ export function selectTier(mode: string): TestUserConfig {
         // Some systems refuse the sandbox to an ordinary user, whose `npm test` then skips it.
         include: [ALL, LONG, 'test/agent-runtime/sandbox*.test.ts', ...listCoreFilesOnPostgresql()],
         globalSetup: LONG_SETUP,
-        // Several files may wait at the same time. temporal-setup.ts has a namespace for each process.
-        maxWorkers: 7,
+        // With more, the processor is as busy, and tests miss deadlines of the product.
+        maxWorkers: 5,
         provide: {
           omittedCases: { database: 'SQLite', files: [...listCoreFilesOnPostgresql(), ...SQLITE_AT_RELEASE] },
           omitsRepetitions: true,
