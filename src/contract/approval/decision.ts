@@ -38,7 +38,7 @@ const FIELDS = {
 export const IncomingDecision = z.strictObject({ ...FIELDS, verdict: Verdict }).superRefine(validateAttribution);
 export type IncomingDecision = z.infer<typeof IncomingDecision>;
 
-/** The payload of the signals `approve` and `reject`, whose name is the verdict. */
+/** A decision sent to the API, whose path has the verdict. */
 export const DecisionWithoutVerdict = z.strictObject(FIELDS).superRefine(validateAttribution);
 
 /** A signal can go to a run, so it may name its request. */

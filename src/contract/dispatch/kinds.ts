@@ -64,7 +64,7 @@ export interface KindScope {
 const PROCESS_SCOPE: KindScope = { configured: new Map() };
 let findScope: (() => KindScope | undefined) | undefined;
 
-/** Lets several Mandates in one process, as in parallel tests, each have kinds of their own. */
+/** Separates the kinds of several Mandates in one process, as in parallel tests. */
 export function setKindScopeFinder(find: () => KindScope | undefined): void {
   findScope = find;
 }

@@ -18,6 +18,7 @@ import { eligibleApprovers } from './quorum.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded, type ApprovalState, type Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
+import { NO_REASON } from '../pause.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
 import { toSignableDecision } from './token.ts';
 import {
@@ -31,7 +32,6 @@ import {
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;
 
-const NO_REASON = 'no reason given';
 const TAKEN_BACK = 'the approval was taken back';
 
 type RestoredEnd = Omit<ApprovalResult, 'requestId'>;
