@@ -1,0 +1,69 @@
+import { z } from 'zod';
+import { JsonValue } from './json.ts';
+
+/** How a request was answered. */
+export const RequestAnswer = z.enum([
+  'open',
+  'approved',
+  // Approved with other arguments than the agent had sent.
+  'edited',
+  'rejected',
+  'taken_back',
+  'expired',
+  'approved_by_timeout',
+  // People were not asked, because they had approved in advance, or had approved an equal call.
+  'standing_approval',
+  'earlier_approval',
+  // Cancelled or replaced before people had decided.
+  'withdrawn',
+]);
+export type RequestAnswer = z.infer<typeof RequestAnswer>;
+
+/** What became of the action. `none`: the program that asked has not left an action to Mandate. */
+export const RequestOutcome = z.enum(['none', 'waiting', 'running', 'done', 'failed', 'unknown', 'not_run']);
+export type RequestOutcome = z.infer<typeof RequestOutcome>;
+
+/** A changed argument, in the tool's own units. `before` is missing if the agent had omitted it. */
+const RowEdit = z.object({ field: z.string(), before: JsonValue.exactOptional(), after: JsonValue });
+
+/** One decision of one person. */
+export const RowDecision = z.object({
+  by: z.string(),
+  verdict: z.enum(['approve', 'reject', 'take_back']),
+  at: z.string(),
+  reason: z.string().exactOptional(),
+  /** False for a vote that an edit, a take-back or a lost right has removed. */
+  counts: z.boolean(),
+  edits: z.array(RowEdit).readonly().exactOptional(),
+});
+export type RowDecision = Readonly<z.infer<typeof RowDecision>>;
+
+/** A request with its decisions and its outcome. It has no facts of a call. Times are ISO 8601 in UTC. */
+export const RequestRow = z.object({
+  requestId: z.string(),
+  /** When the request ended. `askedAt` while it is open, and if people were not asked. */
+  time: z.string(),
+  askedAt: z.string(),
+  agent: z.string().exactOptional(),
+  /** The name of the tool, or else the kind of the action. */
+  tool: z.string(),
+  title: z.string(),
+  /** A decimal number in whole units, such as `99.90`, after all edits. Set if `show` names an argument as money. */
+  amount: z.string().exactOptional(),
+  /** The amount that the agent asked for, if approvers have changed it. */
+  requestedAmount: z.string().exactOptional(),
+  currency: z.string().exactOptional(),
+  /** The line that asked, its number, the digest of its file, and the folder of the call if a project's rules apply. */
+  rule: z.string().exactOptional(),
+  line: z.number().exactOptional(),
+  rulesVersion: z.string().exactOptional(),
+  folder: z.string().exactOptional(),
+  answer: RequestAnswer,
+  /** The time from the question to the vote that ended it. */
+  seconds: z.number().exactOptional(),
+  /** In order. For `standing_approval` and `earlier_approval`, those of the request `approvedIn`. */
+  decisions: z.array(RowDecision).readonly(),
+  approvedIn: z.string().exactOptional(),
+  outcome: RequestOutcome,
+});
+export type RequestRow = Readonly<z.infer<typeof RequestRow>>;
