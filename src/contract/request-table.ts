@@ -11,9 +11,10 @@ export const RequestAnswer = z.enum([
   'taken_back',
   'expired',
   'approved_by_timeout',
-  // People were not asked, because they had approved in advance, or had approved an equal call.
+  // People were not asked, because they had approved in advance, or had decided about an equal call.
   'standing_approval',
   'earlier_approval',
+  'earlier_rejection',
   // Cancelled or replaced before people had decided.
   'withdrawn',
 ]);
@@ -22,6 +23,10 @@ export type RequestAnswer = z.infer<typeof RequestAnswer>;
 /** What became of the action. `none`: the program that asked has not left an action to Mandate. */
 export const RequestOutcome = z.enum(['none', 'waiting', 'running', 'done', 'failed', 'unknown', 'not_run']);
 export type RequestOutcome = z.infer<typeof RequestOutcome>;
+
+/** The ends by which the table can be filtered. `expired` includes approvals that were not used in time. */
+export const REQUEST_RESULTS = ['done', 'failed', 'rejected', 'expired'] as const;
+export type RequestResult = (typeof REQUEST_RESULTS)[number];
 
 /** A changed argument, in the tool's own units. `before` is missing if the agent had omitted it. */
 const RowEdit = z.object({ field: z.string(), before: JsonValue.exactOptional(), after: JsonValue });
@@ -34,7 +39,10 @@ export const RowDecision = z.object({
   reason: z.string().exactOptional(),
   /** False for a vote that an edit, a take-back or a lost right has removed. */
   counts: z.boolean(),
+  /** Empty if retention has removed them. */
   edits: z.array(RowEdit).readonly().exactOptional(),
+  /** Set if the approval lasts until the agent's session ends. */
+  isForSession: z.boolean().exactOptional(),
 });
 export type RowDecision = Readonly<z.infer<typeof RowDecision>>;
 
@@ -44,10 +52,13 @@ export const RequestRow = z.object({
   /** When the request ended. `askedAt` while it is open, and if people were not asked. */
   time: z.string(),
   askedAt: z.string(),
+  requester: z.string(),
   agent: z.string().exactOptional(),
   /** The name of the tool, or else the kind of the action. */
   tool: z.string(),
   title: z.string(),
+  /** Mandate's own description of the action, if the agent wrote the title. */
+  summary: z.string().exactOptional(),
   /** A decimal number in whole units, such as `99.90`, after all edits. Set if `show` names an argument as money. */
   amount: z.string().exactOptional(),
   /** The amount that the agent asked for, if approvers have changed it. */
@@ -61,9 +72,10 @@ export const RequestRow = z.object({
   answer: RequestAnswer,
   /** The time from the question to the vote that ended it. */
   seconds: z.number().exactOptional(),
-  /** In order. For `standing_approval` and `earlier_approval`, those of the request `approvedIn`. */
+  /** In order. If people were not asked, those of the request `approvedIn` or `rejectedIn`. */
   decisions: z.array(RowDecision).readonly(),
   approvedIn: z.string().exactOptional(),
+  rejectedIn: z.string().exactOptional(),
   outcome: RequestOutcome,
 });
 export type RequestRow = Readonly<z.infer<typeof RequestRow>>;

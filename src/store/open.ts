@@ -32,6 +32,7 @@ import { createPassedDecisions } from './approval/passed-decisions.ts';
 import { createRejectionStore } from './approval/rejections.ts';
 import { createSignedInRequesters } from './approval/requesters.ts';
 import { createRequestPageQueries } from './approval/request-pages.ts';
+import { createRequestTable } from './approval/request-table.ts';
 import { createRequests } from './approval/requests.ts';
 import { createNotificationRoutes } from './notification/routes.ts';
 import { createRuns } from './run/runs.ts';
@@ -124,6 +125,7 @@ function createStore(
     requesters: createSignedInRequesters(database),
     requests: createRequests(database, notifications),
     requestPages: createRequestPageQueries(database),
+    requestTable: createRequestTable(database),
     notifications,
     routes: createNotificationRoutes(database),
     rules: createRules(database),

@@ -16,7 +16,7 @@ import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
 import { objectionSuffix } from './objection.ts';
 import { eligibleApprovers } from './quorum.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
-import { currentApprovers, isEnded, type ApprovalState, type Vote } from './state.ts';
+import { currentApprovers, isEnded, TAKEN_BACK, type ApprovalState, type Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
 import { NO_REASON } from '../pause.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
@@ -31,8 +31,6 @@ import {
 
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;
-
-const TAKEN_BACK = 'the approval was taken back';
 
 type RestoredEnd = Omit<ApprovalResult, 'requestId'>;
 

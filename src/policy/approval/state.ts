@@ -45,6 +45,9 @@ export interface AcceptedDecision {
   readonly atMs: number;
 }
 
+/** The start of the reason of a rejection that takes an approval back. */
+export const TAKEN_BACK = 'the approval was taken back';
+
 export function isEnded(state: ApprovalState): boolean {
   return state.status !== 'pending' && state.status !== 'suspended';
 }

@@ -6,7 +6,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BatchDecisionForm } from './batch.tsx';
 import { isDueSoon } from './deadline.tsx';
-import { RequestRow } from './row.tsx';
+import { OpenRequestRow } from './row.tsx';
 import { batchDecisionKey, groupSimilar } from './similar-requests.ts';
 
 interface GroupsProps {
@@ -69,7 +69,7 @@ export function InboxGroups({ rows, runs, items, mayDecide, viewer, isComplete }
                 const item = items.get(row?.requestId ?? '');
                 if (row === undefined || item === undefined) return <></>;
                 const run = runs.get(row.runId ?? '');
-                if (others.length === 0) return <RequestRow {...{ row, item, run, clock }} />;
+                if (others.length === 0) return <OpenRequestRow {...{ row, item, run, clock }} />;
                 const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
                 return <BatchDecisionForm run={run} first={item} items={batch} viewer={viewer} />;
               })}

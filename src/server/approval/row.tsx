@@ -23,7 +23,7 @@ interface RowProps {
 }
 
 /** Shows an open request in a list. */
-export function RequestRow({ row, item, run, clock }: RowProps): Html {
+export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
   const { requestId, priority, warning, createdAt } = row;
   const onTimeout = ON_TIMEOUT[row.onTimeout === 'cancelRun' && row.runId === undefined ? 'reject' : row.onTimeout];
   return (

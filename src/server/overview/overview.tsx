@@ -6,7 +6,7 @@ import type { RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { AlarmList, countAlarms, type Alarms } from '../approval/alarms.tsx';
-import { RequestRow } from '../approval/row.tsx';
+import { OpenRequestRow } from '../approval/row.tsx';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -111,7 +111,7 @@ function OpenWork({ viewer, waiting, items, runs, working }: OverviewProps): Htm
         <ul class="rows">
           {waiting.map((row) => {
             const item = items.get(row.requestId);
-            return item && <RequestRow row={row} item={item} run={runs.get(row.runId ?? '')} clock={clock} />;
+            return item && <OpenRequestRow row={row} item={item} run={runs.get(row.runId ?? '')} clock={clock} />;
           })}
         </ul>
       </Part>

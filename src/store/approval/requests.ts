@@ -45,6 +45,7 @@ import { saveDecision } from '../overview/decisions.ts';
 import { removePassedDecisions } from './passed-decisions.ts';
 import { saveUsedProofs } from './proofs.ts';
 import { saveObjectors, saveRejections } from './rejections.ts';
+import { saveRequestKeys } from './request-keys.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
 import { RequestWatch } from './request-watch.ts';
 import { savePromotions } from '../agent/trust.ts';
@@ -320,6 +321,7 @@ async function saveRequestChange<Answer>(
   await saveObjectors(tx, state.question?.subject.run, update.objectors ?? []);
   await removePassedDecisions(tx, id, update.judgedPassed ?? []);
   await saveDecision(tx, state, current?.state);
+  await saveRequestKeys(tx, state, current?.state);
   if (changes === undefined) return result;
   await notices.enqueue(tx, changes.notices, { key: `${id}/${version}`, nowMs });
   await saveStandingApprovals(tx, changes.standingApprovals);

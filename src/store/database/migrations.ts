@@ -38,6 +38,7 @@ import { limitsAndKeptApprovals } from './migrations/0046-limits-and-kept-approv
 import { runDecisions } from './migrations/0047-run-decisions.ts';
 import { smallerIndexes } from './migrations/0048-smaller-indexes.ts';
 import { prunedProposals } from './migrations/0049-pruned-proposals.ts';
+import { requestKeys } from './migrations/0050-request-keys.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -93,4 +94,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0047_run_decisions': { ...runDecisions, worksFrom: '0044_call_series' },
   '0048_smaller_indexes': { ...smallerIndexes, worksFrom: '0044_call_series' },
   '0049_pruned_proposals': { ...prunedProposals, worksFrom: '0044_call_series' },
+  // The requests of older programs would be missing from reports.
+  '0050_request_keys': requestKeys,
 };

@@ -578,6 +578,15 @@ export const TABLES = {
     askedAt: asNullable(text),
   },
 
+  /** The filters that find each request in the table of requests, such as `person/ana` and `tool/refund`. */
+  request_keys: {
+    requestId: asKey(text),
+    key: asKey(text),
+    /** The `time` of the request's row. */
+    time: text,
+    isOpen: whole,
+  },
+
   /** Decisions that a run has received, and that the workflow of their request has not judged yet. */
   passed_decisions: {
     requestId: asKey(text),

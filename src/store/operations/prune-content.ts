@@ -7,6 +7,7 @@ import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { emptyAgent, emptyRequest, emptyRunInput, emptyStage, type RetentionPeriod } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
+import { saveRequestKeys } from '../approval/request-keys.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 import { emptyProposals } from './prune-answers.ts';
@@ -100,10 +101,12 @@ async function isDelivered(db: Kysely<Tables>, { spec: { runId, stage }, status 
 /** Keeps the rows, which prevent that an id is used again. */
 export async function emptyRequests(tx: Transaction<Tables>, ids: readonly string[], prunedAt: string): Promise<void> {
   for (const row of await tx.selectFrom('requests').select(['id', 'state']).where('id', 'in', ids).execute()) {
-    const state = emptyRequest(JSON.parse(row.state) as RequestState);
+    const before = JSON.parse(row.state) as RequestState;
+    const state = emptyRequest(before);
     const summary = state.question && JSON.stringify(toInboxRow(toInboxItem(state, state.question)));
     const columns = { ...NO_ANSWER, prunedAt, state: JSON.stringify(state), summary: summary ?? null };
     await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
+    await saveRequestKeys(tx, state, before);
   }
   await eraseCalls(tx, ids);
   await tx.deleteFrom('ledger_contents').where('requestId', 'in', ids).execute();

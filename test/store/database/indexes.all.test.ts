@@ -1,6 +1,6 @@
 import { CompiledQuery, type KyselyPlugin } from 'kysely';
 import { expect, it, onTestFinished } from 'vitest';
-import { createRequestPageQueries } from '../../../src/store/approval/request-pages.ts';
+import { createRequestTable } from '../../../src/store/approval/request-table.ts';
 import { createToolCalls } from '../../../src/store/call/tool-calls.ts';
 import type { Database } from '../../../src/store/database/database.ts';
 import { openDatabase } from '../../../src/store/open.ts';
@@ -60,11 +60,9 @@ describeOnSqlite('the time that a list takes', (fresh) => {
     ['call_log_to_prune', pruneEntries],
     ['watched_calls_by_time', pruneEntries],
     ['requests_decided', (database) => readPeriodReport(database, '2019', '2020')],
-    ['requests_decided', (database) => createRequestPageQueries(database).listClosed({ limit: 1 })],
-    [
-      'requests_decided_by_status',
-      (database) => createRequestPageQueries(database).listClosed({ statuses: ['rejected'], limit: 1 }),
-    ],
+    ['request_keys_by_time', (database) => createRequestTable(database).list({ isClosed: true, limit: 1 })],
+    ['request_keys_by_time', (database) => createRequestTable(database).list({ person: 'ana', tool: 'pay', limit: 1 })],
+    ['request_keys_by_time', (database) => createRequestTable(database).listNames('tool', 10)],
     ['tool_calls_by_call', (database) => createToolCalls(database).listEqual('identity', 'call-1')],
   ])('searches the index %s', async (index, work) => {
     const created = await fresh();

@@ -99,7 +99,6 @@ describeOnEachDatabase('schema', (fresh) => {
     );
     const before = Object.entries(MIGRATIONS).filter(([name]) => name < '0009');
     await migrate(older, Object.fromEntries(before));
-    await older.close();
     const request = (id: string, its: { readonly status: string; readonly endedAtMs?: number }): string => {
       const state = JSON.stringify({ question: { approval: { digest: 'd1', digests: ['d1'], ...its } } });
       const ended = its.endedAtMs === undefined ? 0 : 1;
@@ -109,7 +108,8 @@ describeOnEachDatabase('schema', (fresh) => {
     await database.execute(request('first', { status: 'rejected', endedAtMs: 1_000 }));
     await database.execute(request('second', approval));
 
-    await (await database.open()).migrate();
+    await migrate(older, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0010')));
+    await older.close();
 
     const rows = (await database.query('select request_id from rejections')) as { request_id: string }[];
     expect(rows.map((row) => row.request_id)).toEqual(kept);

@@ -1,0 +1,86 @@
+import type { Kysely, Transaction } from 'kysely';
+import type { RequestResult, RequestRow } from '../../contract/request-table.ts';
+import { truncate } from '../../contract/truncate.ts';
+import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { hasRow, toRequestRow } from '../../policy/request-row.ts';
+import { send } from '../database/pipeline.ts';
+import type { Tables } from '../database/tables.ts';
+
+// The table `request_keys` is the index of the table of requests: it has one row for each filter that finds a request.
+// Its content stays in `requests`, so that retention has only one place to erase.
+
+export type KeyKind = 'all' | 'person' | 'missed' | 'agent' | 'tool' | 'result';
+
+type KeyRow = Tables['request_keys'];
+
+// PostgreSQL limits the size of an index entry.
+const MAX_NAME = 300;
+
+export function toKey(kind: KeyKind, name = ''): string {
+  // PostgreSQL stores neither NUL nor half a surrogate pair.
+  return `${kind}/${truncate(name, MAX_NAME).replaceAll(/\0|\p{Surrogate}/gu, '\ufffd')}`;
+}
+
+/** Updates the keys of a request in the transaction that changes it. */
+export async function saveRequestKeys(
+  tx: Transaction<Tables>,
+  state: RequestState,
+  before: RequestState | undefined,
+): Promise<void> {
+  const old = before === undefined ? [] : listKeyRows(before);
+  if (JSON.stringify(listKeyRows(state)) === JSON.stringify(old)) return;
+  if (old.length > 0) await send(tx, tx.deleteFrom('request_keys').where('requestId', '=', state.requestId));
+  const rows = listKeyRows(state, findGrant(state, await readGrants(tx, [state])));
+  if (rows.length > 0) await send(tx, tx.insertInto('request_keys').values(rows));
+}
+
+export function listKeyRows(state: RequestState, grant?: RequestState): KeyRow[] {
+  if (!hasRow(state)) return [];
+  const row = toRequestRow(state, grant);
+  const { requestId, time, agent, tool, answer, decisions } = row;
+  const approval = state.question?.approval;
+  const missed = approval?.status === 'expired' ? eligibleApproversWithoutVote(approval) : [];
+  const result = findResult(row, state);
+  const keys = new Set([
+    toKey('all'),
+    toKey('tool', tool),
+    ...(agent === undefined ? [] : [toKey('agent', agent)]),
+    ...(result === undefined ? [] : [toKey('result', result)]),
+    ...decisions.map(({ by }) => toKey('person', by)),
+    ...missed.map((person) => toKey('missed', person)),
+  ]);
+  return [...keys].map((key) => ({ requestId, key, time, isOpen: answer === 'open' ? 1 : 0 }));
+}
+
+function findResult({ answer, outcome }: RequestRow, { draft }: RequestState): RequestResult | undefined {
+  if (answer === 'rejected' || answer === 'taken_back' || answer === 'earlier_rejection') return 'rejected';
+  if (answer === 'expired' || draft?.status === 'expired') return 'expired';
+  if (answer === 'open' || answer === 'withdrawn') return undefined;
+  if (outcome === 'done' || outcome === 'none') return 'done';
+  const isRefused = draft?.status === 'verify_failed' || draft?.status === 'terminal_unrecoverable';
+  return outcome === 'failed' || isRefused ? 'failed' : undefined;
+}
+
+/** Returns the requests in which people gave the standing approvals that cover these actions, by their ids. */
+export async function readGrants(
+  db: Kysely<Tables>,
+  states: readonly RequestState[],
+): Promise<ReadonlyMap<string, RequestState>> {
+  const ids = states.flatMap(({ question, draft }) => (question === undefined ? (draft?.mandate ?? []) : []));
+  if (ids.length === 0) return new Map();
+  const rows = await db
+    .selectFrom('mandates')
+    .innerJoin('requests', 'requests.id', 'mandates.requestId')
+    .select(['mandates.id', 'requests.state'])
+    .where('mandates.id', 'in', [...new Set(ids)])
+    .execute();
+  return new Map(rows.map(({ id, state }) => [id, JSON.parse(state) as RequestState]));
+}
+
+export function findGrant(
+  { question, draft }: RequestState,
+  grants: ReadonlyMap<string, RequestState>,
+): RequestState | undefined {
+  return question === undefined ? grants.get(draft?.mandate ?? '') : undefined;
+}
