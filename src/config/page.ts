@@ -1,8 +1,19 @@
 import { z } from 'zod';
 import { isLoopbackAddress, isCidrNetwork } from '../policy/addresses.ts';
+import { parseDurationToSeconds } from '../contract/duration.ts';
 import { Text, Title } from '../contract/text.ts';
 
 const Claim = Text.min(1).max(200);
+
+const HOUR = 3_600;
+const LONGEST_REMEMBERED_SECONDS = 30 * 24 * HOUR;
+const REMEMBER_RULE = 'the time to remember a device must be a duration from 1h to 30d, or never';
+
+// A unit is required, because "7" would mean seconds.
+const RememberedSeconds = z
+  .string(REMEMBER_RULE)
+  .transform((text) => (text === 'never' ? 0 : (parseDurationToSeconds(text) ?? -1)))
+  .refine((seconds) => seconds === 0 || (seconds >= HOUR && seconds <= LONGEST_REMEMBERED_SECONDS), REMEMBER_RULE);
 
 /** An OpenID Connect provider. Its client secret is in `MANDATE_SIGN_IN_SECRET`. */
 const SignIn = z.strictObject({
@@ -53,12 +64,19 @@ export const PageSettings = z
       .array(z.string().refine(isCidrNetwork, 'a proxy must be a network like 10.1.0.0/16 or fd00::/8'))
       .default([]),
     signIn: SignIn.optional(),
+    /** How long people can stay signed in on a device, in seconds. Also shortens the sessions that are open. */
+    rememberDevice: RememberedSeconds.optional(),
   })
   .refine(({ url, signIn }) => signIn === undefined || url !== undefined, {
     path: ['url'],
     message: 'signIn needs page.url, the address to which the provider redirects people',
   });
 export type PageSettings = z.infer<typeof PageSettings>;
+
+/** Returns for how many seconds a device can be remembered: 0 if that is switched off. */
+export function getRememberLimit(page: PageSettings | undefined): number {
+  return page?.rememberDevice ?? LONGEST_REMEMBERED_SECONDS;
+}
 
 export function isSecureUrl(text: string): boolean {
   const { protocol, hostname } = new URL(text);

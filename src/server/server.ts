@@ -1,6 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { serve } from '@hono/node-server';
 import { Hono } from 'hono';
+import { getRememberLimit } from '../config/page.ts';
 import { AGENT_CALLS_PATH, createAgentCallHandler } from './agent-calls.ts';
 import { createApp } from './app.tsx';
 import type { ServerOptions } from './routes.ts';
@@ -26,6 +27,7 @@ const KEEP_ALIVE_MS = 120_000;
 export async function startPageServer(options: ServerOptions, host: string, port: number): Promise<PageServer> {
   const agentCalls = options.agentCalls && createAgentCallHandler({ ...options, ...options.agentCalls });
   await agentCalls?.warmUp();
+  await options.store.sessions.limitRemembered(getRememberLimit(options.page));
   const app = createApp(options, agentCalls);
   const server = await listenOnPort(app, host, port);
   return {

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { requestIdOf, runIdOf } from '../contract/ids.ts';
 import { GlobalStopStep } from '../contract/global-stop.ts';
 import type { RestrictionChange } from '../policy/restriction.ts';
+import { limitRememberedDevices } from './approval/login-sessions.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
 import { saveDetectedLoss } from './gaps.ts';
@@ -179,5 +180,9 @@ async function stopEverythingAfterRestore(database: Database, notices: Notificat
     message: `The database was restored from an older state, or a lagging standby took over. Everything is stopped. ${SEE}`,
     details: {},
   } as const;
-  await database.write((tx) => notices.enqueue(tx, [notice], { key: orderId, nowMs }));
+  await database.write(async (tx) => {
+    // A device may have been signed out in the lost time.
+    await limitRememberedDevices(tx, 0);
+    await notices.enqueue(tx, [notice], { key: orderId, nowMs });
+  });
 }

@@ -111,16 +111,20 @@ describeOnSqlite('the security of the page', (fresh) => {
     const [ana, ben] = [await world.signIn('ana'), await world.signIn('ben')];
 
     const stays = [];
+    const polls = [];
     for (let minutes = 0; minutes <= 12 * 60; minutes += 55) {
       stays.push(await isIn(world, ana));
       // Requests that an open page sends by itself do not extend the session.
       await world.app.request('/me', { headers: { cookie: ben, 'sec-fetch-dest': 'empty' } });
+      // Without TLS, browsers do not send that header.
+      polls.push((await world.app.request('/me', { headers: { cookie: ben, 'x-live-update': '1' } })).status);
       later(55);
     }
 
     expect(stays).toEqual(stays.map(() => true));
     expect([await isIn(world, ana), await isIn(world, ben)]).toEqual([false, false]);
     expect(stays).toHaveLength(14);
+    expect(polls.slice(0, 3)).toEqual([200, 200, 303]);
   });
 
   it('refuses proofs of an idle session', async () => {

@@ -188,7 +188,8 @@ describeOnPostgresql('PostgreSQL', (fresh) => {
     const { location } = await migrated(fresh);
     const proxy = await startProxy(location);
     const store = await openStore(proxy.location);
-    const session = { token: '0123456789abcdef', person: 'ana', openedWith: null, usedAt: '2026-03-01T09:00:00.000Z' };
+    const usedAt = '2026-03-01T09:00:00.000Z';
+    const session = { token: '0123456789abcdef', person: 'ana', openedWith: null, usedAt, rememberedSeconds: null };
 
     proxy.loseNextCommit();
     await store.sessions.saveLoginSession(session);

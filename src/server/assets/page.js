@@ -1,6 +1,6 @@
 // Menus, dates in the reader's time zone, printing and copying. Everything on the pages works without scripts.
 
-document.cookie = `zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Path=/; SameSite=Strict; Max-Age=31536000`;
+document.cookie = `zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Path=/; SameSite=Lax; Max-Age=31536000`;
 
 // The token is behind the # of the link, so that it never reaches a server's log. One press signs in.
 const fromLink = document.querySelector('[data-from-link]');

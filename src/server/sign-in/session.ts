@@ -7,6 +7,7 @@ import { doesTokenMatchPublicKey, createPersonalToken } from '../../activities/a
 import { INVITATION_LABEL } from '../../contract/approval/principal.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 import { isSameSecret } from '../is-same-secret.ts';
+import { SESSION_MS } from '../../store/approval/login-sessions.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -26,17 +27,17 @@ export interface LoginSession {
   readonly token: string;
   /** Part of every form of the page. */
   readonly formToken: string;
+  readonly isRemembered: boolean;
 }
 
 /** The label of session tokens in a list of tokens. */
 const SESSION_LABEL = 'session on the page';
+const DEVICE_LABEL = 'remembered device';
 const LINK_LABEL = 'link to the page';
 const INVITED_LABEL = 'from an invitation';
 
 const COOKIE = 'mandate_session';
 const MINUTE_MS = 60_000;
-// NIST SP 800-63B-4 requires a new sign-in at least once a day. Idle sessions end earlier.
-const SESSION_MS = 12 * 60 * MINUTE_MS;
 const LINK_MS = 10 * MINUTE_MS;
 const INVITED_MS = 90 * 24 * 60 * MINUTE_MS;
 
@@ -48,9 +49,7 @@ export async function resumeLoginSession(context: Context, store: SessionStore):
   const session = await store.sessions.get(owner.tokenId);
   if (session === undefined) return undefined;
   const now = Date.now();
-  // Requests that an open page sends by itself do not extend the session.
-  const isUse = context.req.header('sec-fetch-dest') !== 'empty';
-  if (isUse && now - Date.parse(session.usedAt) > MINUTE_MS)
+  if (isSentByPerson(context) && now - Date.parse(session.usedAt) > MINUTE_MS)
     await store.sessions.recordSessionUse(owner.tokenId, new Date(now).toISOString());
   const formToken = createHash('sha256').update(`form ${token}`).digest('base64url');
   return {
@@ -60,7 +59,14 @@ export async function resumeLoginSession(context: Context, store: SessionStore):
     signedUpWith: owner.signedUpWith,
     token,
     formToken,
+    isRemembered: session.rememberedSeconds !== null,
   };
+}
+
+/** Returns false for what an open page or the browser loads by itself. Without TLS, browsers omit `Sec-Fetch-Dest`. */
+export function isSentByPerson({ req }: Context): boolean {
+  if (req.header('sec-fetch-dest') === 'empty' || req.header('sec-purpose') !== undefined) return false;
+  return req.header('x-live-update') === undefined && req.path !== '/events';
 }
 
 /** Returns whether a form has the token of this session. */
@@ -80,11 +86,15 @@ export interface IssuedToken {
   readonly expiresAt: string;
 }
 
-/** Signs in the owner of a token. The token of a link or an invitation works once. */
+/**
+ * Signs in the owner of a token, and remembers the device for `rememberedSeconds` unless that is 0. The token of a link
+ * or an invitation works once.
+ */
 export async function signInOwnerOfToken(
   context: Context,
   token: string,
   store: SessionStore,
+  rememberedSeconds: number,
 ): Promise<SignedIn | undefined> {
   const owner = await findTokenOwner(token.trim(), store);
   if (owner === undefined || (await store.sessions.get(owner.tokenId)) !== undefined) return undefined;
@@ -97,13 +107,28 @@ export async function signInOwnerOfToken(
     if (revoked.outcome !== 'revoked') return undefined;
   }
   const person = owner.id;
+  if (owner.label === LINK_LABEL) {
+    // `mandate open` sends its link without asking, which must not make a remembered device forget her.
+    const current = await resumeLoginSession(context, store);
+    const isKept = current?.person === person && current.isRemembered && rememberedSeconds === 0;
+    if (!isKept) await replaceLoginSession(context, person, store, { rememberedSeconds });
+    return { person };
+  }
   if (owner.label !== INVITATION_LABEL) {
-    await replaceLoginSession(context, person, store, isLink ? undefined : owner);
+    await replaceLoginSession(context, person, store, { openedWith: owner, rememberedSeconds });
     return { person };
   }
   const issued = await issueToken(person, INVITED_LABEL, Date.now() + INVITED_MS, store);
-  await replaceLoginSession(context, person, store, { tokenId: issued.id, expiresAt: issued.expiresAt });
+  const openedWith = { tokenId: issued.id, expiresAt: issued.expiresAt };
+  await replaceLoginSession(context, person, store, { openedWith, rememberedSeconds });
   return { person, issued };
+}
+
+interface SessionTerms {
+  /** The personal token of the sign-in, which the session does not outlast. */
+  readonly openedWith?: Pick<TokenOwner, 'tokenId' | 'expiresAt'>;
+  /** Default: 0, so that the device is not remembered. */
+  readonly rememberedSeconds?: number;
 }
 
 /** Replaces the session of the browser with a new one for this person. */
@@ -111,15 +136,26 @@ export async function replaceLoginSession(
   context: Context,
   person: string,
   store: SessionStore,
-  openedWith?: { readonly tokenId: string; readonly expiresAt: string },
+  { openedWith, rememberedSeconds = 0 }: SessionTerms = {},
 ): Promise<void> {
   const before = await resumeLoginSession(context, store);
   if (before !== undefined) await revokeLoginSession(before.id, before.person, store);
   const now = Date.now();
-  const expiresMs = Math.min(now + SESSION_MS, Date.parse(openedWith?.expiresAt ?? '9999-01-01'));
-  const { token, id } = await issueToken(person, SESSION_LABEL, expiresMs, store);
-  const usedAt = new Date(now).toISOString();
-  await store.sessions.saveLoginSession({ token: id, person, openedWith: openedWith?.tokenId ?? null, usedAt });
+  const lifeMs = Math.max(SESSION_MS, rememberedSeconds * 1_000);
+  const expiresMs = Math.min(now + lifeMs, Date.parse(openedWith?.expiresAt ?? '9999-01-01'));
+  const { token, id } = await issueToken(
+    person,
+    rememberedSeconds > 0 ? DEVICE_LABEL : SESSION_LABEL,
+    expiresMs,
+    store,
+  );
+  await store.sessions.saveLoginSession({
+    token: id,
+    person,
+    openedWith: openedWith?.tokenId ?? null,
+    usedAt: new Date(now).toISOString(),
+    rememberedSeconds: rememberedSeconds > 0 ? rememberedSeconds : null,
+  });
   setCookie(context, getCookieName(context, COOKIE), token, {
     ...getCookieOptions(context),
     // With `Strict`, a link in webmail would lead to the sign-in. Forms of other sites fail without their token.
@@ -166,7 +202,10 @@ export async function createOneTimeSignInToken(person: string, store: Pick<Store
   return (await issueToken(person, LINK_LABEL, Date.now() + LINK_MS, store)).token;
 }
 
-/** Creates the token of an invitation. Revokes the person's earlier invitations, and the tokens that they gave. */
+/**
+ * Creates the token of an invitation. Revokes the person's earlier invitations, the tokens that they gave, and all
+ * remembered devices, because a new invitation is the remedy for a lost phone.
+ */
 export async function createInvitation(
   person: string,
   expiresAt: string,
@@ -174,7 +213,8 @@ export async function createInvitation(
   store: Pick<Store, 'tokens'>,
 ): Promise<string> {
   for (const { id, label } of await store.tokens.list({ principal: person }))
-    if ([INVITATION_LABEL, INVITED_LABEL].includes(label)) await store.tokens.revokeWithSessions(id, changer);
+    if ([INVITATION_LABEL, INVITED_LABEL, DEVICE_LABEL].includes(label))
+      await store.tokens.revokeWithSessions(id, changer);
   return (await issueToken(person, INVITATION_LABEL, Date.parse(expiresAt), store, changer.by)).token;
 }
 

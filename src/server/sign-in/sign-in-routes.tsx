@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
+import { getRememberLimit } from '../../config/page.ts';
 import type { Identified, Identity } from '../../store/approval/identities.ts';
 import { PendingSignIn, createSignInProvider, createPendingSignIn, SignInFault } from './provider.ts';
 import type { PageEvent } from '../log.ts';
@@ -11,6 +12,7 @@ import {
   revokeLoginSession,
   deleteSessionCookie,
   replaceLoginSession,
+  resumeLoginSession,
   getCookiePrefix,
   signInOwnerOfToken,
 } from './session.ts';
@@ -28,8 +30,10 @@ interface SignInDeps extends ServerOptions {
 export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: SignInDeps): void {
   const { url, signIn: settings } = page ?? {};
   const provider = url && settings ? createSignInProvider(settings, signInSecret, url) : undefined;
+  const rememberLimit = getRememberLimit(page);
+  const offers = { provider: provider?.name, rememberLimit };
 
-  const reportSignInFault = (
+  const reportSignInFault = async (
     context: Context<PageEnv>,
     fault: string,
     next: string,
@@ -38,21 +42,25 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
   ) => {
     const address = readClientAddress(context, page?.proxies);
     log({ level: 'WARN', message: 'sign-in refused', address, why });
-    return context.html(<SignInPage next={next} fault={fault} provider={provider?.name} />, isProviderDown ? 503 : 403);
+    const person = (await resumeLoginSession(context, store))?.person;
+    return context.html(<SignInPage {...{ ...offers, next, fault, person }} />, isProviderDown ? 503 : 403);
   };
 
-  app.get('/sign-in', (context) => {
+  app.get('/sign-in', async (context) => {
     const { req } = context;
     // A link on another site must not sign people in, and a mail program that checks an invitation must not use it up.
     const sendsLink = req.query('now') !== undefined && req.header('sec-fetch-site') === 'none';
     const next = getSafeNextPath(req.query('next'));
-    return context.html(<SignInPage next={next} provider={provider?.name} sendsLink={sendsLink} />);
+    const person = (await resumeLoginSession(context, store))?.person;
+    return context.html(<SignInPage {...{ ...offers, next, sendsLink, person }} />);
   });
 
   app.post('/sign-in', async (context) => {
-    const { token, next } = await context.req.parseBody();
+    const { token, next, remember } = await context.req.parseBody();
     const to = getSafeNextPath(next);
-    const signedIn = typeof token === 'string' ? await signInOwnerOfToken(context, token, store) : undefined;
+    const isChosen = remember === 'yes';
+    const seconds = isChosen ? rememberLimit : 0;
+    const signedIn = typeof token === 'string' ? await signInOwnerOfToken(context, token, store, seconds) : undefined;
     if (signedIn === undefined)
       return reportSignInFault(
         context,
@@ -69,7 +77,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       by: 'token',
     });
     if (issued === undefined) return context.redirect(to, 303);
-    return context.html(<WelcomePage person={person} issued={issued} next={to} />);
+    return context.html(<WelcomePage {...{ person, issued, rememberLimit, isChosen }} next={to} />);
   });
 
   if (provider === undefined) return;

@@ -1,4 +1,5 @@
-import type { OpenLoginSession } from '../../store/approval/login-sessions.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import { getSessionEnd, type OpenLoginSession } from '../../store/approval/login-sessions.ts';
 import { Document, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -11,10 +12,14 @@ interface SignInProps {
   readonly provider: string | undefined;
   /** Whether the token of a link is sent without a press. */
   readonly sendsLink?: boolean;
+  /** For how many seconds a device can be remembered. */
+  readonly rememberLimit: number;
+  /** Set if the browser is signed in, for example when its owner opens her used invitation again. */
+  readonly person: string | undefined;
 }
 
 /** Shows the sign-in page. Without a script, people paste the token of a link. */
-export function SignInPage({ fault, next, provider, sendsLink = false }: SignInProps): Html {
+export function SignInPage({ fault, next, provider, rememberLimit, person, sendsLink = false }: SignInProps): Html {
   return (
     <Document title="Sign in">
       <main id="main" class="sign-in">
@@ -23,6 +28,11 @@ export function SignInPage({ fault, next, provider, sendsLink = false }: SignInP
         {fault !== undefined && (
           <p class="notice danger" role="alert">
             {escapeMisleadingCharacters(fault)}
+          </p>
+        )}
+        {person !== undefined && (
+          <p>
+            You are already signed in as <b>{escapeMisleadingCharacters(person)}</b>. <a href={next}>Continue</a>
           </p>
         )}
         {provider !== undefined && (
@@ -50,6 +60,7 @@ export function SignInPage({ fault, next, provider, sendsLink = false }: SignInP
             No token? Ask the person who runs Mandate to invite you with <code>mandate people invite</code>. If that is
             you, run <code>mandate open</code>.
           </p>
+          <RememberChoice seconds={rememberLimit} isChosen={false} />
           <button class={provider === undefined ? 'button button-primary' : 'button'}>Sign in</button>
         </form>
       </main>
@@ -57,14 +68,37 @@ export function SignInPage({ fault, next, provider, sendsLink = false }: SignInP
   );
 }
 
+function RememberChoice({ seconds, isChosen }: { readonly seconds: number; readonly isChosen: boolean }): Html {
+  if (seconds === 0) return <></>;
+  const hours = Math.floor(seconds / 3_600);
+  return (
+    <label class="check">
+      <input type="checkbox" name="remember" value="yes" checked={isChosen} />
+      <span>
+        Remember this device for {hours % 24 === 0 ? countText(hours / 24, 'day') : countText(hours, 'hour')}
+        <small>Anyone who uses this browser can then decide as you.</small>
+      </span>
+    </label>
+  );
+}
+
 interface WelcomeProps {
+  readonly rememberLimit: number;
+  /** Whether the person has chosen to have the device remembered. */
+  readonly isChosen: boolean;
   readonly person: string;
   readonly issued: IssuedToken;
   readonly next: string;
 }
 
 /** Shows an invited person their token. The form signs in with it, so that the browser offers to save it. */
-export function WelcomePage({ person, issued: { token, expiresAt }, next }: WelcomeProps): Html {
+export function WelcomePage({
+  person,
+  issued: { token, expiresAt },
+  next,
+  rememberLimit,
+  isChosen,
+}: WelcomeProps): Html {
   return (
     <Document title="Welcome">
       <main id="main" class="sign-in">
@@ -88,6 +122,7 @@ export function WelcomePage({ person, issued: { token, expiresAt }, next }: Welc
           <button class="button" type="button" data-copy={token} aria-live="polite" hidden>
             Copy the token
           </button>
+          <RememberChoice seconds={rememberLimit} isChosen={isChosen} />
           <button class="button button-primary">Open the inbox</button>
         </form>
       </main>
@@ -112,18 +147,21 @@ export function MePage({ viewer, sessions, here }: MeProps): Html {
         <input type="hidden" name="form" value={formToken} />
         <p class="byline">
           You are signed in as <b>{person}</b>
-          {role}. You are signed out after an hour without activity, or after 12 hours at the latest.
+          {role}. A browser that is not remembered is signed out after an hour without activity, or after 12 hours at
+          the latest.
         </p>
         <ul class="rows sessions">
-          {sessions.map(({ token, createdAt, usedAt }) => (
+          {sessions.map((session) => (
             <li>
               <span>
-                {token === here ? <b>This browser</b> : 'Another browser'}
+                {session.token === here ? <b>This browser</b> : 'Another browser'}
                 <small>
-                  since {clock.formatDateTime(createdAt)}, last used {clock.formatDateTime(usedAt)}
+                  since {clock.formatDateTime(session.createdAt)}, last used {clock.formatDateTime(session.usedAt)}
+                  {session.rememberedSeconds !== null &&
+                    `, remembered until ${clock.formatDateTime(getSessionEnd(session))}`}
                 </small>
               </span>
-              <button class="button" name="session" value={token}>
+              <button class="button" name="session" value={session.token}>
                 Sign out
               </button>
             </li>

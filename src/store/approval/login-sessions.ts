@@ -1,3 +1,4 @@
+import type { Transaction } from 'kysely';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
@@ -5,13 +6,28 @@ type SessionRow = Tables['sessions'];
 
 // The limit of NIST SP 800-63B-4 for two factors.
 const IDLE_MS = 60 * 60_000;
+// NIST SP 800-63B-4 requires a new sign-in at least once a day. Idle sessions end earlier.
+export const SESSION_MS = 12 * 60 * 60_000;
 
-export interface OpenLoginSession extends SessionRow {
-  readonly createdAt: string;
+type SessionTimes = Pick<SessionRow, 'usedAt' | 'rememberedSeconds'> &
+  Pick<Tables['tokens'], 'createdAt' | 'expiresAt'>;
+
+export interface OpenLoginSession extends SessionRow, SessionTimes {}
+
+/** Returns when a session ends unless it is used again. `expiresAt` is the latest end, that of its token. */
+export function getSessionEnd({ createdAt, usedAt, expiresAt, rememberedSeconds }: SessionTimes): string {
+  const usualEndMs = Math.min(Date.parse(usedAt) + IDLE_MS, Date.parse(createdAt) + SESSION_MS);
+  const rememberedEndMs = Date.parse(createdAt) + (rememberedSeconds ?? 0) * 1_000;
+  return new Date(Math.min(Math.max(usualEndMs, rememberedEndMs), Date.parse(expiresAt))).toISOString();
 }
 
-export function addIdleTimeout(usedAt: string): string {
-  return new Date(Date.parse(usedAt) + IDLE_MS).toISOString();
+/** Shortens the time for which devices are remembered, from their sign-in. With 0, the usual limits apply to all. */
+export async function limitRememberedDevices(tx: Transaction<Tables>, seconds: number): Promise<void> {
+  await tx
+    .updateTable('sessions')
+    .set({ rememberedSeconds: seconds === 0 ? null : seconds })
+    .where('rememberedSeconds', '>', seconds)
+    .execute();
 }
 
 /** The sessions of the page. Each has a token and ends with it. */
@@ -32,25 +48,28 @@ export function createLoginSessions(database: Database) {
       database.read((db) => db.selectFrom('sessions').selectAll().where('token', '=', tokenId).executeTakeFirst()),
 
     /** Returns the sessions with a valid token, the most recently used first. */
-    listActive: (person: string, now: string): Promise<OpenLoginSession[]> =>
-      database.read((db) =>
+    async listActive(person: string, now: string): Promise<OpenLoginSession[]> {
+      const sessions = await database.read((db) =>
         db
           .selectFrom('sessions')
           .innerJoin('tokens', 'tokens.id', 'sessions.token')
           .selectAll('sessions')
-          .select('createdAt')
+          .select(['createdAt', 'expiresAt'])
           .where('person', '=', person)
           .where('revokedAt', 'is', null)
           .where('expiresAt', '>', now)
-          .where('usedAt', '>', new Date(Date.parse(now) - IDLE_MS).toISOString())
           .orderBy('usedAt', 'desc')
           .execute(),
-      ),
+      );
+      return sessions.filter((session) => getSessionEnd(session) > now);
+    },
 
     async recordSessionUse(tokenId: string, time: string): Promise<void> {
       await database.write((tx) =>
         tx.updateTable('sessions').set({ usedAt: time }).where('token', '=', tokenId).execute(),
       );
     },
+
+    limitRemembered: (seconds: number): Promise<void> => database.write((tx) => limitRememberedDevices(tx, seconds)),
   };
 }

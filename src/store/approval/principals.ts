@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { sql, type Kysely, type Transaction } from 'kysely';
+import { sql, type ExpressionOrFactory, type Kysely, type SqlBool, type Transaction } from 'kysely';
 import type { Principal } from '../../contract/approval/principal.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
@@ -105,6 +105,8 @@ export function createPrincipals(database: Database) {
         await tx.deleteFrom('principal_groups').where('principal', '=', id).execute();
         await addToGroups(tx, id, after.groups);
         await appendFacts(database, tx, [createPrincipalFact(after, classifyPrincipalChange(before, after), changer)]);
+        // Otherwise, enabling the person again would also sign in a lost phone.
+        if (after.disabledAt !== null) await revokeSessionsOf(database, tx, id, changer);
         return { outcome: 'changed', principal: after };
       }),
 
@@ -139,6 +141,41 @@ export async function recordPrincipalChange(
   if (email !== undefined) await record({ subject: { kind: 'email', id }, emailDigest: toEmailDigest(email) });
   for (const group of new Set([...join, ...leave]))
     await record({ subject: { kind: 'group', id, group }, isLifted: groups.includes(group) });
+}
+
+/** Revokes the tokens that match, so that a restored backup does not bring them back. */
+export async function revokeTokens(
+  database: Database,
+  tx: Transaction<Tables>,
+  matches: ExpressionOrFactory<Tables, 'tokens', SqlBool>,
+  { by, time }: Changer,
+): Promise<void> {
+  const ended = await tx
+    .updateTable('tokens')
+    .set({ revokedAt: time })
+    .where(matches)
+    .where('revokedAt', 'is', null)
+    .returning(['id', 'principal'])
+    .execute();
+  if (ended.length === 0) return;
+  const facts = ended.map(({ id, principal }) => createPeopleFact('token.revoked', time, { token: id, principal, by }));
+  await appendFacts(database, tx, facts);
+  for (const { id } of ended) await database.recordRestriction(tx, { subject: { kind: 'token', id }, by, time });
+}
+
+function revokeSessionsOf(
+  database: Database,
+  tx: Transaction<Tables>,
+  person: string,
+  changer: Changer,
+): Promise<void> {
+  const sessions = tx.selectFrom('sessions').select('token').where('person', '=', person);
+  return revokeTokens(
+    database,
+    tx,
+    (token) => token.and([token('id', 'in', sessions), token('expiresAt', '>', changer.time)]),
+    changer,
+  );
 }
 
 export function toEmailDigest(email: string | null): string {

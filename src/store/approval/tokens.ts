@@ -3,14 +3,16 @@ import type { PrincipalKind, TokenRecord } from '../../contract/approval/princip
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
-import { createPeopleFact, findPrincipal, type Changer } from './principals.ts';
-import { addIdleTimeout } from './login-sessions.ts';
+import { createPeopleFact, findPrincipal, revokeTokens, type Changer } from './principals.ts';
+import { getSessionEnd } from './login-sessions.ts';
 
 /** Contains the public key, which can only verify proofs. */
 export type StoredToken = Tables['tokens'];
 
 type AgentKey = Pick<StoredToken, 'principal' | 'publicKey' | 'expiresAt' | 'revokedAt'> &
   Pick<Tables['principals'], 'disabledAt'>;
+
+type TokenWithSession = StoredToken & { readonly usedAt: string | null; readonly rememberedSeconds: number | null };
 
 type NewToken = Omit<StoredToken, 'createdAt' | 'revokedAt'>;
 type Issued = 'issued' | 'id_taken' | 'unknown_principal' | 'disabled';
@@ -101,18 +103,7 @@ export function createTokens(database: Database) {
         const token = omitPublicKey(row);
         if (token.revokedAt !== null) return { outcome: isRevoked ? 'revoked' : 'already_revoked', token };
         const opened = tx.selectFrom('sessions').select('token').where('openedWith', '=', id);
-        const ended = await tx
-          .updateTable('tokens')
-          .set({ revokedAt: time })
-          .where((row) => row.or([row('id', '=', id), row('id', 'in', opened)]))
-          .where('revokedAt', 'is', null)
-          .returning('id')
-          .execute();
-        const { principal } = token;
-        const facts = ended.map((each) => createPeopleFact('token.revoked', time, { token: each.id, principal, by }));
-        await appendFacts(database, tx, facts);
-        for (const each of ended)
-          await database.recordRestriction(tx, { subject: { kind: 'token', id: each.id }, by, time });
+        await revokeTokens(database, tx, (row) => row.or([row('id', '=', id), row('id', 'in', opened)]), { by, time });
         isRevoked = true;
         return { outcome: 'revoked', token: { ...token, revokedAt: time } };
       });
@@ -125,12 +116,11 @@ function selectTokensWithSessionUse(db: Kysely<Tables>) {
     .selectFrom('tokens')
     .leftJoin('sessions', 'sessions.token', 'tokens.id')
     .selectAll('tokens')
-    .select('usedAt');
+    .select(['usedAt', 'rememberedSeconds']);
 }
 
-function limitToSessionExpiry({ usedAt, ...token }: StoredToken & { readonly usedAt: string | null }): StoredToken {
-  const idle = usedAt === null ? token.expiresAt : addIdleTimeout(usedAt);
-  return idle < token.expiresAt ? { ...token, expiresAt: idle } : token;
+function limitToSessionExpiry({ usedAt, rememberedSeconds, ...token }: TokenWithSession): StoredToken {
+  return usedAt === null ? token : { ...token, expiresAt: getSessionEnd({ ...token, usedAt, rememberedSeconds }) };
 }
 
 function omitPublicKey({ publicKey: _key, ...token }: Tables['tokens']): TokenRecord {

@@ -39,6 +39,7 @@ import { runDecisions } from './migrations/0047-run-decisions.ts';
 import { smallerIndexes } from './migrations/0048-smaller-indexes.ts';
 import { prunedProposals } from './migrations/0049-pruned-proposals.ts';
 import { requestKeys } from './migrations/0050-request-keys.ts';
+import { devicesAndVisits } from './migrations/0051-devices-and-visits.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -96,4 +97,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0049_pruned_proposals': { ...prunedProposals, worksFrom: '0044_call_series' },
   // The requests of older programs would be missing from reports.
   '0050_request_keys': requestKeys,
+  '0051_devices_and_visits': { ...devicesAndVisits, worksFrom: '0050_request_keys' },
 };

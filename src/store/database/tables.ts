@@ -282,6 +282,17 @@ export const TABLES = {
     /** The personal token used for sign-in. Revoking it ends the session. */
     openedWith: asNullable(text),
     usedAt: text,
+    /** How long the session lasts from its sign-in, even without use. Null if its device is not remembered. */
+    rememberedSeconds: asNullable(whole),
+  },
+
+  /** The first and the last look of each person's latest visit to the page, and of the visit before it. */
+  visits: {
+    person: asKey(text),
+    startedAt: text,
+    seenAt: text,
+    previousStartedAt: asNullable(text),
+    previousSeenAt: asNullable(text),
   },
 
   /** The permanent id of a person at a sign-in provider. */

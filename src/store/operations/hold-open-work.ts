@@ -3,6 +3,7 @@ import { sql } from 'kysely';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { holdDraft } from '../../policy/dispatch/draft-state.ts';
 import { warnApprovers } from '../../policy/dispatch/gap.ts';
+import { limitRememberedDevices } from '../approval/login-sessions.ts';
 import { toRequestColumns } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import { saveRestoredLoss } from '../gaps.ts';
@@ -22,6 +23,8 @@ export async function holdOpenWork(
 ): Promise<{ runs: number; actions: number }> {
   const held = await database.write(async (tx) => {
     await tx.deleteFrom('executors').execute();
+    // A device may have been signed out after the backup, and Temporal's copy of that may be lost too.
+    await limitRememberedDevices(tx, 0);
     await saveRestoredLoss(database, tx, backupAt, hasTemporalSurvived);
     const runs = await tx
       .updateTable('runs')

@@ -34,7 +34,7 @@ interface DueRows {
   readonly isByTime?: true;
 }
 
-// A proof is valid for a day and a sign-in for 12 hours. Removing a used proof earlier would allow it again.
+// A proof is valid for a day. Removing a used proof earlier would allow it again.
 const CREDENTIALS_MS = 2 * 86_400_000;
 
 export type Pruning = ReturnType<typeof createPruning>;
@@ -118,12 +118,15 @@ export function createPruning(database: Database) {
     async pruneSessions({ from, before }: RetentionPeriod, options: PruneOptions) {
       const expired = [before, new Date(options.nowMs - CREDENTIALS_MS).toISOString()].sort()[0];
       const used = sql`used_at >= ${from} and used_at < ${expired}`;
+      // A remembered device can be unused for weeks. Without its row, its token would count as a personal token.
+      const signedOut = sql`${used} and not exists (select 1 from tokens where tokens.id = sessions.token
+        and revoked_at is null and expires_at > ${new Date(options.nowMs).toISOString()})`;
       const idle = sql`started_at >= ${from} and last_call_at < ${before}
         and not exists (select 1 from requests where run = 'session/' || agent_sessions.id and ended = 0)`;
       return {
         sessions:
           (await deleteRows({ table: 'agent_sessions', due: idle }, options)) +
-          (await deleteRows({ table: 'sessions', key: 'token', due: used }, options)),
+          (await deleteRows({ table: 'sessions', key: 'token', due: signedOut }, options)),
         proofs: await deleteRows({ table: 'used_proofs', key: 'proof', due: used }, options),
       };
     },
