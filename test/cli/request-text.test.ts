@@ -24,7 +24,7 @@ describe('the text of a request', () => {
       /^reversible +no: the action cannot be undone$/,
       /^may decide +ana, ben; needed: 2 more$/,
       /^votes +ben approved$/,
-      /^deadline +.*; then the request is rejected$/,
+      /^deadline +.*; then the request expires$/,
     ]) {
       expect(rowsOf(text)).toContainEqual(expect.stringMatching(row));
     }
@@ -33,7 +33,7 @@ describe('the text of a request', () => {
   });
 
   it.each([
-    ['reject', 'the request is rejected'],
+    ['reject', 'the request expires'],
     ['approve', 'the request is approved'],
     ['suspend', 'the request stays open, and the run keeps waiting'],
     ['escalate', 'further approvers are asked'],
@@ -44,7 +44,7 @@ describe('the text of a request', () => {
 
   it.each([
     ['suspend', 'the request stays open'],
-    ['cancelRun', 'the request is rejected'],
+    ['cancelRun', 'the request expires'],
   ])('names no run in the effect of the deadline without one: %s', (onTimeout, then) => {
     const { runId: _, ...item } = anItem({ onTimeout });
     expect(rowsOf(formatRequest(item)).at(-1)).toMatch(new RegExp(`^deadline +.*; then ${then}$`));

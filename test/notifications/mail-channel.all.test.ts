@@ -69,7 +69,7 @@ describeOnSqlite('the mail channel', (fresh) => {
     expect(text).toMatch(/^digest +sha256:a{64}$/m);
     expect(text).toMatch(/^may decide +ana, ben; needed: 2 more$/m);
     expect(text).toMatch(/^votes +ben approved$/m);
-    expect(text).toMatch(/^deadline +Fri, 02 Jan 2026 00:00:00 GMT; then the request is rejected$/m);
+    expect(text).toMatch(/^deadline +Fri, 02 Jan 2026 00:00:00 GMT; then the request expires$/m);
     const [token = ''] = findFirstDistinctReplyTokens(text);
     expect(text).toMatch(new RegExp(`^Code: ${token}$`, 'm'));
     expect(text).toMatch(/^https:\/\/mandate\.example\/requests\/q1$/m);

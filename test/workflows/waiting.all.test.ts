@@ -41,7 +41,7 @@ async function idsFoundBy(query: string): Promise<string[]> {
   return found;
 }
 
-const DEADLINE = String.raw`deadline \d{4}-\S+Z, then the request is rejected`;
+const DEADLINE = String.raw`deadline \d{4}-\S+Z, then the request expires`;
 
 describe("Temporal's own interface", () => {
   it('keeps no decision unanswered that comes while a run is told of the end', async () => {

@@ -163,7 +163,7 @@ function restrictedEffectsWarning(nonDelegable: Json, digest: string): string {
 }
 
 const DEFAULTS: Readonly<Record<string, string>> = {
-  reject: 'the request is rejected',
+  reject: 'the request expires',
   approve: 'the request is approved',
   suspend: 'the request stays open, and the run keeps waiting',
   escalate: 'further approvers are asked',
@@ -173,7 +173,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
 const DEFAULTS_WITHOUT_RUN: Readonly<Record<string, string>> = {
   ...DEFAULTS,
   suspend: 'the request stays open',
-  cancelRun: 'the request is rejected',
+  cancelRun: 'the request expires',
 };
 
 /** Describes the effect of the deadline. */

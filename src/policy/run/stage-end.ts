@@ -5,6 +5,9 @@ import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
 import { quoteIdForShell } from '../plain-text.ts';
 
+/** Starts the error of a stage whose request has expired. */
+export const STAGE_EXPIRED = 'No approver decided before the deadline.';
+
 /** Converts an agent's outcome to the end of its stage. */
 export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId: string): StageEnd {
   if (outcome === undefined) {
@@ -41,7 +44,7 @@ export function toRequestStageEnd(
       if (endedApproval.default === 'approve') return { status: 'completed' };
       return createFailedEnd(
         endedApproval.default === 'cancelRun' ? 'cancelled' : 'rejected',
-        `No approver decided before the deadline.${objectionSuffix(endedApproval)}${restartStageHint(runId)}`,
+        `${STAGE_EXPIRED}${objectionSuffix(endedApproval)}${restartStageHint(runId)}`,
       );
     case 'superseded':
       return createFailedEnd(

@@ -101,7 +101,7 @@ export function InboxPage(props: InboxProps): Html {
       {!viewer.isOperator && tab !== 'decided' && <UnknownOutcomesHint viewer={viewer} />}
       {rows.length > 0 && (
         <p class="small hint">
-          A request that is not decided in time is rejected, unless its label says otherwise.{' '}
+          A request that is not decided in time expires, unless its label says otherwise.{' '}
           <button class="link" type="button" data-notify hidden>
             Notify me in this browser
           </button>

@@ -19,6 +19,7 @@ export type IconName =
   | 'globe'
   | 'flag'
   | 'gauge'
+  | 'hourglass'
   | 'inbox'
   | 'item'
   | 'keys'

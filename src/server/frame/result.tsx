@@ -2,12 +2,13 @@ import type { OutcomeGroup } from '../record/outcome.ts';
 import { Icon, type Html, type IconName } from './icon.tsx';
 
 /** How a run, stage, action or call stands. `open` waits for people; `idle` is skipped, withdrawn or not started. */
-export type ResultKind = OutcomeGroup | 'running' | 'idle';
+export type ResultKind = OutcomeGroup | 'running';
 
 const SHAPES: Readonly<Record<ResultKind, IconName>> = {
   done: 'yes',
   failed: 'no',
   rejected: 'ban',
+  expired: 'hourglass',
   unknown: 'alert',
   open: 'clock',
   running: 'now',

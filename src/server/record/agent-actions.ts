@@ -12,6 +12,8 @@ const LABELS: readonly (readonly [OutcomeGroup, string])[] = [
   ['done', 'done'],
   ['failed', 'failed'],
   ['rejected', 'rejected'],
+  ['expired', 'expired'],
+  ['idle', 'withdrawn'],
   ['unknown', 'unknown'],
   ['open', 'not finished'],
 ];

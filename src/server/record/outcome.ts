@@ -7,8 +7,8 @@ import { hasRequestedChanges, readChangesInError } from '../../policy/review/req
 import { rejectionReasonsText, listValidVotes } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 
-/** The state of an action or a request. */
-export type OutcomeGroup = 'done' | 'failed' | 'rejected' | 'unknown' | 'open';
+/** The state of an action or a request. `idle`: it was withdrawn or replaced. */
+export type OutcomeGroup = 'done' | 'failed' | 'rejected' | 'expired' | 'idle' | 'unknown' | 'open';
 
 export interface ShownOutcome {
   readonly group: OutcomeGroup;
@@ -30,9 +30,9 @@ const GROUPS: Readonly<Record<DraftStatus | ApprovalStatus, OutcomeGroup>> = {
   terminal_unrecoverable: 'failed',
   needs_reconciliation: 'unknown',
   rejected: 'rejected',
-  expired: 'rejected',
-  cancelled: 'rejected',
-  superseded: 'rejected',
+  expired: 'expired',
+  cancelled: 'idle',
+  superseded: 'idle',
   verify_failed: 'rejected',
 };
 
@@ -96,7 +96,7 @@ export function getRequestOutcome({ question, draft }: RequestState): ShownOutco
   }
   if (asked === undefined || question === undefined) return getDraftOutcome({ status: 'pending' });
   const reason = rejectionReasonsText(question.approval);
-  return reason === '' || asked.group !== 'rejected' ? asked : withReason(asked, reason);
+  return reason === '' || question.approval.status !== 'rejected' ? asked : withReason(asked, reason);
 }
 
 /** Returns who approved or rejected a request: people, a standing approval, or rules that need no approval. */

@@ -4,7 +4,8 @@ import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { runPath, stagePagePath, runStatusText } from './run-text.ts';
+import type { RunResult } from './run-result.ts';
+import { runPath, stagePagePath } from './run-text.ts';
 
 interface FailureProps {
   readonly run: RunView;
@@ -16,7 +17,13 @@ interface FailureProps {
 }
 
 /** Shows why a run did not complete, and offers to start it again from the failed stage. */
-export function RunFailureNotice({ run, isTask, viewer, newRunId }: FailureProps): Html {
+export function RunFailureNotice({
+  run,
+  isTask,
+  viewer,
+  newRunId,
+  label,
+}: FailureProps & Pick<RunResult, 'label'>): Html {
   const { status, endedAt } = run;
   if (endedAt === undefined || status === 'completed') return <></>;
   const [stage, ...others] = listInnermostFailedStages(run);
@@ -24,7 +31,7 @@ export function RunFailureNotice({ run, isTask, viewer, newRunId }: FailureProps
   return (
     <section class="failure" aria-labelledby="failure">
       <h2 id="failure">
-        {runStatusText(status)} {stage !== undefined && !isTask && `at ${stage.name}`}
+        {label} {stage !== undefined && !isTask && `at ${stage.name}`}
       </h2>
       <p class="failure-reason">{escapeMisleadingCharacters(reason)}</p>
       {details !== '' && <p class="small">{escapeMisleadingCharacters(details)}</p>}

@@ -22,10 +22,10 @@ import { runPath } from './run-text.ts';
 
 /** Shows the report of a run, to read and to print. */
 export function ReportPage({ viewer, report, name }: { viewer: Viewer; report: RunReport; name: RunName }): Html {
-  const { runId, status, requester, startedAt, endedAt, inputs, ledgerHead } = report;
+  const { runId, requester, startedAt, endedAt, inputs, ledgerHead } = report;
   const { clock } = viewer;
   const result = getRunResult(
-    status,
+    report,
     report.effects.map((effect) => effect.status),
   );
   const took = formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt));

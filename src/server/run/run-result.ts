@@ -1,5 +1,6 @@
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
-import type { RunStatus, StageStatus } from '../../contract/run/run.ts';
+import type { RunState, RunStatus, StageStatus } from '../../contract/run/run.ts';
+import { STAGE_EXPIRED } from '../../policy/run/stage-end.ts';
 import type { ResultKind } from '../frame/result.tsx';
 import { getDraftOutcome } from '../record/outcome.ts';
 import { runStatusText } from './run-text.ts';
@@ -9,6 +10,10 @@ export interface RunResult {
   /** At most three words. */
   readonly label: string;
 }
+
+type ShownRun = Pick<RunState, 'status' | 'stages'>;
+
+const NOT_EXECUTED = ['rejected', 'expired', 'idle'] as const;
 
 const RUN_KINDS: Readonly<Record<RunStatus, ResultKind>> = {
   running: 'running',
@@ -29,12 +34,24 @@ export const STAGE_KINDS: Readonly<Record<StageStatus, ResultKind>> = {
 };
 
 /** Returns how a run stands. A run completes even if its actions are rejected or fail, so their statuses count too. */
-export function getRunResult(status: RunStatus, actions: readonly DraftStatus[], isWaiting = false): RunResult {
+export function getRunResult(run: ShownRun, actions: readonly DraftStatus[], isWaiting = false): RunResult {
+  const { status } = run;
+  if (status === 'rejected' && hasExpired(run, actions)) return { kind: 'expired', label: 'Expired' };
   if (status === 'running' && isWaiting) return { kind: 'open', label: 'Needs a decision' };
   const groups = new Set(status === 'completed' ? actions.map((each) => getDraftOutcome({ status: each }).group) : []);
   if (groups.has('unknown')) return { kind: 'unknown', label: 'Unknown outcome' };
   if (groups.has('failed')) return { kind: 'failed', label: 'Action failed' };
-  if (groups.has('rejected') && groups.size === 1)
-    return { kind: 'rejected', label: actions.includes('rejected') ? 'Action rejected' : 'Nothing executed' };
+  const kind = NOT_EXECUTED.find((group) => groups.has(group));
+  if (kind !== undefined && !groups.has('done') && !groups.has('open'))
+    return { kind, label: actions.includes('rejected') ? 'Action rejected' : 'Nothing executed' };
   return { kind: RUN_KINDS[status], label: runStatusText(status) };
+}
+
+/** A run also has the status `rejected` if its request has expired. */
+function hasExpired({ stages }: ShownRun, actions: readonly DraftStatus[]): boolean {
+  if (actions.includes('rejected')) return false;
+  const errors = stages.flatMap(({ status, error, agentId }) => (status === 'failed' ? [{ error, agentId }] : []));
+  return errors.some(({ error, agentId }) =>
+    agentId === undefined ? error?.startsWith(STAGE_EXPIRED) === true : actions.includes('expired'),
+  );
 }

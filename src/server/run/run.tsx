@@ -38,10 +38,10 @@ export function RunPage(props: RunProps): Html {
   const { viewer, run, name, waits, titles, continues, stopping, newRunId, notice } = props;
   const { title, isTask, project } = name;
   const { clock } = viewer;
-  const { runId, status, startedAt, endedAt, pause } = run;
+  const { runId, startedAt, endedAt, pause } = run;
   const cost = totalCostText(Object.values(run.activity ?? {}));
   const result = getRunResult(
-    status,
+    run,
     run.effects.map((effect) => effect.status),
     waits.length > 0,
   );
@@ -94,7 +94,7 @@ export function RunPage(props: RunProps): Html {
           </p>
         </section>
       )}
-      <RunFailureNotice {...{ run, isTask, viewer, newRunId }} />
+      <RunFailureNotice {...{ run, isTask, viewer, newRunId }} label={result.label} />
       <div class="notices" data-live="waiting">
         {waits.map((item) => (
           <WaitingForDecisionNotice item={item} isTask={isTask} clock={clock} />

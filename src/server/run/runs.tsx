@@ -82,7 +82,7 @@ export function RunsPage(props: RunsProps): Html {
           <RunRow
             run={run}
             name={names.get(run.runId) ?? nameRun(run.pipeline)}
-            result={getRunResult(run.status, actions.get(run.runId) ?? [], waiting.has(run.runId))}
+            result={getRunResult(run, actions.get(run.runId) ?? [], waiting.has(run.runId))}
             clock={viewer.clock}
           />
         ))}

@@ -58,7 +58,7 @@ describe('mandate run', () => {
       /urgent: true/,
       /digest +sha256:/,
       /may decide +gus; needed: 1 more/,
-      /then the request is rejected/,
+      /then the request expires/,
     ]) {
       expect(stderr).toMatch(shown);
     }

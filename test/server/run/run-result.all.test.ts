@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { STAGE_EXPIRED } from '../../../src/policy/run/stage-end.ts';
 import { getRunResult } from '../../../src/server/run/run-result.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
@@ -9,13 +10,26 @@ import { openTask } from '../../support/task-run.ts';
 it.each([
   ['completed', [], 'done'],
   ['completed', ['rejected', 'completed'], 'done'],
-  ['completed', ['expired'], 'rejected'],
+  ['completed', ['expired'], 'expired'],
+  ['completed', ['expired', 'rejected'], 'rejected'],
+  ['completed', ['cancelled'], 'idle'],
   ['completed', ['completed', 'completed_with_error'], 'failed'],
   ['completed', ['completed_with_error', 'needs_reconciliation'], 'unknown'],
   ['running', ['rejected'], 'running'],
   ['failed', ['completed'], 'failed'],
 ] as const)('a %s run with the actions %j is shown as %s', (status, actions, kind) => {
-  expect(getRunResult(status, actions).kind).toBe(kind);
+  expect(getRunResult({ status, stages: [] }, actions).kind).toBe(kind);
+});
+
+it.each([
+  ['gate', { error: `${STAGE_EXPIRED} Start it again.` }, [], 'Expired'],
+  ['gate', { error: 'Rejected by ana: no' }, ['expired'], 'Rejected'],
+  ['agent', { agentId: 'clerk' }, ['expired'], 'Expired'],
+  ['agent', { agentId: 'clerk' }, ['expired', 'rejected'], 'Rejected'],
+] as const)('a run that was not approved at its %s with %j and the actions %j is %s', (kind, stage, actions, label) => {
+  const stages = [{ path: 'stages[0]', name: 'pay', kind, status: 'failed', ...stage }] as const;
+
+  expect(getRunResult({ status: 'rejected', stages }, actions).label).toBe(label);
 });
 
 describeOnEachDatabase('a run whose only action was rejected', (fresh) => {
