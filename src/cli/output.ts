@@ -17,6 +17,12 @@ export function printAnswer(json: boolean, value: unknown, human: () => string):
   process.stdout.write(`${json ? toEscapedJson(value) : human()}\n`);
 }
 
+/** Prints a long result part by part, and waits for a slow reader. */
+export async function printParts(parts: AsyncIterable<string | Buffer>): Promise<void> {
+  for await (const part of parts)
+    if (!process.stdout.write(part)) await new Promise((resolve) => process.stdout.once('drain', resolve));
+}
+
 export function printToStderr(line: string): void {
   process.stderr.write(`${line}\n`);
 }

@@ -1,8 +1,7 @@
-import { createInterface } from 'node:readline';
-import { Readable } from 'node:stream';
 import { EventSourceParserStream } from 'eventsource-parser/stream';
 import { ApiError, OPERATIONS, type AnswerOf, type InputOf, type OperationName, type PathOf } from '../contract/api.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
+import type { RequestRow, RequestRowsQuery } from '../contract/request-table.ts';
 import { toShownEntry } from '../policy/ledger-content.ts';
 import { MandateError } from './error.ts';
 import { createApiAccessProof } from './prove-order.ts';
@@ -58,9 +57,31 @@ export async function streamRemainingRunEvents(
 /** Streams the entries of the ledger, or of one run. */
 export async function* exportLedger(access: ApiAccess, run?: string): AsyncGenerator<LedgerEntry, void> {
   const { body } = await createRequestSender(access)('exportLedger', {}, { run });
-  if (body === null) return;
-  for await (const line of createInterface({ input: Readable.fromWeb(body) }))
-    yield toShownEntry(JSON.parse(line) as LedgerEntry);
+  for await (const entry of parseJsonLines<LedgerEntry>(body, access.url)) yield toShownEntry(entry);
+}
+
+/** Starts an export of the table of requests. A refusal is thrown here, before the caller has printed anything. */
+export async function exportRequestRows(
+  access: ApiAccess,
+  query: RequestRowsQuery,
+): Promise<AsyncIterable<RequestRow>> {
+  const { body } = await createRequestSender(access)('requestRows', {}, query);
+  return parseJsonLines(body, access.url);
+}
+
+/** Splits at line feeds only. Newer versions of `readline` also split at U+2028, which JSON leaves unescaped. */
+async function* parseJsonLines<Line>(body: ReadableStream<Uint8Array> | null, url: string): AsyncGenerator<Line, void> {
+  let rest = '';
+  try {
+    for await (const text of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+      const lines = (rest + text).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) yield JSON.parse(line) as Line;
+    }
+    if (rest !== '') yield JSON.parse(rest) as Line;
+  } catch (cause) {
+    throw createUnavailableError(url, cause);
+  }
 }
 
 async function* parseRunEvents(

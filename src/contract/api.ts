@@ -35,6 +35,7 @@ import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/r
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
 import { PeriodReport } from './period-report.ts';
+import { RequestRow, RequestRowsQuery } from './request-table.ts';
 import { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from './rules.ts';
 import { GlobalStopView } from './global-stop.ts';
 import { AUTHOR, mapOrders, Recorded, splitByPath, type OrderRow } from './orders.ts';
@@ -376,6 +377,12 @@ export const OPERATIONS = {
     what: 'count the decisions from since to before until (default: now), and list everything that is open',
     input: z.strictObject({ since: Time, until: Time.optional() }),
     answer: PeriodReport,
+  }),
+  requestRows: defineGet('/report/requests', {
+    what: 'export the requests of a period with their decisions, edits and outcomes, oldest first',
+    input: RequestRowsQuery,
+    answer: RequestRow,
+    streams: 'lines',
   }),
 
   standstill: defineGet('/standstill', {

@@ -79,3 +79,17 @@ export const RequestRow = z.object({
   outcome: RequestOutcome,
 });
 export type RequestRow = Readonly<z.infer<typeof RequestRow>>;
+
+const Time = z.iso.datetime({ offset: true, error: 'must be a time such as 2026-01-31T00:00:00Z' });
+const Name = z.string().min(1).max(1_000);
+
+/** Selects the rows from `since` to before `until`. */
+export const RequestRowsQuery = z.strictObject({
+  since: Time,
+  until: Time.optional(),
+  /** Has decided the request, or has given the approval that it uses. */
+  person: Name.optional(),
+  agent: Name.optional(),
+  tool: Name.optional(),
+});
+export type RequestRowsQuery = z.infer<typeof RequestRowsQuery>;

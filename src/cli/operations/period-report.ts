@@ -34,16 +34,20 @@ const COLUMNS = [
 ];
 
 export async function printPeriodReport({ format, json, ...period }: PeriodOptions): Promise<void> {
-  const nowMs = Date.now();
-  const since = parseTime('since', period.since, nowMs);
-  const until = period.until === undefined ? new Date(nowMs).toISOString() : parseTime('until', period.until, nowMs);
-  if (since >= until)
-    throw usageError(`--since ${period.since} is not before ${period.until ?? 'now'}. Choose an earlier start.`, {
-      field: 'since',
-    });
+  const { since, until } = parsePeriod(period);
   const report = await readReport(since, until);
   if (format === 'csv' && !json) process.stdout.write(toCsv(report));
   else printAnswer(json, report, () => toText(report));
+}
+
+export function parsePeriod(period: Pick<PeriodOptions, 'since' | 'until'>): Record<'since' | 'until', string> {
+  const nowMs = Date.now();
+  const since = parseTime('since', period.since, nowMs);
+  const until = period.until === undefined ? new Date(nowMs).toISOString() : parseTime('until', period.until, nowMs);
+  if (since < until) return { since, until };
+  throw usageError(`--since ${period.since} is not before ${period.until ?? 'now'}. Choose an earlier start.`, {
+    field: 'since',
+  });
 }
 
 async function readReport(since: string, until: string): Promise<PeriodReport> {

@@ -71,6 +71,10 @@ interface ReportOptions {
   readonly format: keyof typeof FORMATS | 'csv';
   readonly since?: string;
   readonly until?: string;
+  readonly requests?: boolean;
+  readonly person?: string;
+  readonly agent?: string;
+  readonly tool?: string;
   readonly json?: boolean;
 }
 
@@ -84,6 +88,10 @@ export function addReportCommand(program: Command): void {
       'report the decisions since this time, such as 30d or 2026-01-01, and all that is open (required without a run)',
     )
     .option('--until <time>', 'end the period before this time (default: now)')
+    .option('--requests', 'list each request of the period with its decisions and outcome')
+    .option('--person <id>', 'list only the requests that this person has decided (default: all)')
+    .option('--agent <id>', 'list only the requests of this agent (default: all)')
+    .option('--tool <name>', 'list only the requests about this tool or kind of action (default: all)')
     .addOption(
       new Option('--format <format>', 'output format; markdown is for a run, csv for a period')
         .choices([...Object.keys(FORMATS), 'csv'])
@@ -92,20 +100,25 @@ export function addReportCommand(program: Command): void {
     .option('--json', 'print JSON, like --format json')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate report 5062745219882361 --format markdown > report.md\n  mandate report --since 30d --format csv > decisions.csv',
+      '\nExamples:\n  mandate report 5062745219882361 --format markdown > report.md\n  mandate report --since 30d --format csv > decisions.csv\n  mandate report --since 30d --requests --person ana',
     )
     .action(printReport);
 }
 
 async function printReport(runId: string | undefined, options: ReportOptions): Promise<void> {
-  const { since, until, format, json = format === 'json' } = options;
-  if (runId === undefined && since !== undefined && format !== 'markdown')
-    return (await import('../operations/period-report.ts')).printPeriodReport({ since, until, format, json });
-  if (runId === undefined || (since ?? until) !== undefined || format === 'csv') {
+  const { since, until, person, agent, tool, format, json = format === 'json', requests = false } = options;
+  if (!requests && (person ?? agent ?? tool) !== undefined)
+    throw usageError('--person, --agent and --tool filter the list of requests. Add --requests.');
+  if (runId === undefined && since !== undefined && format !== 'markdown') {
+    const period = { since, until, format, json };
+    if (!requests) return (await import('../operations/period-report.ts')).printPeriodReport(period);
+    return (await import('../operations/request-report.ts')).printRequestReport({ ...period, person, agent, tool });
+  }
+  if (runId === undefined || (since ?? until) !== undefined || format === 'csv' || requests) {
     throw usageError(
       'Name either a run (as text, markdown or json), or a period with --since (as text, csv or json).',
       {
-        hint: 'For example: mandate report RUN, or: mandate report --since 30d',
+        hint: `For example: mandate report RUN, or: mandate report --since 30d${requests ? ' --requests' : ''}`,
       },
     );
   }

@@ -24,6 +24,7 @@ import { giveApiOrder, ordersOf } from '../orders.ts';
 import type { ServerOptions } from '../routes.ts';
 import { requirePermission, type Caller } from './caller.ts';
 import { recordExport } from '../record/record-export.ts';
+import { streamRequestRows } from '../record/request-rows.ts';
 
 /** The input of an operation. Queries are parsed; JSON stays unchanged, because it may be signed. */
 type GivenTo<Name extends OperationName> = (typeof OPERATIONS)[Name] extends {
@@ -205,20 +206,27 @@ export function createApiHandlers(options: ServerOptions): ApiHandlers {
     },
 
     async periodReport({ caller, input }) {
-      // The database compares times as texts, so they need one form.
-      const since = new Date(input.since).toISOString();
-      const until = new Date(input.until ?? now()).toISOString();
-      if (since >= until)
-        throw new MandateError(
-          'InvalidInput',
-          `since must be before ${until}, given ${since}; choose an earlier start`,
-        );
+      const { since, until } = requireValidPeriod(input);
       await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'report', since, until });
       return store.readPeriodReport(since, until);
+    },
+    async requestRows({ caller, input }) {
+      const { since, until } = requireValidPeriod(input);
+      await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'requests', since, until });
+      // Without an end, the export also has the requests that are decided while it is sent.
+      return streamRequestRows({ ...input, since, until: input.until === undefined ? undefined : until }, store);
     },
 
     standstill: () => mandate.standstill(),
   };
+}
+
+/** Returns a period in UTC, because the database compares times as texts. It ends now by default. */
+function requireValidPeriod(given: GivenTo<'periodReport'>): Record<'since' | 'until', string> {
+  const since = new Date(given.since).toISOString();
+  const until = new Date(given.until ?? Date.now()).toISOString();
+  if (since < until) return { since, until };
+  throw new MandateError('InvalidInput', `since must be before ${until}, given ${since}; choose an earlier start`);
 }
 
 /** Throws unless the caller is the requester, because requesters may not decide their own requests. */

@@ -52,13 +52,17 @@ export function createRequestTable(database: Database) {
         conditions.push(
           sql`(time, request_id) ${sql.raw(order === 'asc' ? '>' : '<')} (${after.time}, ${after.requestId})`,
         );
-      const { rows } = await sql<{ state: string }>`
-        select (select state from requests where id = listed.request_id) as state from request_keys as listed
+      const { rows } = await sql<{ time: string; state: string }>`
+        select time, (select state from requests where id = listed.request_id) as state from request_keys as listed
         where ${sql.join(conditions, sql` and `)}
         order by time ${sql.raw(order)}, request_id ${sql.raw(order)} limit ${limit}`.execute(db);
       const states = rows.map(({ state }) => JSON.parse(state) as RequestState);
       const grants = await readGrants(db, states);
-      return states.map((state) => ({ row: toRequestRow(state, findGrant(state, grants)), state }));
+      return states.map((state, index) => {
+        const row = toRequestRow(state, findGrant(state, grants));
+        // The next page starts after this time, so it must be the one by which the rows were sorted.
+        return { row: { ...row, time: rows[index]?.time ?? row.time }, state };
+      });
     });
 
   /**
