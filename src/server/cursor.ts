@@ -1,6 +1,6 @@
 /** The fields of each list's cursor, in sort order. Only ids may contain spaces, so they come last. */
 export const INBOX_ORDER = ['priority', 'deadline', 'requestId'] as const;
-export const DECIDED_ORDER = ['decidedAt', 'requestId'] as const;
+export const DECIDED_ORDER = ['time', 'requestId'] as const;
 export const RUNS_ORDER = ['startedAt', 'runId'] as const;
 export const SESSIONS_ORDER = ['startedAt', 'sessionId'] as const;
 export const TIMELINE_ORDER = ['at', 'id'] as const;

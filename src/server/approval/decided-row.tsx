@@ -1,49 +1,72 @@
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import type { RequestRow } from '../../contract/request-table.ts';
+import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RunName } from '../../policy/display-names.ts';
-import type { DecidedRequest } from '../../store/approval/request-pages.ts';
+import { listDeciders, rowAmountText } from '../../policy/request-row-text.ts';
+import type { ListedRequest } from '../../store/approval/request-table.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { decisionSourceText, getRequestOutcome } from '../record/outcome.ts';
+import { getRequestOutcome } from '../record/outcome.ts';
 import { requestPath } from './request-summary.ts';
-import { RequestTitle } from './request-title.tsx';
-import type { FoundRequest } from './requests.tsx';
+import { RequestTitle, shortenValue } from './request-title.tsx';
 import { Result } from './result.tsx';
 import { Age, Origin, TaskLine } from './row.tsx';
 
-/** A closed request, and when it was closed. */
-export type Decided = FoundRequest & Pick<DecidedRequest, 'decidedAt'>;
+interface RowProps {
+  readonly decided: ListedRequest;
+  readonly run: RunName | undefined;
+  readonly clock: Clock;
+}
 
-/** Shows who decided, when, and the result. */
-export function DecidedRow({
-  decided,
-  run,
-  clock,
-}: {
-  decided: Decided;
-  run: RunName | undefined;
-  clock: Clock;
-}): Html {
-  const { item, state, decidedAt } = decided;
-  const by = decisionSourceText(state);
+/** Shows who decided, when, and the result. An action under a standing approval links to the request that gave it. */
+export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): Html {
+  const item = state.question && toInboxItem(state, state.question);
+  const notes = [describeApprovers(row), describeEdit(row), ...listApprovalReasons(row)].filter((note) => note !== '');
   return (
     <li class="row request-row">
       <ResultIcon kind={getRequestOutcome(state).group} />
       <p class="row-title">
-        <a href={requestPath(item.requestId)}>
-          <RequestTitle item={item} />
+        <a href={requestPath(item?.requestId ?? row.approvedIn ?? '')}>
+          {item ? (
+            <RequestTitle item={item} />
+          ) : (
+            <span class="title-text">{escapeMisleadingCharacters(row.title)}</span>
+          )}
         </a>
       </p>
       <p class="row-notes small">
-        <Origin row={toInboxRow(item)} run={run} />
+        <Origin row={item ? toInboxRow(item) : row} run={run} />
       </p>
-      <Age since={decidedAt} clock={clock} />
-      <TaskLine run={run} title={item.title} />
+      <Age since={row.time} clock={clock} />
+      <TaskLine run={run} title={row.title} />
       <p class="row-result small">
         <Result state={state} hasIcon={false} />
-        {by !== '' && item.status !== 'rejected' && <> · by {escapeMisleadingCharacters(by)}</>}
+        {notes.map((note) => (
+          <> · {escapeMisleadingCharacters(note)}</>
+        ))}
       </p>
     </li>
+  );
+}
+
+/** The result of a rejection already names its people. */
+function describeApprovers(row: RequestRow): string {
+  const people = listDeciders(row, 'approve').join(', ');
+  if (people === '') return row.answer === 'approved_by_timeout' && row.outcome !== 'none' ? 'approved by timeout' : '';
+  if (row.answer === 'standing_approval') return `standing approval by ${people}`;
+  if (row.answer === 'earlier_approval') return `approved earlier by ${people}`;
+  return row.answer === 'approved' || row.answer === 'edited' ? `approved by ${people}` : `only ${people} approved`;
+}
+
+function describeEdit({ requestedAmount, currency }: RequestRow): string {
+  return requestedAmount === undefined ? '' : `edited from ${rowAmountText(requestedAmount, currency)}`;
+}
+
+function listApprovalReasons({ answer, decisions }: RequestRow): string[] {
+  if (answer !== 'approved' && answer !== 'edited') return [];
+  return decisions.flatMap(({ verdict, counts, reason }) =>
+    verdict === 'approve' && counts && reason !== undefined ? [`“${shortenValue(reason)}”`] : [],
   );
 }

@@ -1,10 +1,8 @@
 import type { Context } from 'hono';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
-import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { countText } from '../../policy/review/phrases.ts';
-import type { DecidedQuery } from '../../store/approval/request-pages.ts';
-import { createCursor, DECIDED_ORDER, splitCursor } from '../cursor.ts';
+import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
@@ -12,9 +10,9 @@ import { readInboxPage } from '../inbox-pages.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
-import type { Decided } from './decided-row.tsx';
+import { listDecided, listDecidedChoices, sendDecidedCsv } from './decided-list.ts';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
-import { inboxPath, readSelection, type InboxFilter } from './inbox-filters.tsx';
+import { inboxPath, listOpenChoices, readSelection } from './inbox-filters.tsx';
 import { InboxPage } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
@@ -27,6 +25,7 @@ const ROWS_FOR_FILTERS = 500;
 /** Adds the inbox, where people can also decide several similar requests together. */
 export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOptions): void {
   app.get('/inbox', (context) => showInboxTab(context));
+  app.get('/inbox/decided.csv', (context) => sendDecidedCsv(context, store));
 
   app.post('/inbox', async (context) => {
     const { decision: pressed = '', ...form } = await context.req.parseBody();
@@ -101,38 +100,41 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const { tab, q: search, only, project, agent } = selection;
     const viewer = context.get('viewer');
     const who = tab === 'mine' ? viewer.person : undefined;
-    const texts = { search, project, agent };
     const {
       rows = [],
       decided = [],
       end,
-    } = tab === 'decided'
-      ? await listClosedRequests({
-          ...texts,
-          statuses: only && STATUSES[only],
-          after: splitCursor(after, DECIDED_ORDER),
-        })
+    }: PageOfRequests = tab === 'decided'
+      ? await listDecided(selection, after, viewer, store)
       : await listOpenRequests(
-          { ...texts, who, priority: only === 'critical' ? 'P0' : undefined, overdue: only === 'overdue' },
+          {
+            search,
+            project,
+            agent,
+            who,
+            priority: only === 'critical' ? 'P0' : undefined,
+            overdue: only === 'overdue',
+          },
           after,
         );
-    const unfiltered = await (tab === 'decided'
-      ? store.requestPages.listClosedRows(ROWS_FOR_FILTERS)
-      : store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
+    const choices =
+      tab === 'decided'
+        ? await listDecidedChoices(store)
+        : listOpenChoices(await store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
     const isWholeList = tab !== 'decided' && (after ?? search ?? only ?? project) === undefined;
     // Only operators can answer whether something happened.
     const unknowns = isWholeList && viewer.isOperator ? viewer.counts.unknown : 0;
     const blocking = unknowns > 0 ? await loadBlockingCalls(store) : [];
-    const runIds = [...rows, ...decided.map(({ item }) => item)].flatMap(({ runId }) => runId ?? []);
+    const runIds = [...rows.map(({ runId }) => runId), ...decided.map(({ state }) => state.question?.subject.run)];
     return context.html(
       <InboxPage
-        {...{ viewer, selection, rows, decided, unfiltered }}
+        {...{ viewer, selection, rows, decided, choices }}
         items={await loadItems(store.requests, rows)}
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         otherUnknowns={agent === undefined ? Math.max(unknowns - blocking.length, 0) : 0}
-        hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
+        hasDecided={(await store.requestPages.listClosedRows(1)).length > 0}
         alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
-        runs={await store.runs.readNames(runIds)}
+        runs={await store.runs.readNames(runIds.filter((id) => id !== undefined))}
         isFirst={after === undefined}
         next={end === undefined ? undefined : inboxPath({ ...selection, after: end })}
         notice={notice ?? (await createDecisionNotice(context, store)) ?? (await createSettledNotice(context, store))}
@@ -148,26 +150,11 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const { rows, next } = await readInboxPage(store, { ...filters, waitingFirst: true, limit: ROWS_PER_PAGE }, after);
     return { rows, end: next };
   }
-
-  async function listClosedRequests(query: Omit<DecidedQuery, 'limit'>): Promise<PageOfRequests> {
-    const found = await store.requestPages.listClosed({ ...query, limit: ROWS_PER_PAGE });
-    const decided = found.flatMap(({ decidedAt, state }) =>
-      state.question === undefined ? [] : [{ decidedAt, state, item: toInboxItem(state, state.question) }],
-    );
-    const last = decided[ROWS_PER_PAGE - 1];
-    return { decided, end: last && createCursor({ ...last, requestId: last.item.requestId }, DECIDED_ORDER) };
-  }
 }
-
-const STATUSES: Readonly<Partial<Record<InboxFilter, DecidedQuery['statuses']>>> = {
-  done: ['approved', 'completed'],
-  failed: ['completed_with_error', 'terminal_unrecoverable', 'verify_failed'],
-  rejected: ['rejected', 'expired'],
-};
 
 interface PageOfRequests {
   readonly rows?: readonly InboxRow[];
-  readonly decided?: readonly Decided[];
+  readonly decided?: readonly ListedRequest[];
   /** The cursor of the next page; undefined on the last one. */
   readonly end: string | undefined;
 }

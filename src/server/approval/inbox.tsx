@@ -2,21 +2,22 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BlockingCalls, UnknownOutcomesHint } from '../run/unknown-calls.tsx';
 import { AlarmList, type Alarms } from './alarms.tsx';
-import { DecidedRow, type Decided } from './decided-row.tsx';
-import { FilterMenus, inboxPath, listSelected, type InboxSelection } from './inbox-filters.tsx';
+import { DecidedRow } from './decided-row.tsx';
+import { FilterMenus, inboxPath, listSelected, type FilterChoices, type InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
 
 export interface InboxProps {
   readonly viewer: Viewer;
   readonly selection: InboxSelection;
   readonly rows: readonly InboxRow[];
-  readonly decided: readonly Decided[];
+  readonly decided: readonly ListedRequest[];
   /** Calls whose unknown outcome blocks their agent. */
   readonly blocking: readonly CallRequest[];
   /** The number of further unknown outcomes to point to. */
@@ -27,8 +28,7 @@ export interface InboxProps {
   readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
   readonly items: ReadonlyMap<string, InboxItem>;
-  /** Rows of the tab without filters, whose projects and agents are offered. */
-  readonly unfiltered: readonly InboxRow[];
+  readonly choices: FilterChoices;
   /** Whether this is the first page of the list. */
   readonly isFirst: boolean;
   /** The URL of the next page; undefined on the last one. */
@@ -38,7 +38,7 @@ export interface InboxProps {
 
 /** Shows the open requests, most urgent first, or the decided ones. */
 export function InboxPage(props: InboxProps): Html {
-  const { viewer, selection, rows, decided, alarms, runs, items, unfiltered, isFirst, next, notice } = props;
+  const { viewer, selection, rows, decided, alarms, runs, items, choices, isFirst, next, notice } = props;
   const { tab, q = '' } = selection;
   const mayDecide = tab === 'mine' && !viewer.areDecisionsStopped && !viewer.isAuditor;
   const { requests: mine, all } = viewer.counts;
@@ -82,7 +82,7 @@ export function InboxPage(props: InboxProps): Html {
           <a href={inboxPath(selection)} hidden></a>
         </p>
       )}
-      <FilterMenus selection={selection} rows={unfiltered} />
+      <FilterMenus selection={selection} choices={choices} clock={viewer.clock} />
       <div data-live="rows">
         <BlockingCalls calls={props.blocking} others={props.otherUnknowns} viewer={viewer} back="inbox" />
         {rows.length + decided.length + props.blocking.length === 0 ? (
@@ -90,7 +90,7 @@ export function InboxPage(props: InboxProps): Html {
         ) : tab === 'decided' ? (
           <ul class="rows">
             {decided.map((each) => (
-              <DecidedRow decided={each} run={runs.get(each.item.runId ?? '')} clock={viewer.clock} />
+              <DecidedRow decided={each} run={runs.get(each.state.question?.subject.run ?? '')} clock={viewer.clock} />
             ))}
           </ul>
         ) : (
@@ -136,15 +136,16 @@ const EMPTY = {
 } as const;
 
 function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): Html {
-  const { tab, q: search = '', only, project, agent } = selection;
-  if (search !== '' || (only ?? project ?? agent) !== undefined) {
+  const { tab, q: search = '', only, ...filters } = selection;
+  const isFiltered = Object.values(filters).some((value) => value !== undefined);
+  if (search !== '' || only !== undefined || isFiltered) {
     const what = only === undefined ? 'No requests' : `No ${only} requests`;
     return (
       <Empty
         icon="filter"
         title={
           <>
-            {what} {(project ?? agent) !== undefined && search === '' && 'match these filters'}
+            {what} {isFiltered && search === '' && 'match these filters'}
             {search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
           </>
         }

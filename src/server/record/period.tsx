@@ -24,13 +24,13 @@ const DAY = 24 * HOUR;
 const LENGTHS = { '24h': DAY, '7d': 7 * DAY, '30d': 30 * DAY } as const;
 type Length = keyof typeof LENGTHS;
 
-const LABELS: Readonly<Record<Length, string>> = { '24h': '24 hours', '7d': '7 days', '30d': '30 days' };
+export const PERIOD_LABELS: Readonly<Record<Length, string>> = { '24h': '24 hours', '7d': '7 days', '30d': '30 days' };
 
 /**
  * Returns the period in a page's query. Dates take precedence over a length, and are days in the viewer's time zone.
  */
 export function parsePeriodQuery(
-  { period = '', from = '', to = '' }: Readonly<Partial<Record<string, string>>>,
+  { period = '', from = '', to = '' }: Readonly<Partial<Record<string, string | undefined>>>,
   { nowMs, zone }: Clock,
   defaultLength: Length | '' = '',
 ): ShownPeriod {
@@ -51,7 +51,7 @@ export function parsePeriodQuery(
   if (length === '') return { text: '', query, problem };
   return {
     from: new Date(nowMs - LENGTHS[length]).toISOString(),
-    text: `in the last ${LABELS[length]}`,
+    text: `in the last ${PERIOD_LABELS[length]}`,
     query,
     problem,
   };
@@ -96,7 +96,7 @@ export function PeriodTabs({ action, shown, others = {}, hasAll = false }: Picke
             All time
           </a>
         )}
-        {Object.entries(LABELS).map(([length, label]) => (
+        {Object.entries(PERIOD_LABELS).map(([length, label]) => (
           <a href={createPeriodUrl(length)} aria-current={isCurrentPeriod(length) ? 'page' : undefined}>
             {label}
           </a>

@@ -1,24 +1,7 @@
 import { sql } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
-import type { ApprovalStatus } from '../../contract/approval/terms.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Database } from '../database/database.ts';
-import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import { ALL, listSummaryTexts, toPersonKey, type SummaryFilter } from './request-lists.ts';
-
-export interface DecidedQuery extends SummaryFilter {
-  /** Statuses of the approval or of its action. */
-  readonly statuses?: readonly (ApprovalStatus | DraftStatus)[] | undefined;
-  /** The last request of the previous page. */
-  readonly after?: { readonly decidedAt: string; readonly requestId: string } | undefined;
-  readonly limit: number;
-}
-
-export interface DecidedRequest {
-  readonly decidedAt: string;
-  readonly state: RequestState;
-}
+import { ALL, toPersonKey } from './request-lists.ts';
 
 /** The position of a request in the inbox of a person, the most urgent first. */
 export interface InboxPlace {
@@ -30,29 +13,6 @@ export interface InboxPlace {
 /** Queries for the pages besides the inbox. */
 export function createRequestPageQueries(database: Database) {
   return {
-    /** Returns closed requests, the latest decision first. */
-    async listClosed({ statuses, after, limit, ...texts }: DecidedQuery): Promise<DecidedRequest[]> {
-      const rows = await database.read((db) =>
-        db
-          .selectFrom('requests')
-          .select(['decidedAt', 'state'])
-          .where('decidedAt', 'is not', null)
-          .$if(statuses !== undefined, (query) => query.where('status', 'in', statuses ?? []))
-          .where((eb) => eb.and(listSummaryTexts(texts).map((text) => sqlContainsIgnoringCase(sql`summary`, text))))
-          .$if(after !== undefined, (query) =>
-            query.where(sql<boolean>`(decided_at, id) < (${after?.decidedAt}, ${after?.requestId})`),
-          )
-          .orderBy('decidedAt', 'desc')
-          .orderBy('id', 'desc')
-          .limit(limit)
-          .execute(),
-      );
-      return rows.map(({ decidedAt, state }) => ({
-        decidedAt: decidedAt ?? '',
-        state: JSON.parse(state) as RequestState,
-      }));
-    },
-
     /** Returns the rows of the latest closed requests. */
     async listClosedRows(limit: number): Promise<InboxRow[]> {
       const rows = await database.read((db) =>
