@@ -2,16 +2,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
 import { openStore, type Store } from '../src/store/open.ts';
 import { fillHistory } from './fill-history.ts';
 import { fillInbox } from './fill-inbox.ts';
+import { measureCommand } from './peak-memory.ts';
 import type { Scaled } from './scale.ts';
 import { percentile } from './statistics.ts';
 
-const MANDATE = fileURLToPath(new URL('../bin/mandate.js', import.meta.url));
-const REPORT_MEMORY = 'data:text/javascript,process.on("exit",()=>console.error(process.resourceUsage().maxRSS))';
 const OPEN_REQUESTS = 100;
 const SCRAPES = 200;
 
@@ -62,13 +59,7 @@ async function timeStatus(stores: readonly Store[]): Promise<number[]> {
   return times.map((each) => percentile(each, 0.5));
 }
 
-async function runCommand(name: string, dataFolder: string, config: string): Promise<{ seconds: number; mib: number }> {
+function runCommand(name: string, dataFolder: string, config: string): Promise<{ seconds: number; mib: number }> {
   const args = name === 'backup' ? [name, `${dataFolder}-backup`] : [name];
-  const command = [process.execPath, '--import', REPORT_MEMORY, MANDATE, ...args];
-  // Through a shell, because a process inherits the peak of the one that forks it.
-  const { stderr, durationMs } = await execa('/bin/sh', ['-c', '"$@"; exit', 'sh', ...command], {
-    extendEnv: false,
-    env: { MANDATE_DATA: dataFolder, MANDATE_CONFIG: config },
-  });
-  return { seconds: durationMs / 1_000, mib: Number(stderr.split('\n').at(-1)) / 1_024 };
+  return measureCommand(args, { MANDATE_DATA: dataFolder, MANDATE_CONFIG: config });
 }

@@ -35,6 +35,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-page.ts')).measurePage(page)),
     ...(await (await import('./measure-page-times.ts')).measurePageTimes(history)),
   ],
+  requests: async (_, { requests }) => (await import('./measure-requests.ts')).measureRequests(requests),
   hooks: async (environment, { hooks }) => [
     ...(await (await import('./measure-hooks.ts')).measureHooks(environment, hooks)),
     ...(await import('./measure-judge.ts')).measureJudge(environment),
