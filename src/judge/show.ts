@@ -1,7 +1,7 @@
 import type { Json, JsonObject } from '../contract/json.ts';
 import { ownValue } from '../contract/own-value.ts';
 import { formatDateValue } from '../policy/date-text.ts';
-import { formatMoney, readCurrency } from '../policy/money.ts';
+import { formatMoney, isKnownCurrency, readCurrency } from '../policy/money.ts';
 import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
 import type { ShowField } from './rule-line.ts';
 
@@ -35,7 +35,7 @@ export function formatField(field: ShowField, values: CallValues, timeZone: stri
   if (field.format === 'date') return formatDateValue(value, timeZone);
   const currency = findCurrency(field, values);
   // 500 cents are 5.00 euros, but 500 yen, so cents mean nothing in a currency that is not known.
-  const isUnknown = field.currency !== undefined && !Intl.supportedValuesOf('currency').includes(currency ?? '');
+  const isUnknown = field.currency !== undefined && !isKnownCurrency(currency);
   return field.isInCents && isUnknown ? undefined : formatMoney(value, { currency, isInCents: field.isInCents });
 }
 

@@ -2,7 +2,7 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { splitNames } from '../contract/tool-name.ts';
 import { measureBudgets, type BudgetUses } from './budget.ts';
 import { withConditions } from './conditions.ts';
-import { citeLine, explainLine, namesTool, type FactPath, type RuleLine } from './rule-line.ts';
+import { citeLine, explainLine, namesTool, type FactPath, type RuleLine, type ShowField } from './rule-line.ts';
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
@@ -67,11 +67,18 @@ export function listDescribingLines({ deciding, asking }: Weighing): RuleLine[] 
   return [...deciding.map(({ line }) => line), ...asking];
 }
 
+/** Returns the `show` of a call's request. `cited` is the number of its line, which for a hook need not name a tool. */
+export function findShow(call: ClientToolCall, rules: RuleSet, cited?: number): readonly ShowField[] {
+  if (rules.lines.every(({ show }) => show === undefined)) return [];
+  const own = rules.lines.filter(({ line }) => cited !== undefined && line === cited);
+  return [...own, ...listDescribingLines(weighTool(call, rules))].find(({ show }) => show !== undefined)?.show ?? [];
+}
+
 /** Returns the facts that the request of a call names under `show`, such as `order.total`. */
 export function listShownFacts(call: ClientToolCall, rules: RuleSet): string[] {
-  if (rules.lines.every(({ show }) => show === undefined)) return [];
-  const { show = [] } = listDescribingLines(weighTool(call, rules)).find((line) => line.show !== undefined) ?? {};
-  const paths = show.flatMap(listShownPaths).filter((path) => path.startsWith('context.'));
+  const paths = findShow(call, rules)
+    .flatMap(listShownPaths)
+    .filter((path) => path.startsWith('context.'));
   return [...new Set(paths)].map((path) => path.slice('context.'.length));
 }
 

@@ -24,6 +24,22 @@ export function readCurrency(value: unknown): string | undefined {
   return typeof value === 'string' && /^[a-z]{3}$/i.test(value) ? value.toUpperCase() : undefined;
 }
 
+export function isKnownCurrency(currency: string | undefined): boolean {
+  return Intl.supportedValuesOf('currency').includes(currency ?? '');
+}
+
+/** Returns 2 for euros, 0 for yen and 3 for Kuwaiti dinars. */
+export function countDecimals(currency: string | undefined): number {
+  return [...CURRENCIES_BY_DECIMALS].find(([, codes]) => codes.includes(currency ?? ''))?.[0] ?? 2;
+}
+
+/** Returns 3 for 0.125 and for "0.1250", 7 for 1e-7, and 0 for a value that is no number. */
+export function countOwnDecimals(amount: Json | undefined): number {
+  const text = typeof amount === 'number' || typeof amount === 'string' ? String(amount) : '';
+  const [, fraction = '', exponent = '0'] = /^-?\d+(?:\.(\d{0,30}[1-9])?0*)?(?:e-(\d+))?$/.exec(text) ?? [];
+  return fraction.length + Number(exponent);
+}
+
 /**
  * Returns `1,061.50 EUR` for a number, or for a number in a text, and undefined for other values. It never rounds,
  * because approvers must see the amount that will be paid.
@@ -32,7 +48,7 @@ export function formatMoney(amount: Json, { currency = '', isInCents, decimals }
   const text = typeof amount === 'number' || typeof amount === 'string' ? String(amount) : '';
   const [, sign = '', whole, fraction = ''] = DECIMAL.exec(text) ?? [];
   if (whole === undefined || (isInCents === true && fraction !== '')) return undefined;
-  const places = decimals ?? [...CURRENCIES_BY_DECIMALS].find(([, codes]) => codes.includes(currency))?.[0] ?? 2;
+  const places = decimals ?? countDecimals(currency);
   const digits = isInCents === true ? whole.padStart(places + 1, '0') : whole + fraction.padEnd(places, '0');
   const point = isInCents === true ? digits.length - places : whole.length;
   const units = BigInt(digits.slice(0, point)).toLocaleString('en');
@@ -46,5 +62,9 @@ export function completeDecimals(value: Json | undefined): string | undefined {
 
 /** Returns the same for an argument or a fact that no rule describes, if its name is that of an amount. */
 export function guessMoney(name: string, value: Json | undefined): string | undefined {
-  return /(?:amount|total|price|cost|fee|balance)$/i.test(name) ? completeDecimals(value) : undefined;
+  return isAmountName(name) ? completeDecimals(value) : undefined;
+}
+
+export function isAmountName(name: string): boolean {
+  return /(?:amount|total|price|cost|fee|balance)$/i.test(name);
 }

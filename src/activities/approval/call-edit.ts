@@ -1,10 +1,11 @@
 import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { withConditions } from '../../judge/conditions.ts';
+import { refuseAmounts } from '../../judge/edited-amounts.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
-import { judgeTool, refuseEdit, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { findShow, judgeTool, refuseEdit, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { findChanges, getTool } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 
@@ -18,7 +19,11 @@ export function refuseCallEdit(
   const stored = withConditions(JSON.parse(draft.call.rules) as RuleSet);
   const rules = { ...stored, lines: stored.lines.flatMap(assumeGoodFacts) };
   const [tool, given] = [getTool(draft), draft.request.action.payload];
-  const { serverTool } = draft.call;
+  const { serverTool, line: cited } = draft.call;
+  const show = findShow({ tool, input: given, context: facts }, stored, cited);
+  const context = facts ?? {};
+  const wrongAmount = refuseAmounts(show, { input: given, context }, { input: payload, context });
+  if (wrongAmount !== undefined) return wrongAmount;
   if (serverTool !== undefined) return explainDenial(judgeServerCall(serverTool, { given, input: payload }, { rules }));
   const refusal = refuseEdit({ tool, input: given }, payload, { rules });
   if (refusal !== undefined || facts === undefined) return refusal;

@@ -4,7 +4,9 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
+import { formatField } from '../../judge/show.ts';
 import { renderTitle } from '../../judge/title.ts';
+import { findShow } from '../../judge/tool-rules.ts';
 import type { ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
 import { findChanges, getTool } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
@@ -35,9 +37,23 @@ export function describeEdit(
   if (changes === undefined) return { ...subject, title, context };
 
   const remade = remakeTitle(title, listDescribers(draft), before, after);
-  const mark = remade === title ? ` (edited: ${shorten(summarizeValues(changes), MAX_CHANGES)})` : ' (edited)';
+  const mark =
+    remade === title ? ` (edited: ${shorten(summarizeChanges(changes, after, draft), MAX_CHANGES)})` : ' (edited)';
   const marked = toValidTitle(shorten(remade, MAX_TITLE - mark.length) + mark);
   return { ...subject, title: marked, context: { ...context, titleBeforeEdit: title } };
+}
+
+/** Returns `amount: 99.90 EUR` where `show` says that 9990 is that. A title has no facts, so neither has this. */
+function summarizeChanges(changes: JsonObject, { payload }: Action, draft: DraftState | undefined): string {
+  if (draft?.call?.rules === undefined) return summarizeValues(changes);
+  const call = { tool: getTool(draft), input: draft.request.action.payload };
+  const show = findShow(call, JSON.parse(draft.call.rules) as RuleSet, draft.call.line);
+  const texts = Object.entries(changes).map(([name, value]) => {
+    const field = show.find(({ path, format }) => path === `input.${name}` && format !== 'text');
+    const text = field && formatField(field, { input: payload }, 'UTC');
+    return text === undefined ? summarizeValues({ [name]: value }) : `${name}: ${text}`;
+  });
+  return texts.join(', ');
 }
 
 /** Gives a call the title that its request has after an edit, so that its session and the ledger name what runs. */

@@ -5,7 +5,7 @@ import { toLabel } from '../../policy/label.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Diff } from './diff.tsx';
-import { formatFieldValue, ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
+import { ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import { listArgumentRows, type ShownValue } from './shown-values.ts';
@@ -39,7 +39,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
   if (typeof text === 'string') {
     return (
       <Quote who={createCaption(wish)}>
-        <ValueWithOptionalEditField name={textName} value={text} edits={edits}>
+        <ValueWithOptionalEditField name={textName} edits={edits}>
           {isMarkdown ? (
             <Markdown text={text} />
           ) : (
@@ -56,7 +56,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
   if (typeof command === 'string') {
     return (
       <Quote who={createCaption('wants to run')} look="command">
-        <ValueWithOptionalEditField name="command" value={command} edits={edits}>
+        <ValueWithOptionalEditField name="command" edits={edits}>
           <pre>
             <code>{escapeNonAscii(command)}</code>
           </pre>
@@ -70,7 +70,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
     return (
       <Quote who={createCaption('wants to change')}>
         <RemainingMembers target={target} payload={omitMember(payload, 'diff')} edits={edits} />
-        <ValueWithOptionalEditField name="diff" value={diff} edits={edits}>
+        <ValueWithOptionalEditField name="diff" edits={edits}>
           <Diff files={parseDiff(diff)} name={findFileName(action)} />
         </ValueWithOptionalEditField>
       </Quote>
@@ -85,15 +85,17 @@ export function ActionRows({ target, payload, rows, edits }: Where & { rows: rea
     rows.some(({ label }) => label === toLabel(name)) ? `target.${name}` : toLabel(name),
     <Values value={value} show={escapeNonAscii} depth={1} />,
   ]);
+  // A command or a diff has the fields of all arguments.
+  const isQuoted = Object.keys(payload).length === 0;
   const what = rows.map((row): Pair => {
     const name = row.path?.slice('input.'.length) ?? '';
     // A rule can show an argument twice, and the form takes one field for it.
-    const hasField = Object.hasOwn(payload, name) && rows.find(({ path }) => path === row.path) === row;
-    const isInCents = row.field?.isInCents === true && row.text !== undefined;
-    const hint = isInCents ? `In the smallest unit: ${formatFieldValue(row.value)} is ${row.text}` : undefined;
+    const isArgument = Object.hasOwn(payload, name);
+    const isPart = edits?.fields.some(({ shown }) => shown !== undefined && shown.path === row.path) === true;
+    const hasField = (isArgument || isPart) && rows.find(({ path }) => path === row.path) === row && !isQuoted;
     return [
       row.label,
-      <ValueWithOptionalEditField name={name} value={payload[name]} edits={hasField ? edits : undefined} hint={hint}>
+      <ValueWithOptionalEditField name={name} edits={hasField ? edits : undefined}>
         <FormattedValue shown={row} />
       </ValueWithOptionalEditField>,
     ];
@@ -129,7 +131,7 @@ function ActionMembers({ target, payload, edits }: Where): Html {
   ]);
   const what = Object.entries(payload).map(([name, value]): Pair => [
     name,
-    <ValueWithOptionalEditField name={name} value={value} edits={edits}>
+    <ValueWithOptionalEditField name={name} edits={edits}>
       <Values value={value} depth={1} />
     </ValueWithOptionalEditField>,
   ]);

@@ -38,7 +38,7 @@ interface AgentCallProps {
 /** Shows the arguments of a call, and where it runs. */
 export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, tool, input, command, session, folder, isForSession } = call;
-  const quoted = toQuotedAction(call, edits?.names ?? []);
+  const quoted = toQuotedAction(call, edits?.fields.map(({ name }) => name) ?? []);
   // A command and a diff have all arguments, but not the links of the rule.
   const shown = quoted === undefined ? rows : rows.filter(({ link }) => link !== undefined);
   return (

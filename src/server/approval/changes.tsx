@@ -1,20 +1,64 @@
 import { diffWordsWithSpace } from 'diff';
 import type { Action } from '../../contract/action.ts';
+import type { CallValues } from '../../judge/show.ts';
 import type { Html } from '../frame/icon.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { listEditFields, readValues, type EditSetting } from './edit-fields.ts';
+import { readField } from './form-edits.ts';
 
 // Comparing more words takes seconds, and the result is unreadable.
 const MOST_MARKS = 500;
 
+interface ChangesProps {
+  readonly before: Action;
+  readonly after: Action;
+  readonly by: string;
+  readonly setting: EditSetting;
+}
+
+/** A changed value, as the page shows it. */
+interface Change {
+  readonly label: string;
+  readonly was: string;
+  readonly willBe: string;
+  /** Set for an amount or a date. */
+  readonly isFormatted: boolean;
+}
+
+/** Returns the changes of an approver. An amount also counts if only its currency has changed. */
+export function listShownChanges(before: Action, after: Action, setting: EditSetting): Change[] {
+  const editable = Object.keys({ ...before.payload, ...after.payload });
+  const asked = { ...setting, item: { ...setting.item, action: before, editable } };
+  const old = readValues(asked);
+  const now = { ...old, input: after.payload };
+  const changes = listEditFields(asked).map((field): Change => {
+    const isFormatted = field.kind === 'money' || field.kind === 'date';
+    const format = (values: CallValues): string => {
+      const value = readField(field, values);
+      return value === undefined ? '' : field.format(value, values);
+    };
+    const [was, willBe] = [format(old), format(now)];
+    // The page shows a time without its seconds.
+    if (isFormatted && was === willBe)
+      return {
+        label: field.label,
+        was: JSON.stringify(readField(field, old)),
+        willBe: JSON.stringify(readField(field, now)),
+        isFormatted,
+      };
+    return { label: isFormatted ? field.label : field.name, was, willBe, isFormatted };
+  });
+  return changes.filter(({ was, willBe }) => was !== willBe);
+}
+
 /** Shows the changes of an approver beside the proposed text. */
-export function PayloadChanges({ before, after, by }: { before: Action; after: Action; by: string }): Html {
-  const names = Object.keys({ ...before.payload, ...after.payload });
-  const changed = names.filter((name) => formatPayloadField(before, name) !== formatPayloadField(after, name));
+export function PayloadChanges({ before, after, by, setting }: ChangesProps): Html {
   return (
     <>
-      {changed.map((name) => {
-        const [was, willBe] = [formatPayloadField(before, name), formatPayloadField(after, name)];
-        const parts = diffWordsWithSpace(was, willBe, { maxEditLength: MOST_MARKS });
+      {listShownChanges(before, after, setting).map(({ label: name, was, willBe, isFormatted }) => {
+        const parts = isFormatted
+          ? replaceWhole(was, willBe)
+          : diffWordsWithSpace(was, willBe, { maxEditLength: MOST_MARKS });
         return (
           <div class="versions">
             <Quote who={`${name}, changed by ${by}`}>
@@ -42,7 +86,10 @@ export function PayloadChanges({ before, after, by }: { before: Action; after: A
   );
 }
 
-function formatPayloadField({ payload }: Action, name: string): string {
-  const value = Object.hasOwn(payload, name) ? payload[name] : undefined;
-  return typeof value === 'string' ? value : value === undefined ? '' : JSON.stringify(value, null, 2);
+/** A mark on the 99 of 99.90 alone would be hard to read. */
+function replaceWhole(was: string, willBe: string): { value: string; added: boolean; removed: boolean }[] {
+  return [
+    { value: was, added: false, removed: true },
+    { value: willBe, added: true, removed: false },
+  ];
 }

@@ -7,8 +7,8 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { RepeatCallOption, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
-import { DecisionCommentField, HiddenDecisionFields, type FormProps } from './decide-form.tsx';
-import { formatFieldValue } from './editable.tsx';
+import { DecisionCommentField, HiddenDecisionFields, HiddenUnitFields, type FormProps } from './decide-form.tsx';
+import type { EditSetting } from './edit-fields.ts';
 import {
   countMissingApprovals,
   doesMandateExecuteAction,
@@ -20,6 +20,9 @@ interface ConfirmProps extends FormProps {
   readonly summary: RequestSummary;
   /** The viewer's changes to the action. */
   readonly edits?: Readonly<Record<string, Json>> | undefined;
+  /** The texts from which they were read. */
+  readonly typed: ReadonlyMap<string, string>;
+  readonly setting: EditSetting;
   /** The pause that delays the action after its approval. */
   readonly paused: string | undefined;
   readonly notice?: Html | undefined;
@@ -32,6 +35,8 @@ export function ConfirmIrreversibleActionPage({
   viewer,
   comment,
   edits = {},
+  typed,
+  setting,
   paused,
   notice,
 }: ConfirmProps): Html {
@@ -55,11 +60,14 @@ export function ConfirmIrreversibleActionPage({
         data-address={requestPath(item.requestId)}
       >
         <HiddenDecisionFields item={item} viewer={viewer} />
-        {Object.entries(changes).map(([name, value]) => (
-          <textarea name={`edit.${name}`} hidden>
-            {`\n${formatFieldValue(value)}`}
-          </textarea>
-        ))}
+        <HiddenUnitFields setting={setting} />
+        {[...typed]
+          .filter(([name]) => isEdited && (!offersSession || name !== ALLOWED_FOR))
+          .map(([name, text]) => (
+            <textarea name={`edit.${name}`} hidden>
+              {`\n${text}`}
+            </textarea>
+          ))}
         <h1>
           {readCodingAgentCall(item) === undefined ? (
             escapeMisleadingCharacters(`${summary.sentence}?`)
@@ -72,7 +80,12 @@ export function ConfirmIrreversibleActionPage({
           {summary.undo?.how}
         </p>
         {isEdited && (
-          <PayloadChanges before={action} after={{ ...action, payload: { ...action.payload, ...changes } }} by="you" />
+          <PayloadChanges
+            before={action}
+            after={{ ...action, payload: { ...action.payload, ...changes } }}
+            by="you"
+            setting={setting}
+          />
         )}
         <RepeatCallOption item={item} isChecked={edits[ALLOWED_FOR] !== undefined} />
         <DecisionCommentField item={item} comment={comment} />

@@ -6,6 +6,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
+import { digestUnits, type EditSetting } from './edit-fields.ts';
 import { DECIDE_FORM } from './editable.tsx';
 import {
   doesMandateExecuteAction,
@@ -33,7 +34,19 @@ export function HiddenDecisionFields({ item, viewer }: FormProps): Html {
   );
 }
 
+/** Says in which time zone and units the fields were shown, because both can change while the page is open. */
+export function HiddenUnitFields({ setting }: { setting: EditSetting }): Html {
+  if (setting.item.editable.length === 0) return <></>;
+  return (
+    <>
+      <input type="hidden" name="zone" value={setting.zone} />
+      <input type="hidden" name="units" value={digestUnits(setting)} />
+    </>
+  );
+}
+
 interface DecideProps extends FormProps {
+  readonly setting: EditSetting;
   readonly summary: RequestSummary;
   /** The pause that delays the action after its approval. */
   readonly paused: string | undefined;
@@ -54,6 +67,7 @@ export function DecideForm(props: DecideProps): Html {
   return (
     <form class="decide" id={DECIDE_FORM} method="post" action={path} autocomplete="off">
       <HiddenDecisionFields item={item} viewer={viewer} />
+      <HiddenUnitFields setting={props.setting} />
       <StandingApprovalOption item={item} />
       <RepeatCallOption item={item} hasSessionEnded={hasSessionEnded} />
       <DecisionCommentField item={item} comment={comment} />

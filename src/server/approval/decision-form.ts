@@ -4,19 +4,15 @@ import { MandateError } from '../../client/error.ts';
 import type { Mandate } from '../../client/mandate.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
-import type { Json } from '../../contract/json.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { formatFieldValue } from './editable.tsx';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-
-export type Form = Readonly<Record<string, unknown>>;
+import { normalizeLineBreaks, type Form, type FormEdits } from './form-edits.ts';
 
 /** Returns the decision in a form, or an error text. */
 export function parseDecisionForm(
   form: Form,
-  item: InboxItem,
+  typed: Pick<FormEdits, 'edits' | 'problem'> = { edits: {} },
 ): (IncomingDecision & { readonly digest: string }) | string {
   const { digest, decision: decisionId, quick, changes, comments, reason: written = changes } = form;
   // The buttons with a reason, and a request for changes, only reject.
@@ -34,8 +30,8 @@ export function parseDecisionForm(
     return 'A rejection needs a reason. Nothing was decided. Enter a reason and reject again.';
   }
   // Only an approval can change the action.
-  const edits = verdict === 'approve' ? parseFormEdits(form, item) : {};
-  if (typeof edits === 'string') return edits;
+  if (verdict === 'approve' && typed.problem !== undefined) return typed.problem;
+  const edits = verdict === 'approve' ? typed.edits : {};
   return {
     verdict,
     digest,
@@ -87,33 +83,3 @@ const REFUSED: Readonly<Partial<Record<DecisionOutcome['outcome'], string>>> = {
   TooLate: 'The deadline of the request had passed. If you still want to approve, ask the requester for a new request.',
   DigestMismatch: 'The action has changed since you saw it. Check the current version below and decide again.',
 };
-
-/** Returns the edited fields of the payload, or an error text. Fields that are not text contain JSON. */
-function parseFormEdits(form: Form, { editable, action }: InboxItem): Record<string, Json> | string {
-  const edits: Record<string, Json> = {};
-  for (const name of editable) {
-    const typed = form[`edit.${name}`];
-    if (typeof typed !== 'string') continue;
-    const value = Object.hasOwn(action.payload, name) ? action.payload[name] : undefined;
-    const text = normalizeLineBreaks(typed);
-    if (text === normalizeLineBreaks(formatFieldValue(value))) continue;
-    if (typeof value === 'string') {
-      // Browsers send the same line breaks for all texts, but programs on Windows may need theirs.
-      const isWindowsText = value.includes('\r\n') && !/(?<!\r)\n/.test(value);
-      edits[name] = isWindowsText ? text.replaceAll('\n', '\r\n') : text;
-      continue;
-    }
-    try {
-      const edited = JSON.parse(text) as Json;
-      if (JSON.stringify(edited) !== JSON.stringify(value)) edits[name] = edited;
-    } catch {
-      return `The text in ${name} is not valid JSON. Nothing was decided. Correct it and decide again.`;
-    }
-  }
-  return edits;
-}
-
-/** Normalizes text like a browser does in a form: line breaks and NUL characters. */
-function normalizeLineBreaks(text: string): string {
-  return text.replaceAll(/\r\n?/g, '\n').replaceAll('\0', '\uFFFD');
-}

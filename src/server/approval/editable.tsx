@@ -1,74 +1,72 @@
 import type { PropsWithChildren } from 'hono/jsx';
-import type { InboxItem } from '../../contract/approval/request.ts';
-import type { Json } from '../../contract/json.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
+import type { FormEdits } from './form-edits.ts';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */
 export const DECIDE_FORM = 'decide';
 
-/** The members of the payload that the viewer may edit. */
-export interface EditableFields {
-  readonly names: readonly string[];
-  /** Text that the viewer typed before an error, by name. */
-  readonly typed: Readonly<Record<string, string>>;
-}
-
-/** Returns the text of a form field: JSON, except for strings. */
-export function formatFieldValue(value: Json | undefined): string {
-  return typeof value === 'string' ? value : JSON.stringify(value ?? null, null, 2);
+/** The fields that the viewer may edit, with the text that she typed before an error or a preview. */
+export interface EditableFields extends FormEdits {
+  /** The address that reads the form without deciding. */
+  readonly previewPath: string;
 }
 
 interface EditableProps {
   readonly name: string;
-  readonly value: Json | undefined;
   readonly edits: EditableFields | undefined;
-  /** Explains how to write the value. */
-  readonly hint?: string | undefined;
 }
 
-/** Shows a member of the payload, with a field to edit it if the viewer may change it. */
-export function ValueWithOptionalEditField({
-  name,
-  value,
-  edits,
-  hint,
-  children,
-}: PropsWithChildren<EditableProps>): Html {
-  if (edits?.names.includes(name) !== true) return <>{children}</>;
-  const before = formatFieldValue(value);
-  const text = edits.typed[name] ?? before;
+/** Shows a value of the payload, with a field to edit it if the viewer may change it. */
+export function ValueWithOptionalEditField({ name, edits, children }: PropsWithChildren<EditableProps>): Html {
+  const field = edits?.fields.find((each) => each.name === name);
+  if (edits === undefined || field === undefined) return <>{children}</>;
+  const { before, kind, unit, hint } = field;
+  const text = edits.typed.get(name) ?? before;
+  const note = edits.notes.get(name);
+  const isShort = kind !== 'text' && kind !== 'json';
+  const noteId = `note-${edits.fields.indexOf(field)}`;
   return (
     <div class="editable">
       <div class="editable-shown">{children}</div>
-      <details open={text !== before}>
+      <details open={text !== before || note !== undefined}>
         <summary class="link">Edit</summary>
-        <div class="editable-field">
-          <textarea
-            form={DECIDE_FORM}
-            name={`edit.${name}`}
-            aria-label={name}
-            rows={Math.min(Math.max(text.split('\n').length, typeof value === 'number' ? 1 : 2), 16)}
-            autocomplete="off"
-            data-before={before}
-          >
-            {/* Browsers drop one line break at the beginning. */}
-            {`\n${text}`}
-          </textarea>
+        <div class="editable-line">
+          <div class="editable-field">
+            {/* In an input, Enter would approve. */}
+            <textarea
+              form={DECIDE_FORM}
+              name={`edit.${name}`}
+              aria-label={name}
+              aria-describedby={noteId}
+              aria-invalid={note?.isProblem === true ? 'true' : undefined}
+              rows={Math.min(Math.max(text.split('\n').length, isShort ? 1 : 2), 16)}
+              inputmode={kind === 'money' && !before.startsWith('-') ? 'decimal' : undefined}
+              autocomplete="off"
+              data-before={before}
+              data-kind={kind}
+            >
+              {/* Browsers drop one line break at the beginning. */}
+              {`\n${text}`}
+            </textarea>
+          </div>
+          {unit !== undefined && <span>{unit}</span>}
         </div>
         {hint !== undefined && <p class="small">{hint}</p>}
+        <p class={note?.isProblem === true ? 'edit-note danger' : 'edit-note'} id={noteId} aria-live="polite">
+          {escapeMisleadingCharacters(note?.text ?? '')}
+        </p>
+        {kind !== 'text' && (
+          <noscript>
+            <button class="link" form={DECIDE_FORM} formaction={edits.previewPath} formnovalidate>
+              Show the result
+            </button>
+          </noscript>
+        )}
         <button class="link" type="reset" form={DECIDE_FORM}>
           Undo changes
         </button>
       </details>
     </div>
   );
-}
-
-/** Returns the editable members of a request, with the text from the form. */
-export function readEditable({ editable }: InboxItem, form: Readonly<Record<string, unknown>> = {}): EditableFields {
-  const typed = editable.flatMap((name) => {
-    const text = form[`edit.${name}`];
-    return typeof text === 'string' ? [[name, text.replaceAll('\r\n', '\n')]] : [];
-  });
-  return { names: editable, typed: Object.fromEntries(typed) as Record<string, string> };
 }

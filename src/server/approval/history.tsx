@@ -2,21 +2,25 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { listShownChanges } from './changes.tsx';
+import type { EditSetting } from './edit-fields.ts';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
 
 interface HistoryProps {
   readonly item: InboxItem;
   readonly state: RequestState;
   readonly viewer: Viewer;
+  readonly setting: EditSetting;
 }
 
 /** Lists who asked, and who decided with which comment. */
-export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps): Html {
+export function DecisionHistory({ item, state, viewer: { clock }, setting }: HistoryProps): Html {
   const isCall = readCodingAgentCall(item)?.isFromHook === true;
   const accepted = state.question?.approval.accepted ?? [];
   return (
@@ -28,7 +32,7 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
           {escapeMisleadingCharacters(nameAgent(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester))}{' '}
           asked
         </dd>
-        {accepted.map(({ decision, atMs }) => {
+        {accepted.map(({ decision, atMs }, index) => {
           const { by, edits } = decision;
           const { verb, reason } = describeVote(decision);
           return (
@@ -39,6 +43,7 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
                 {isEdited(edits) && isCall
                   ? 'approved the call until the session ends'
                   : `${isEdited(edits) ? 'changed and ' : ''}${verb}${verb === 'requested changes' ? '' : ' it'}`}
+                {escapeMisleadingCharacters(describeNewValues(state, index, setting))}
                 {reason !== undefined && <>: “{escapeMisleadingCharacters(reason)}”</>}
               </dd>
             </>
@@ -47,6 +52,20 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
       </dl>
     </section>
   );
+}
+
+/** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed. */
+function describeNewValues({ question }: RequestState, index: number, setting: EditSetting): string {
+  const { accepted = [], terms } = question?.approval ?? {};
+  const edits = accepted[index]?.decision.edits;
+  if (terms === undefined || edits === undefined) return '';
+  const before = accepted
+    .slice(0, index)
+    .reduce((action, { decision }) => applyEditsToPayload(action, decision.edits ?? {}), terms.action);
+  const texts = listShownChanges(before, applyEditsToPayload(before, edits), setting).flatMap(
+    ({ label, was, willBe, isFormatted }) => (isFormatted ? `${label} from ${was} to ${willBe}` : []),
+  );
+  return texts.length === 0 ? '' : ` (${texts.join('; ')})`;
 }
 
 function isEdited(edits: Edits | undefined): boolean {

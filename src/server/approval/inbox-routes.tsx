@@ -50,10 +50,12 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
       index: number,
     ): ReturnType<typeof sendDecisionAsTokenOwner> => {
       const digest = chosen[index]?.digest;
-      const decision = parseDecisionForm(
-        { ...form, reason, digest, decision: typeof pressed === 'string' && `${pressed}-${index}` },
-        item,
-      );
+      const decision = parseDecisionForm({
+        ...form,
+        reason,
+        digest,
+        decision: typeof pressed === 'string' && `${pressed}-${index}`,
+      });
       if (typeof decision === 'string') return { problem: decision };
       if (isResentAcceptedForm(form, decision, state)) return {};
       return sendDecisionAsTokenOwner(context.get('session').token, item.requestId, decision, mandate);

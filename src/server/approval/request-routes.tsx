@@ -17,12 +17,16 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import { parseDiff } from '../../policy/review/diff.ts';
+import type { TypingPlace } from '../../policy/typed-date.ts';
 import { requestRunApproval } from '../ask-as.ts';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { DiffFilePage } from './diff.tsx';
 import { mayDecide } from './decision-state.ts';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
+import type { EditSetting } from './edit-fields.ts';
+import { readFormEdits, type Form } from './form-edits.ts';
+import { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage, Notice, runOrderWithNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
@@ -79,8 +83,20 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   app.get('/requests/:id/confirm', async (context) => {
     const found = await findApprovalRequest(store, context.req.param('id'));
     if (found === undefined) return showRequestNotFound(context);
-    return showConfirmation(context, found, { digest: context.req.query('digest') });
+    return showConfirmation(context, found, { digest: context.req.query('digest') }, {});
   });
+
+  // Says what the typed values mean: to the script while the approver types, and otherwise on the whole page.
+  app.post('/requests/:id/preview', async (context) => {
+    const id = context.req.param('id');
+    const found = await findApprovalRequest(store, id);
+    if (found === undefined) return showRequestNotFound(context);
+    const form = await context.req.parseBody();
+    if (context.req.header('Accept') !== 'application/json') return showRequest(context, id, undefined, 200, form);
+    const { notes } = readFormEdits(form, await readEditSetting(context, found, form));
+    return context.json([...notes]);
+  });
+  app.get('/requests/:id/preview', (context) => context.redirect(requestPath(context.req.param('id')), 303));
 
   // The second step repeats the edits and the comment.
   app.post('/requests/:id/confirm', async (context) => {
@@ -88,9 +104,9 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const found = await findApprovalRequest(store, id);
     if (found === undefined) return showRequestNotFound(context);
     const form = await context.req.parseBody();
-    const decision = parseDecisionForm(form, found.item);
+    const decision = parseDecisionForm(form, readFormEdits(form, await readEditSetting(context, found, form)));
     if (typeof decision === 'string') return showRequest(context, id, <Notice isBad>{decision}</Notice>, 400, form);
-    return showConfirmation(context, found, decision);
+    return showConfirmation(context, found, decision, form);
   });
 
   app.post('/requests/:id', async (context) => {
@@ -100,7 +116,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const form = await context.req.parseBody();
     const { confirmation } = form;
     const summary = summarizeRequest(found.item);
-    const decision = parseDecisionForm(form, found.item);
+    const decision = parseDecisionForm(form, readFormEdits(form, await readEditSetting(context, found, form)));
     if (typeof decision === 'string') return showRequest(context, id, <Notice isBad>{decision}</Notice>, 400, form);
     if (isResentAcceptedForm(form, decision, found.state)) {
       return context.redirect(await findPathAfterDecision(context, found.item, undefined), 303);
@@ -115,7 +131,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       (typeof confirmation !== 'string' || confirmation.trim() !== summary.confirmation.trim())
     ) {
       const notice = <Notice isBad>{`To approve, type ${summary.confirmation}. Nothing was decided.`}</Notice>;
-      return showConfirmation(context, found, decision, notice);
+      return showConfirmation(context, found, decision, form, notice);
     }
     const { answer, problem } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, mandate);
     if (answer?.outcome !== 'accepted') {
@@ -143,13 +159,25 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     return showRequest(context, id, notice, status);
   });
 
+  async function readEditSetting(
+    context: Context<PageEnv>,
+    { item, state }: FoundRequest,
+    form: Form,
+  ): Promise<EditSetting> {
+    const shown = { ...item, ...omitUndefined({ facts: await readShownFacts(state, store) }) };
+    const { show } = await readRequestRules(shown, state, store);
+    return { item: shown, show, ...findTypingPlace(context, form) };
+  }
+
   /** Shows the second step to people who may decide and have seen the current action. Others see the request. */
   async function showConfirmation(
     context: Context<PageEnv>,
-    { item, state }: FoundRequest,
+    found: FoundRequest,
     { digest, edits, reason }: ShownAction,
+    form: Form,
     notice?: Html,
   ): Promise<Response> {
+    const { item, state } = found;
     if (!mayDecide(item, context.get('viewer'))) return showRequest(context, item.requestId, undefined, 409);
     if (digest !== item.digest) {
       const text =
@@ -160,12 +188,15 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const edited = { ...item.action, payload: { ...item.action.payload, ...edits } };
     const isEditedCall = edits !== undefined && item.kind === TOOL_CALL;
     const subject = isEditedCall && state.question ? describeEdit(state.question, state.draft, edited) : undefined;
+    const setting = await readEditSetting(context, found, form);
     const page = (
       <ConfirmIrreversibleActionPage
         item={item}
         summary={{ ...summarizeRequest(item), ...(subject && { sentence: subject.title }) }}
         viewer={context.get('viewer')}
         edits={edits}
+        typed={readFormEdits(form, setting).typed}
+        setting={setting}
         comment={reason}
         paused={describePauseDelayingAction(item, await store.pauses.list())}
         notice={notice}
@@ -206,6 +237,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       sessionId === undefined ? undefined : readEarlierCalls(item, store),
     ]);
     const shown = { ...item, context: current, ...omitUndefined({ review, facts }) };
+    const rules = await readRequestRules(shown, state, store);
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(
@@ -213,7 +245,8 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
         unused={await store.unusedApprovals.find(state, viewer.clock.nowMs)}
         viewer={viewer}
         item={shown}
-        rules={await readRequestRules(shown, state, store)}
+        rules={rules}
+        setting={{ item: shown, show: rules.show, ...findTypingPlace(context, entered ?? {}) }}
         earlierCalls={earlierCalls}
         state={state}
         earlier={earlier}
@@ -330,6 +363,13 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
 /** The digest that the viewer saw, with their edits and comment. */
 interface ShownAction extends Pick<Partial<IncomingDecision>, 'edits' | 'reason'> {
   readonly digest: string | undefined;
+}
+
+/** A form is read in the time zone in which it was shown. */
+function findTypingPlace(context: Context<PageEnv>, { zone: shown }: Form): TypingPlace {
+  const { clock } = context.get('viewer');
+  const { zone } = typeof shown === 'string' ? new Clock(clock.nowMs, shown) : clock;
+  return { zone: zone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone, nowMs: clock.nowMs };
 }
 
 function createApprovedOnlyOnceNotice(why: string): Html {

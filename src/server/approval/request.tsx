@@ -20,7 +20,9 @@ import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet, TakeBackForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { EarlierCallsSection, type EarlierCalls } from './earlier-calls.tsx';
-import { readEditable, type EditableFields } from './editable.tsx';
+import type { EditSetting } from './edit-fields.ts';
+import type { EditableFields } from './editable.tsx';
+import { readFormEdits } from './form-edits.ts';
 import { RequestFacts } from './facts.tsx';
 import { RequestFiles, type RequestFile } from './files.tsx';
 import { DecisionHistory } from './history.tsx';
@@ -46,6 +48,7 @@ export interface RequestProps {
   readonly item: InboxItem;
   readonly state: RequestState;
   readonly rules: RequestRules;
+  readonly setting: EditSetting;
   readonly earlierCalls?: EarlierCalls | undefined;
   /** The record of its agent. */
   readonly earlier?: EarlierWork | undefined;
@@ -68,13 +71,14 @@ export interface RequestProps {
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
   const { viewer, item, state, earlier, run, session, files, place, paused, mayAskAgain, notice, entered } = props;
-  const { patches = [], rules, earlierCalls } = props;
+  const { patches = [], rules, setting, earlierCalls } = props;
   const summary = summarizeRequest(item);
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
-  const edits = isMine ? readEditable(item, entered) : undefined;
+  const previewPath = `${requestPath(item.requestId)}/preview`;
+  const edits = isMine ? { ...readFormEdits(entered ?? {}, setting), previewPath } : undefined;
   // How long an approval lasts is stored as an edit, but changes no argument.
   const isArgumentEdited = Object.keys((state.draft && findEdits(state.draft)) ?? {}).some(
     (name) => name !== ALLOWED_FOR,
@@ -87,7 +91,7 @@ export function RequestPage(props: RequestProps): Html {
   const { requestId } = item;
   const isSessionFolded = earlierCalls !== undefined && earlierCalls.calls.length > 0;
   const values = { input: call?.input ?? {}, context: item.facts?.context ?? {} };
-  const rows = listArgumentRows(values, rules.show, { zone: clock.zone, editable: item.editable });
+  const rows = listArgumentRows(values, rules.show, { zone: setting.zone, editable: item.editable });
   return (
     <Frame
       title={summary.sentence}
@@ -132,7 +136,7 @@ export function RequestPage(props: RequestProps): Html {
           ) : (
             <RequestedCall {...{ call, rows, edits, editor, clock }} endedAt={session?.endedAt} />
           )}
-          {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
+          {editor !== undefined && <Changes {...{ item, state, editor, setting }} />}
           {item.facts !== undefined && (
             <CallContext facts={item.facts} input={values.input} show={rules.show} clock={clock} />
           )}
@@ -153,7 +157,7 @@ export function RequestPage(props: RequestProps): Html {
           {agent !== undefined && earlier !== undefined && (
             <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
           )}
-          <DecisionHistory item={item} state={state} viewer={viewer} />
+          <DecisionHistory {...{ item, state, viewer, setting }} />
           <div>
             {session !== undefined && isSessionFolded && <OtherCalls {...{ session, requestId, clock }} isFolded />}
             <ExactActionDetails item={item} />
@@ -164,6 +168,7 @@ export function RequestPage(props: RequestProps): Html {
           {isMine ? (
             <DecideForm
               item={item}
+              setting={setting}
               summary={summary}
               viewer={viewer}
               comment={typeof comment === 'string' ? comment : undefined}
@@ -288,13 +293,18 @@ function RequestedAction({ item, author, editor, edits }: RequestedProps): Html 
   );
 }
 
-function Changes({ item, state, editor }: { item: InboxItem; state: RequestState; editor: string }): Html {
+function Changes({
+  item,
+  state,
+  editor,
+  setting,
+}: Pick<RequestProps, 'item' | 'state' | 'setting'> & { editor: string }): Html {
   const before = state.question?.approval.terms.action;
   if (before === undefined) return <></>;
   return (
     <section>
       <h2>What was changed</h2>
-      <PayloadChanges before={before} after={item.action} by={editor} />
+      <PayloadChanges before={before} after={item.action} by={editor} setting={setting} />
     </section>
   );
 }

@@ -2,7 +2,7 @@ import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findSeriesExpression } from '../../judge/series.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
-import { listDescribingLines, weighTool } from '../../judge/tool-rules.ts';
+import { findShow } from '../../judge/tool-rules.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
@@ -41,14 +41,9 @@ export async function readRequestRules(
   const others = draft?.call?.rulesVersion === rulesVersion ? (draft.call.lines ?? []) : [];
   const numbers = number === undefined ? [] : [...new Set([number, ...others])];
   const judged = { tool: call.tool, input: draft?.request.action.payload ?? call.input, context: item.facts?.context };
-  const describing = [
-    // The line of a hook's call need not name a tool.
-    ...rules.lines.filter((each) => number !== undefined && each.line === number),
-    ...listDescribingLines(weighTool(judged, rules)),
-  ];
   return {
     lines: quoteRuleLines(text, numbers),
-    show: describing.find(({ show }) => show !== undefined)?.show ?? [],
+    show: findShow(judged, rules, number),
     by: findSeriesExpression(rules, call.tool),
   };
 }

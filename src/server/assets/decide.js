@@ -36,9 +36,62 @@ for (const field of edited) {
   marks.className = 'marks';
   marks.ariaHidden = 'true';
   field.before(marks);
-  field.addEventListener('input', () => showEdits());
+  field.addEventListener('input', () => {
+    showEdits();
+    schedulePreview(field);
+  });
+  // An amount or a date has one line.
+  if (!['text', 'json'].includes(field.dataset.kind))
+    field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
   const details = field.closest('details');
-  details.addEventListener('toggle', () => details.open && field.focus());
+  details.addEventListener(
+    'toggle',
+    () => details.open && !document.activeElement.matches('[data-before]') && field.focus(),
+  );
+}
+
+const PREVIEW_DELAY_MS = 150;
+let previewTimer;
+let latestPreview = 0;
+
+/** Asks the server what the typed values mean, because it reads them in the same way for the decision. */
+function schedulePreview(changed) {
+  if (changed.dataset.kind === 'text') return;
+  // The result of the previous text must not pass for that of this one.
+  noteOf(changed).classList.add('is-outdated');
+  const number = (latestPreview += 1);
+  clearTimeout(previewTimer);
+  previewTimer = setTimeout(async () => {
+    const notes = await fetchNotes().catch(() => undefined);
+    if (number === latestPreview) showNotes(notes);
+  }, PREVIEW_DELAY_MS);
+}
+
+async function fetchNotes() {
+  const answer = await fetch(`${decide.action}/preview`, {
+    method: 'POST',
+    headers: { Accept: 'application/json' },
+    body: new URLSearchParams(new FormData(decide)),
+  });
+  return new Map(await answer.json());
+}
+
+const NO_PREVIEW = { text: 'The result cannot be shown. Check your connection, or reload the page.', isProblem: true };
+
+function showNotes(notes) {
+  for (const field of edited.filter(({ dataset }) => dataset.kind !== 'text')) {
+    const isChanged = field.value !== field.dataset.before;
+    const note = notes === undefined && isChanged ? NO_PREVIEW : notes?.get(field.name.slice('edit.'.length));
+    noteOf(field).textContent = note?.text ?? '';
+    noteOf(field).className = note?.isProblem ? 'edit-note danger' : 'edit-note';
+    field.ariaInvalid = note?.isProblem ? 'true' : null;
+    // A new currency can make an untouched amount invalid.
+    if (note?.isProblem) field.closest('details').open = true;
+  }
+}
+
+function noteOf(field) {
+  return document.getElementById(field.getAttribute('aria-describedby'));
 }
 
 // Keeps the changes, comment and options of an irreversible action while its confirmation page is open.
@@ -51,7 +104,9 @@ if (!document.querySelector('.confirm')) {
   const draft = new Map(JSON.parse(sessionStorage.getItem('draft') ?? '[]'));
   sessionStorage.removeItem('draft');
   // Requests for the same action have the same digest.
-  const isSame = decide?.action === draft.get('address') && decide?.elements.digest.value === draft.get('digest');
+  const isSame =
+    decide?.action === draft.get('address') &&
+    ['digest', 'zone', 'units'].every((name) => decide?.elements[name]?.value === draft.get(name));
   if (decide && isSame) restore(draft);
 }
 
@@ -60,7 +115,11 @@ function restore(draft) {
     if (field.matches('textarea')) field.value = draft.get(field.name);
     if (field.type === 'checkbox') field.checked = draft.has(field.name);
   }
-  for (const field of edited) field.closest('details').open = field.value !== field.dataset.before;
+  for (const field of edited) {
+    const isChanged = field.value !== field.dataset.before;
+    field.closest('details').open = isChanged;
+    if (isChanged) schedulePreview(field);
+  }
 }
 
 decide?.addEventListener('reset', (event) => {
@@ -69,6 +128,9 @@ decide?.addEventListener('reset', (event) => {
     field.value = field.dataset.before;
     field.closest('details').open = false;
   }
+  clearTimeout(previewTimer);
+  latestPreview += 1;
+  showNotes(new Map());
   showEdits();
 });
 
@@ -76,7 +138,8 @@ function showEdits() {
   let count = 0;
   for (const field of edited) {
     const parts = compare(field.dataset.before, field.value);
-    count += parts.filter(({ isChange }) => isChange).length;
+    const changes = parts.filter(({ isChange }) => isChange).length;
+    count += ['text', 'json'].includes(field.dataset.kind) ? changes : Math.min(changes, 1);
     field.previousSibling.replaceChildren(
       ...parts.map(({ text, isChange }) => {
         if (!isChange) return text;

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
+import { govern } from '../../../packages/tools/index.ts';
 import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
@@ -26,6 +27,13 @@ ask:
       Amount: { money: input.amount, currency: input.currency, cents: true }
       Invoice: { link: 'https://billing.example.com/invoices/{{ input.invoice }}' }
       Payee: context.payee.name
+  - tool: quote
+    title: Quote {{ input.amount }}
+    editable: [amount, validUntil]
+    irreversible: true
+    show:
+      Quote: { money: input.amount, currency: EUR, cents: true }
+      Valid until: { date: input.validUntil }
 `;
 
 describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
@@ -37,6 +45,8 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await world.mandate.store.principals.add(ana, { by: 'root', time: new Date().toISOString() });
     browser = await chromium.launch({ executablePath: inject('headlessShell'), args: ['--no-sandbox'] });
   });
+  // An open page loads itself again after each change, which would slow down all later tests.
+  afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
   afterAll(async () => {
     await browser.close();
     await world.stop();
@@ -58,6 +68,12 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     expect(await findPageFaults(page)).toEqual([]);
     expect(await page.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0);
     return page.locator('main').innerText();
+  }
+
+  /** Replaces the text of a field, key by key. */
+  async function type(page: Page, name: string, text: string): Promise<void> {
+    await page.getByRole('textbox', { name }).press('ControlOrMeta+a');
+    await page.keyboard.type(text);
   }
 
   it('shows the spent budget and the other calls, takes an edit, and lists the result in the session', async () => {
@@ -117,7 +133,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
   it.each([
     ['a phone', PHONE],
     ['a desk in the dark', { ...DESK, colorScheme: 'dark' as const }],
-  ])('shows the values that a line names on %s, and says in which unit to edit them', async (_, how) => {
+  ])('shows the values that a line names on %s, and edits an amount as money', async (_, how) => {
     const input = { amount: 12_990, currency: 'usd', invoice: '<b>7</b>/../x', memo: 'for May' };
     const call = { session: randomUUID(), tool: 'payout', input, context: { payee: { name: 'Elbe Paper' } } };
     const page = await openRequest((await world.call(call)).id ?? '', how);
@@ -127,7 +143,58 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
       'https://billing.example.com/invoices/%3Cb%3E7%3C%2Fb%3E%2F..%2Fx',
     );
     await page.getByText('Edit', { exact: true }).click();
-    expect(await read(page)).toContain('12990 is 129.90 USD');
+    await type(page, 'amount', '1,500');
+    await page.getByText('1,500 is ambiguous').waitFor();
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByText('Nothing was decided').waitFor();
+    expect(await page.getByRole('textbox', { name: 'amount' }).inputValue()).toBe('1,500');
+    await type(page, 'amount', '$19.99');
+    await page.getByText('Will be 19.99 USD instead of 129.90 USD').waitFor();
+    await read(page);
+  });
+
+  it('gives a governed tool the amount and the date that the approver has typed, in its own format', async () => {
+    const session = randomUUID();
+    const options = { url: world.url, agentKey: world.key, session, name: 'quote', waitSeconds: 200 };
+    const received = govern((input: JsonObject) => input, options)({ amount: 12_990, validUntil: 1_609_837_200 });
+    const { requestId } = await until('the request', async () =>
+      (await world.client.inbox()).find(({ title }) => title === 'Quote 129.90 EUR'),
+    );
+    const page = await openRequest(requestId, { ...DESK, timezoneId: 'Europe/Berlin' });
+
+    await page.getByText('Edit', { exact: true }).first().click();
+    await type(page, 'amount', '99,90');
+    await page.keyboard.press('Enter');
+    await page.getByText('Will be 99.90 EUR instead of 129.90 EUR').waitFor();
+    await page.getByText('Edit', { exact: true }).last().click();
+    await type(page, 'validUntil', '12. März, 14 Uhr');
+    await page.getByText('Will be 12 Mar 2021, 14:00 CET').waitFor();
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByLabel('To approve, type').pressSequentially('approve');
+    expect(await read(page)).toMatch(/Quote 99.90 EUR \(edited\)\?.*99.90 EUR.*129.90 EUR.*12 Mar 2021, 14:00 CET/s);
+    await page.getByRole('button', { name: 'Approve my version' }).click();
+
+    expect(await received).toEqual({ amount: 9_990, validUntil: Date.parse('2021-03-12T13:00Z') / 1_000 });
+    await page.goto(`${world.url}/requests/${requestId}`);
+    expect(await read(page)).toContain('changed and approved it (Quote from 129.90 EUR to 99.90 EUR; Valid until from');
+  });
+
+  it('shows the result of an edit without a script, and approves it', async () => {
+    const call = { session: randomUUID(), tool: 'payout', input: { amount: 12_990, currency: 'jpy' } };
+    const { id = '' } = await world.call(call);
+    const signedIn = await openRequest(id, PHONE);
+    const storageState = await signedIn.context().storageState();
+    const page = await (await browser.newContext({ ...PHONE, storageState, javaScriptEnabled: false })).newPage();
+    await page.goto(signedIn.url());
+
+    await page.getByText('Edit', { exact: true }).click();
+    await type(page, 'amount', '1.500');
+    await page.getByRole('button', { name: 'Show the result' }).click();
+    await page.getByText('Will be 1,500 JPY instead of 12,990 JPY').waitFor();
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByText('You approved').waitFor();
+
+    expect(await world.call(call)).toMatchObject({ status: 'run', edits: { amount: 1_500 } });
   });
 
   it('asks whether a call that blocks its agent happened, and settles the others together', async () => {

@@ -30,6 +30,7 @@ ask:
     show:
       Amount: { money: input.amount, currency: EUR, cents: true }
       Customer: context.customer.name
+  - { tool: tip, title: Tip, editable: [amount], show: { Tip: { money: input.amount, currency: EUR, cents: true } } }
 allow:
   - { tool: payout, when: input.amount < 50, budget: { max: 9, per: 1d, by: context.customer.id } }
 `;
@@ -104,6 +105,17 @@ it('adds the new value to a title that does not show it, and keeps the inbox cur
   const { digest } = await world.client.request(id);
   await castVote(world.client, id, { by: 'ben', verdict: 'approve', digest, edits: { amount: 50 } });
   expect(await findTitle()).toBe('Credit for A (edited: amount: 50)');
+});
+
+it('refuses a fraction of a cent, and adds the new amount to the title as money', async () => {
+  const { id = '' } = await world.call(aCall('tip'));
+
+  expect(await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 99.9 } })).toMatchObject({
+    outcome: 'Invalid',
+    message: expect.stringContaining('amount: 99.9 is a fraction of a cent'),
+  });
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 9_990 } });
+  expect((await world.client.request(id)).title).toBe('Tip (edited: amount: 99.90 EUR)');
 });
 
 it('makes the title of a line without one again', async () => {

@@ -1,0 +1,36 @@
+// A wall time is what a clock in some zone shows, stored as the milliseconds at which a clock in UTC shows the same.
+
+export const MINUTE_MS = 60_000;
+export const DAY_MS = 86_400_000;
+
+/** Returns how many milliseconds the clocks of a zone are ahead of UTC at a moment. */
+export function findZoneOffset(ms: number, timeZone: string | undefined): number {
+  return parseOffset(nameZone(ms, timeZone, 'en', 'longOffset')) ?? 0;
+}
+
+/** Reads `Z`, `UTC`, `+02:00`, `-0430` or `GMT+2`. */
+export function parseOffset(text: string): number | undefined {
+  if (/^(?:z|utc|gmt)$/i.test(text)) return 0;
+  const [, sign, hours = '', minutes = '0', seconds = '0'] =
+    /^(?:utc|gmt)?([+−-])([01]?\d)(?::?([0-5]\d))?(?::(\d\d))?$/i.exec(text) ?? [];
+  if (sign === undefined) return undefined;
+  const ms = (Number(hours) * 60 + Number(minutes)) * MINUTE_MS + Number(seconds) * 1_000;
+  return sign === '+' ? ms : -ms;
+}
+
+/** Returns the moments at which a zone's clocks show a time: none if they skip it in spring, and two in autumn. */
+export function listMoments(wallMs: number, timeZone: string | undefined): number[] {
+  const offsets = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((ms) => findZoneOffset(ms, timeZone)));
+  return [...offsets].map((offset) => wallMs - offset).filter((ms) => ms + findZoneOffset(ms, timeZone) === wallMs);
+}
+
+/** Returns the name of a zone at a moment, such as CEST. */
+export function nameZone(
+  ms: number,
+  timeZone: string | undefined,
+  locale = 'en-GB',
+  timeZoneName: 'short' | 'longOffset' = 'short',
+): string {
+  const parts = new Intl.DateTimeFormat(locale, { timeZone, timeZoneName }).formatToParts(ms);
+  return parts.find(({ type }) => type === 'timeZoneName')?.value ?? '';
+}

@@ -1,0 +1,150 @@
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { refuseAmounts } from '../../judge/edited-amounts.ts';
+import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
+import { findChanges } from '../../policy/call/call-request.ts';
+import { countDecimals, isKnownCurrency } from '../../policy/money.ts';
+import { digestUnits, listEditFields, readValues, type EditField, type EditSetting } from './edit-fields.ts';
+
+export type Form = Readonly<Record<string, unknown>>;
+
+/** What the page says below a field: the value that will run, or why the text is none. */
+export interface FieldNote {
+  readonly text: string;
+  readonly isProblem: boolean;
+}
+
+/** What an approver has typed into the fields of a request, and what that means. */
+export interface FormEdits {
+  readonly fields: readonly EditField[];
+  /** By the name of the field, as are the notes. */
+  readonly typed: ReadonlyMap<string, string>;
+  readonly notes: ReadonlyMap<string, FieldNote>;
+  /** The changed arguments, as the tool takes them. */
+  readonly edits: JsonObject;
+  /** Set if the form must not approve. */
+  readonly problem?: string | undefined;
+}
+
+const OTHER_UNITS =
+  'The way in which this request shows its values has changed. Nothing was decided. Check the values below and decide again.';
+
+/** Reads the fields of a form. The preview and the decision both use this, so that they cannot differ. */
+export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
+  const fields = listEditFields(setting);
+  const typed = new Map<string, string>();
+  for (const { name } of fields) {
+    const text = form[`edit.${name}`];
+    if (typeof text === 'string') typed.set(name, normalizeLineBreaks(text));
+  }
+  const notes = new Map<string, FieldNote>();
+  if (typed.size > 0 && (form['units'] ?? '') !== digestUnits(setting))
+    return { fields, typed: new Map(), notes, edits: {}, problem: OTHER_UNITS };
+
+  const before = readValues(setting);
+  let after: CallValues = before;
+  for (const field of fields.toSorted((a, b) => rankField(a) - rankField(b))) {
+    const text = typed.get(field.name);
+    if (text === undefined || !needsReading(field, text, before, after)) continue;
+    const parsed = field.parse(text, after);
+    if ('problem' in parsed) notes.set(field.name, { text: parsed.problem, isProblem: true });
+    else after = { ...after, input: writeValue(after.input, toPath(field), parsed.value) as JsonObject };
+  }
+  for (const field of fields) {
+    const note = notes.get(field.name) ?? describeResult(field, before, after, setting);
+    if (note !== undefined) notes.set(field.name, note);
+  }
+  const wrong = fields.find(({ name }) => notes.get(name)?.isProblem);
+  const problem = wrong && `${wrong.label}: ${notes.get(wrong.name)?.text} Nothing was decided.`;
+  return { fields, typed, notes, edits: findChanges(before.input, after.input) ?? {}, problem };
+}
+
+/** A part of an argument is written into the edited whole, and an amount needs its edited currency. */
+function rankField({ name, argument, kind }: EditField): number {
+  return name !== argument || kind === 'money' ? 1 : 0;
+}
+
+/** An untouched field is no edit. But if euros become yen, the 120.00 in it are 120 yen, and not 12,000. */
+function needsReading(field: EditField, text: string, before: CallValues, after: CallValues): boolean {
+  if (text !== normalizeLineBreaks(field.before)) return true;
+  const { shown } = field;
+  if (shown?.format !== 'money' || findCurrency(shown, before) === findCurrency(shown, after)) return false;
+  return readField(field, before) === readField(field, after);
+}
+
+function describeResult(
+  field: EditField,
+  before: CallValues,
+  after: CallValues,
+  setting: EditSetting,
+): FieldNote | undefined {
+  const [was, is] = [readField(field, before), readField(field, after)];
+  if (field.kind === 'money' || field.kind === 'date') {
+    if (was === undefined || is === undefined) return undefined;
+    const [old, now] = [field.format(was, before), field.format(is, after)];
+    return old === now && was === is ? undefined : { text: `Will be ${now} instead of ${old}`, isProblem: false };
+  }
+  if (JSON.stringify(was) === JSON.stringify(is)) return undefined;
+  const isWithin = (path = ''): boolean => `${path}.`.startsWith(`input.${field.name}.`);
+  const affected = setting.show.filter(
+    ({ path, currency, format }) => format !== 'text' && [path, currency].some(isWithin),
+  );
+  const problem =
+    refuseCurrency(affected, before, after, setting) ??
+    refuseAmounts(
+      affected.filter(({ path }) => isWithin(path)),
+      before,
+      after,
+    );
+  if (problem !== undefined) return { text: problem, isProblem: true };
+  const results = affected.flatMap((each) => {
+    const now = formatField(each, after, setting.zone);
+    return now === undefined || now === formatField(each, before, setting.zone) ? [] : `${each.label} will be ${now}`;
+  });
+  if (results.length > 0) return { text: results.join('. '), isProblem: false };
+  return field.kind === 'word'
+    ? { text: `Will be ${JSON.stringify(is)} instead of ${JSON.stringify(was)}`, isProblem: false }
+    : undefined;
+}
+
+/** Cents mean nothing in an unknown currency, and 12990 of them are 129.90 euros, but 12,990 yen. */
+function refuseCurrency(
+  show: EditSetting['show'],
+  before: CallValues,
+  after: CallValues,
+  { item, zone }: EditSetting,
+): string | undefined {
+  for (const field of show.filter(({ isInCents }) => isInCents)) {
+    const [was, is] = [findCurrency(field, before), findCurrency(field, after)];
+    if (was === is || !isKnownCurrency(was)) continue;
+    if (!isKnownCurrency(is)) return `${is ?? 'That'} is not a known currency. Type a code such as EUR.`;
+    const [source, argument = ''] = field.path?.split('.') ?? [];
+    const isFixed = source === 'input' && !item.editable.includes(argument);
+    if (isFixed && countDecimals(was) !== countDecimals(is))
+      return `${formatField(field, before, zone)} would become ${formatField(field, after, zone)}, and the amount cannot be edited. Reject the call instead.`;
+  }
+  return undefined;
+}
+
+function toPath({ name, argument }: EditField): string[] {
+  return name === argument ? [name] : name.split('.');
+}
+
+export function readField(field: EditField, { input }: CallValues): Json | undefined {
+  if (field.name !== field.argument) return readPath(input, field.name);
+  return Object.hasOwn(input, field.name) ? input[field.name] : undefined;
+}
+
+/** Returns a copy with a new value at a path. A part that the approver has removed from its argument stays removed. */
+function writeValue(within: Json | undefined, [name, ...rest]: readonly string[], value: Json): Json {
+  if (name === undefined) return value;
+  if (typeof within !== 'object' || within === null) return within ?? null;
+  if (Array.isArray(within))
+    return within.map((each, index) => (String(index) === name ? writeValue(each, rest, value) : each));
+  if (rest.length > 0 && !Object.hasOwn(within, name)) return within;
+  return { ...within, [name]: writeValue(within[name], rest, value) };
+}
+
+/** Normalizes text like a browser does in a form: line breaks and NUL characters. */
+export function normalizeLineBreaks(text: string): string {
+  return text.replaceAll(/\r\n?/g, '\n').replaceAll('\0', '\uFFFD');
+}

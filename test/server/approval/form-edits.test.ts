@@ -1,0 +1,102 @@
+import { expect, it } from 'vitest';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { parseCodingAgentRules } from '../../../src/rules/file.ts';
+import { digestUnits, listEditFields, type EditSetting } from '../../../src/server/approval/edit-fields.ts';
+import { readFormEdits, type FormEdits } from '../../../src/server/approval/form-edits.ts';
+
+const RULES = `
+ask:
+  - tool: pay
+    show:
+      Amount: { money: input.amount, currency: input.currency, cents: true }
+      Price: { money: input.items.0.price, currency: context.currency, cents: true }
+      Due: { date: input.due }
+`;
+const show = parseCodingAgentRules('rules.yaml', RULES).lines[0]?.show ?? [];
+const payload = {
+  amount: 12_000,
+  currency: 'eur',
+  items: [{ price: 1_500 }],
+  due: '2021-01-05T09:00:30Z',
+  fee: 1.5,
+  total: '9.90',
+  until: '2021-02-01',
+  count: 3,
+  isUrgent: false,
+};
+
+function toSetting(editable = Object.keys(payload)): EditSetting {
+  const facts = { context: { currency: 'KWD' }, read: [], time: '' };
+  const item = { action: { kind: 'tool_call', target: {}, payload }, editable, facts };
+  return { item, show, zone: 'Europe/Berlin', nowMs: Date.parse('2020-12-29T09:00Z') };
+}
+
+/** Sends all fields, as a browser does. */
+function send(typed: Readonly<Record<string, string>>, setting = toSetting()): FormEdits {
+  const fields = listEditFields(setting).map(({ name, before }) => [`edit.${name}`, typed[name] ?? before] as const);
+  return readFormEdits({ ...Object.fromEntries(fields), units: digestUnits(setting) }, setting);
+}
+
+it('starts each field with the value as it is shown', () => {
+  expect(listEditFields(toSetting(['amount', 'items', 'due', 'fee']))).toMatchObject([
+    { name: 'amount', before: '120.00', unit: 'EUR' },
+    { name: 'items', hint: expect.stringContaining('smallest unit') },
+    { name: 'items.0.price', before: '1.500', unit: 'KWD' },
+    { name: 'due', before: '5 Jan 2021, 10:00', unit: 'Europe/Berlin' },
+    { name: 'fee', before: '1.50' },
+  ]);
+});
+
+it.each<[Record<string, string>, JsonObject]>([
+  [{}, {}],
+  [{ amount: '120 €', due: '5.1.2021 10:00', count: '3,0', currency: 'EUR' }, {}],
+  [{ amount: '19,99' }, { amount: 1_999 }],
+  [{ currency: 'JPY' }, { currency: 'jpy', amount: 120 }],
+  [
+    { currency: 'JPY', amount: '19,500' },
+    { currency: 'jpy', amount: 19_500 },
+  ],
+  [{ currency: 'usd' }, { currency: 'usd' }],
+  [{ 'items.0.price': '2.25' }, { items: [{ price: 2_250 }] }],
+  [{ items: '[{"price": 900}]' }, { items: [{ price: 900 }] }],
+  [{ items: '[{"price": 1500, "n": 2}]', 'items.0.price': '2' }, { items: [{ price: 2_000, n: 2 }] }],
+  [
+    { fee: '0,799 €', total: '12,5' },
+    { fee: 0.799, total: '12.50' },
+  ],
+  [
+    { until: '12 Feb', count: '1 500', isUrgent: 'ja' },
+    { until: '2021-02-12', count: 1_500, isUrgent: true },
+  ],
+])('reads %j as the edits %j', (typed, edits) => {
+  const read = send(typed);
+
+  expect(read.problem).toBeUndefined();
+  expect(read.edits).toEqual(edits);
+});
+
+it.each<[Record<string, string>, RegExp]>([
+  [{ amount: '1,500' }, /^Amount: 1,500 is ambiguous.* Nothing was decided.$/],
+  [{ count: '1,500' }, /^Count: 1,500 is ambiguous/],
+  [{ amount: '99.90', currency: 'JPY' }, /JPY is a whole number/],
+  [{ currency: 'XYZ' }, /not a known currency/],
+  [{ items: '[{"price": 1.25}]' }, /items.0.price: 1.25 is a fraction of a cent/],
+  [{ items: '[{price: 1}]' }, /not valid JSON/],
+  [{ isUrgent: 'maybe' }, /neither true nor false/],
+])('refuses %j', (typed, problem) => {
+  expect(send(typed).problem).toMatch(problem);
+});
+
+it('says what an amount in a list will be, if the list is edited as a whole', () => {
+  expect(send({ items: '[{"price": 2}]' }).notes.get('items')?.text).toBe('Price will be 0.002 KWD');
+});
+
+it('refuses a currency that would multiply an amount that cannot be edited', () => {
+  expect(send({ currency: 'JPY' }, toSetting(['currency'])).problem).toContain('120.00 EUR would become 12,000 JPY');
+});
+
+it('refuses a form that was shown in other units, and drops its text', () => {
+  const read = readFormEdits({ 'edit.amount': '12000', units: digestUnits({ ...toSetting(), show: [] }) }, toSetting());
+
+  expect(read).toMatchObject({ edits: {}, typed: new Map(), problem: expect.stringContaining('has changed') });
+});
