@@ -25,6 +25,7 @@ import { logToStderr } from './log.ts';
 import { addMcpRoutes } from './mcp/routes.ts';
 import { MessagePage } from './frame/message.tsx';
 import { addOverviewRoute } from './overview/overview-route.tsx';
+import { addVisitRoute } from './overview/visit-routes.tsx';
 import { readClientAddress, createRateLimiter, type Rate } from './sign-in/rate-limits.ts';
 import { addRecordRoutes } from './record/record-routes.tsx';
 import type { PageEnv, Page, ServerOptions } from './routes.ts';
@@ -182,6 +183,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   app.get('/', (context) => context.redirect('/inbox'));
   addOverviewRoute(app, options, readReadiness);
   addInboxRoutes(app, options);
+  addVisitRoute(app, options);
   addRequestRoutes(app, options);
   addRunRoutes(app, options);
   addRecordRoutes(app, options);

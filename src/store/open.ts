@@ -54,6 +54,7 @@ import { createRoster } from './agent/roster.ts';
 import { createTimelines } from './agent/timeline.ts';
 import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
+import { createVisits } from './approval/visits.ts';
 import { createOverviewQueries } from './overview/figures.ts';
 import { createStoreHealth } from './operations/health.ts';
 import { readStatus } from './operations/status.ts';
@@ -153,6 +154,7 @@ function createStore(
     watchedCalls: createWatchedCalls(database),
     tokens: createTokens(database),
     sessions: createLoginSessions(database),
+    visits: createVisits(database),
     identities: createIdentities(database),
     trust: createTrust(database),
     roster: createRoster(database),

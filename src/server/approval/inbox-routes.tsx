@@ -7,6 +7,7 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { readInboxPage } from '../inbox-pages.ts';
+import { createVisitNotice } from '../overview/visit-routes.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
@@ -137,6 +138,7 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
         hasDecided={(await store.requestPages.listClosedRows(1)).length > 0}
         alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
         runs={await store.runs.readNames(runIds.filter((id) => id !== undefined))}
+        news={tab === 'mine' && isWholeList ? await createVisitNotice(context, store, 'inbox') : undefined}
         isFirst={after === undefined}
         next={end === undefined ? undefined : inboxPath({ ...selection, after: end })}
         notice={notice ?? (await createDecisionNotice(context, store)) ?? (await createSettledNotice(context, store))}

@@ -34,6 +34,8 @@ export interface InboxProps {
   /** The URL of the next page; undefined on the last one. */
   readonly next?: string | undefined;
   readonly notice?: Html | undefined;
+  /** What has happened since the viewer's last visit. */
+  readonly news: Html | undefined;
 }
 
 /** Shows the open requests, most urgent first, or the decided ones. */
@@ -77,6 +79,7 @@ export function InboxPage(props: InboxProps): Html {
           </Tab>
         )}
       </div>
+      {props.news}
       {tab !== 'decided' && (
         <p class="new-rows" data-new>
           <a href={inboxPath(selection)} hidden></a>

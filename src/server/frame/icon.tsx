@@ -9,6 +9,7 @@ export type IconName =
   | 'changed'
   | 'chart'
   | 'clock'
+  | 'close'
   | 'command'
   | 'comment'
   | 'deleted'

@@ -10,6 +10,7 @@ import { splitPeriod } from './buckets.ts';
 import { OverviewPage } from './overview.tsx';
 import { findProblems } from './problems.ts';
 import { createSuggester } from './suggest-rules.ts';
+import { createVisitNotice } from './visit-routes.tsx';
 
 const MAX_ROWS = 4;
 const DAYS: Readonly<Record<string, number>> = { '24h': 1, '7d': 7, '30d': 30 };
@@ -22,7 +23,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     const { person, clock, counts } = viewer;
     const wanted = context.req.query('period');
     const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
-    const [problems, alarms, unused, waiting, working, activity, suggestions] = await Promise.all([
+    const [problems, alarms, unused, waiting, working, activity, suggestions, news] = await Promise.all([
       findProblems(options, readReadiness()),
       loadAlarmsExceptGlobalStop(options),
       store.unusedApprovals.list(clock.nowMs),
@@ -31,6 +32,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       readActivity(DAYS[shown.query.period] ?? 7, clock),
       // An open page does not replace them, so that a selected line stays selected.
       context.req.header('X-Live-Update') === undefined ? suggestRules() : [],
+      createVisitNotice(context, store, 'overview'),
     ]);
     const items = await loadItems(store.requests, waiting);
     const runs = await store.runs.readNames([
@@ -39,7 +41,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     ]);
     return context.html(
       <OverviewPage
-        {...{ viewer, problems, alarms, unused, waiting, items, runs, working, shown, activity, suggestions }}
+        {...{ viewer, problems, alarms, unused, waiting, items, runs, working, shown, activity, suggestions, news }}
       />,
     );
   });

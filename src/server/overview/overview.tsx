@@ -33,6 +33,8 @@ interface OverviewProps {
   readonly shown: ShownPeriod;
   readonly activity: ActivityFigures | undefined;
   readonly suggestions: readonly Suggestion[];
+  /** What has happened since the viewer's last visit. */
+  readonly news: Html | undefined;
 }
 
 export function OverviewPage(props: OverviewProps): Html {
@@ -41,6 +43,7 @@ export function OverviewPage(props: OverviewProps): Html {
     <Frame title="Overview" place="Overview" viewer={viewer}>
       <div class="overview">
         <Health {...props} />
+        {props.news}
         {activity === undefined ? (
           <Empty icon="chart" title="No activity yet" commands={FIRST_COMMANDS}>
             Start with one of these commands, or wrap your own agent’s tools in <code>govern(tool)</code>.

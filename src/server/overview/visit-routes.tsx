@@ -1,0 +1,52 @@
+import type { Context } from 'hono';
+import { continueVisit, dismissNews, extendVisit, getNewsPeriod, isVisitOver, type Visit } from '../../policy/visit.ts';
+import type { Store } from '../../store/open.ts';
+import type { Html } from '../frame/icon.tsx';
+import type { Page, PageEnv, ServerOptions } from '../routes.ts';
+import { isSentByPerson } from '../sign-in/session.ts';
+import { VisitNotice } from './visit-notice.tsx';
+
+const SAVE_EVERY_MS = 60_000;
+
+/** Adds the form that dismisses the notice of a visit. */
+export function addVisitRoute(app: Page, { store: { visits } }: ServerOptions): void {
+  app.post('/inbox/dismiss', async (context) => {
+    const { person } = context.get('viewer');
+    const { back, shownAt } = await context.req.parseBody();
+    const visit = await visits.get(person);
+    await visits.save(person, dismissNews(visit, Date.now(), Number(shownAt) || 0));
+    return context.redirect(back === 'overview' ? '/overview' : '/inbox', 303);
+  });
+}
+
+/**
+ * Records a look at a page that shows this notice, and returns the notice. Other pages are no visit, so that a person
+ * who follows a link to one request has not missed the notice.
+ */
+export async function createVisitNotice(
+  context: Context<PageEnv>,
+  store: Store,
+  back: 'inbox' | 'overview',
+): Promise<Html | undefined> {
+  const viewer = context.get('viewer');
+  const { person, clock } = viewer;
+  const visit = viewer.isAuditor ? undefined : await findVisit(context, store);
+  if (visit === undefined) return undefined;
+  const period = getNewsPeriod(visit, clock.nowMs);
+  const news = await store.visits.readNews(person, period);
+  return <VisitNotice {...{ viewer, news, period, back }} isFirst={visit.previousSeenAt === null} />;
+}
+
+/** Returns undefined if an open page should keep the notice that it has. */
+async function findVisit(context: Context<PageEnv>, { visits }: Store): Promise<Visit | undefined> {
+  const { person, clock } = context.get('viewer');
+  const stored = await visits.get(person);
+  if (context.req.header('x-live-update') !== undefined) {
+    // Rows must not move while she works.
+    return stored !== undefined && isVisitOver(stored, clock.nowMs) ? extendVisit(stored, clock.nowMs) : undefined;
+  }
+  const visit = continueVisit(stored, clock.nowMs);
+  const isDue = visit.startedAt !== stored?.startedAt || clock.nowMs - Date.parse(stored.seenAt) > SAVE_EVERY_MS;
+  if (isDue && isSentByPerson(context)) await visits.save(person, visit);
+  return visit;
+}
