@@ -133,7 +133,7 @@ function isKey({ key, input }: ToolCall, name: string): boolean {
 }
 
 /** Returns whom a request asks. With several sets of approvers, it asks the people of all. */
-function toPeople(terms: LineTerms): LineApprovers & Pick<CallQuestion, 'sets'> {
+export function toPeople(terms: LineTerms): LineApprovers & Pick<CallQuestion, 'sets'> {
   if (terms.also === undefined) return terms;
   const all = listApproverSets(terms);
   const sets = all.flatMap(({ approvers, quorum = 1 }) => (approvers === undefined ? [] : { approvers, quorum }));
@@ -170,9 +170,9 @@ function describeGist({ given, sessionId }: Call): Pick<CallState, 'remarks' | '
 /** Returns what an action stores of a call and its ruling. */
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
-  const { concern, rules, followsApplied, doneAt, offersSession } = ruling;
+  const { concern, rules, followsApplied, hookTerms, doneAt, offersSession } = ruling;
   const serverTool = rules === undefined ? undefined : ruling.serverTool;
-  const judged = { concern, rules, serverTool, followsApplied, doneAt, offersSession };
+  const judged = { concern, rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
   const { repeatConcern, note, warning, shownFacts } = ruling;
   const compared = omitUndefined({ ...describeGist(call), repeatConcern, note, warning, shownFacts });
   const ruled = { ...citeRuling(ruling), ...judged, ...compared, contextDigest: digestContext(call) };

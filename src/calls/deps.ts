@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import type { ApprovalRulesDeps } from '../activities/approval/approval-rules.ts';
+import type { RightsDeps } from '../activities/approval/current-rights.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
 import type { DefaultApprovers } from '../policy/approval/default-approvers.ts';
@@ -14,7 +14,9 @@ export interface OutcomeDeps {
 }
 
 /** What governs calls. It needs no executor and no draft key, because the callers execute their tools. */
-export interface CallDeps extends OutcomeDeps, DefaultApprovers, Omit<ApprovalRulesDeps, 'store'> {
+export interface CallDeps extends OutcomeDeps, DefaultApprovers, Omit<RightsDeps, 'store'> {
+  /** Has the copies of projects' rules, by which Mandate notices that a file has vanished. */
+  readonly dataFolder?: string | undefined;
   readonly tierRules: TierRules;
   /** Returns the current rules of an agent with a key. Default: none, so that every call asks. */
   readonly loadRules?: ((agent: string) => Promise<LoadedRules>) | undefined;

@@ -19,6 +19,7 @@ import { addAdvice } from './advice.ts';
 import { answerCall, blockCall } from './answer.ts';
 import { passToPeople } from './ask.ts';
 import { createCall, type Call, type CallerLink, type Entrance } from './call.ts';
+import { followTeamHook } from './change-approvers.ts';
 import type { Changed } from './change.ts';
 import { claimCall, repeatClaim } from './claim.ts';
 import { createAction } from './create.ts';
@@ -56,7 +57,7 @@ export interface Calls {
   withdraw(agent: string, id: string, withdrawal: Withdrawal): Promise<WithdrawalAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
   withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
-  /** Withdraws the requests of absent agents that changed rules deny. Call it at intervals. */
+  /** Applies changes of rules and people to the requests of absent agents. Call it at intervals. */
   readonly recheck: () => Promise<void>;
   /** Returns how an action of the agent stands. Claims nothing. */
   read(agent: string, id: string): Promise<CallAnswer | undefined>;
@@ -69,6 +70,12 @@ export interface Calls {
 export function createCalls(deps: CallDeps): Calls {
   const { loadRules = async () => ({ rules: DEFAULT_RULES }), loadAppliedRules = async () => undefined } = deps;
   let checked: Promise<void> | undefined;
+  const checkRestore = async (): Promise<void> => {
+    await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
+      checked = undefined;
+      throw error;
+    }));
+  };
   return {
     loadRules,
     loadAppliedRules,
@@ -79,10 +86,7 @@ export function createCalls(deps: CallDeps): Calls {
         if (former !== undefined) await giveBackAttempt(agent, former, deps);
         return giveBackAttempt(agent, given, deps);
       }
-      await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
-        checked = undefined;
-        throw error;
-      }));
+      await checkRestore();
       const toCall = (form: ToolCall): Call =>
         createCall(
           {
@@ -123,7 +127,7 @@ export function createCalls(deps: CallDeps): Calls {
 
     withdrawDenied: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
 
-    recheck: createRecheck(deps),
+    recheck: createRecheck({ ...deps, checkRestore }),
 
     async read(agent, id) {
       const action = await findCall(agent, id, deps.store);
@@ -192,6 +196,7 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
         STATUS_MARKS[step.isSuperseded ? 'superseded' : 'withdrawn'],
       );
     case 'wait':
+      if ((await followTeamHook(call, step.action, step.ruling, deps)) !== undefined) return 'changed';
       return wait.forChange(step.action, step.ruling);
     case 'follow':
       return followAction(step, deps);

@@ -8,7 +8,7 @@ import type { StoredCall } from '../store/call/tool-calls.ts';
 import { buildCallUpdate, changeCall } from './change.ts';
 import { endCopy, storeCopy } from './copy.ts';
 import type { OutcomeDeps } from './deps.ts';
-import { endWorkflow } from './workflow.ts';
+import { signalWorkflow } from './workflow.ts';
 
 // A caller that disconnects before it reads `run` never starts its tool. Its claim is given back. An action never has a
 // second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval.
@@ -96,7 +96,7 @@ async function notifyTemporal(id: string, deps: OutcomeDeps): Promise<void> {
   const stored = await deps.store.requests.get(id);
   if (stored === undefined || !isCall(stored.state)) return;
   const { state, version } = stored;
-  await endWorkflow(deps.client, state);
+  await signalWorkflow(deps.client, state);
   // The copy may belong to a claim that a restored database has lost.
   if (await storeCopy({ state, version }, deps)) await endCopy(id, 'failed', deps);
 }

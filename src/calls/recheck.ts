@@ -2,29 +2,76 @@ import { existsSync } from 'node:fs';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
+import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { getArguments, type CallRequest } from '../policy/call/call-request.ts';
 import { readRepeatedCall } from '../policy/call/repeated-call.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { loadCodingAgentRules } from '../rules/file.ts';
+import { awaitsWorker, changeApprovers, followsRules } from './change-approvers.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
+import { createRulesReader, judgeStoredCall } from './judge-stored.ts';
+import { signalWorkflow } from './workflow.ts';
+
+// Nothing announces a request that was being opened during an edit, or the first rules file of a project.
+const LOOK_EVERY_MS = 30_000;
 
 /**
- * Returns work that withdraws the requests which changed rules deny, so that people do not approve a call whose agent
- * is away and can never make it. A call that waits, or comes again, is judged by the gate.
+ * Returns work that applies changes of rules and people to open requests, whose agents may be away for days. It
+ * withdraws those that the rules deny, so that people do not approve a call that can never run, and gives the others
+ * the approvers that they have now. A call that waits, or comes again, is also judged by the gate.
  */
 export function createRecheck(deps: CallDeps): () => Promise<void> {
-  const { toolCalls } = deps.store;
-  let checked: string | undefined;
+  const withdrawDenied = createWithdrawal(deps);
+  const checkApprovers = createApproverCheck(deps);
   return async () => {
-    const controls = await toolCalls.readControls();
+    const controls = await deps.store.toolCalls.readControls();
+    await withdrawDenied(controls);
+    await checkApprovers(controls);
+  };
+}
+
+function createWithdrawal(deps: CallDeps): (controls: string) => Promise<void> {
+  let checked: string | undefined;
+  return async (controls) => {
     if (controls === checked) return;
-    for (const action of await toolCalls.listUnclaimed()) {
+    for (const action of await deps.store.toolCalls.listUnclaimed()) {
       const judgement = await judgeAgain(action.state, deps);
       // Another process has changed the action, so the next round looks again.
       if (judgement?.verdict === 'deny' && (await withdrawAction(action, judgement, deps)) === 'changed') return;
     }
     checked = controls;
+  };
+}
+
+function createApproverCheck(deps: CallDeps): (controls: string) => Promise<void> {
+  const { store } = deps;
+  let last = { inputs: '', atMs: 0, checked: new Set<string>() };
+  return async (controls) => {
+    const principals = await store.principals.list();
+    const inputs = JSON.stringify([controls, principals, listDefaultApprovers(deps)]);
+    const isSame = inputs === last.inputs;
+    if (isSame && performance.now() < last.atMs + LOOK_EVERY_MS) return;
+    const open = (await store.toolCalls.listUnclaimed()).filter(({ state }) => followsRules(state));
+    // A change would hide that a restored request is older than its workflow.
+    if (open.length > 0) await deps.checkRestore?.();
+    const reader = createRulesReader(deps);
+    const checked = new Set<string>();
+    let isComplete = true;
+    for (const action of open) {
+      const { state, version } = action;
+      const { folder, hookTerms } = state.draft.call;
+      const ofProject = folder === '' || hookTerms !== undefined ? undefined : reader.ofFolder(folder);
+      const key = `${state.requestId} ${version} ${ofProject?.version}`;
+      checked.add(key);
+      if (isSame && last.checked.has(key)) continue;
+      const changed = await changeApprovers(action, await judgeStoredCall(state, reader, deps), principals, deps);
+      // A decision or another process was faster, so the next round looks again.
+      if (changed === 'changed') isComplete = false;
+      if (changed === undefined && awaitsWorker(state))
+        void signalWorkflow(deps.client, state).catch(() => checked.delete(key));
+    }
+    last = { inputs, checked, atMs: isComplete ? performance.now() : -Infinity };
   };
 }
 

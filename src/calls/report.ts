@@ -15,7 +15,7 @@ import type { CallerLink } from './call.ts';
 import { endCopy } from './copy.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { giveBack } from './give-back.ts';
-import { endWorkflow, startMissingWorkflow, wakeWorkflow } from './workflow.ts';
+import { signalWorkflow, startMissingWorkflow, wakeWorkflow } from './workflow.ts';
 
 // A receipt is also in the ledger and in Temporal.
 const MAX_RECEIPT_BYTES = 60_000;
@@ -65,7 +65,7 @@ export async function reportOutcome(
   // The caller does not wait for Temporal. A copy without an outcome restores its call as unknown.
   void endCopy(id, outcome, deps).catch(() => undefined);
   if (stored.execution !== NO_WORKFLOW || status !== 'executing')
-    void endWorkflow(deps.client, state).catch(() => undefined);
+    void signalWorkflow(deps.client, state).catch(() => undefined);
   return { status: 'recorded', id };
 }
 

@@ -38,6 +38,7 @@ export interface Ruling extends Pick<
   | 'rules'
   | 'serverTool'
   | 'followsApplied'
+  | 'hookTerms'
   | 'doneAt'
   | 'offersSession'
 > {

@@ -35,8 +35,8 @@ export async function startMissingWorkflow(client: Client, request: CallRequest)
   await withinTime(client, () => client.workflow.start('action', start));
 }
 
-/** Tells the workflow of an ended call, if it has one. Without the signal, it ends at its next timer. */
-export async function endWorkflow(client: Client, { workflowId }: CallRequest): Promise<void> {
+/** Tells the workflow of a changed or ended call, if it has one. Without the signal, it finds out at its next timer. */
+export async function signalWorkflow(client: Client, { workflowId }: CallRequest): Promise<void> {
   try {
     await withinTime(client, () => client.workflow.getHandle(workflowId).signal(GO_ON));
   } catch (error) {
@@ -52,7 +52,7 @@ export async function notifyWorkflow(client: Client, changed: Changed): Promise<
   const isNewlyHeld =
     state.draft.status === 'approved' && state.draft.restoredFrom !== undefined && changed.execution === NO_WORKFLOW;
   if (state.draft.status === 'pending' || isNewlyHeld) await wakeWorkflow(client, state);
-  else if (isFinalStatus(state.draft.status)) void endWorkflow(client, state).catch(() => undefined);
+  else if (isFinalStatus(state.draft.status)) void signalWorkflow(client, state).catch(() => undefined);
   return changed;
 }
 

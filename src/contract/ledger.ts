@@ -40,6 +40,8 @@ export const LedgerEntryType = z.enum([
   'approval.refused',
   'approval.edited',
   'approval.escalated',
+  'approval.joined',
+  'approval.left',
   'approval.suspended',
   'approval.superseded',
   'approval.ended',

@@ -36,9 +36,12 @@ async function listMissed(
   seen: number,
   head: number,
 ): Promise<{ readonly row: InboxRow; readonly position: number }[]> {
-  // An escalation adds a request to the lists of further people.
+  // An escalation or a change of approvers adds a request to the lists of further people.
   const isPersonal = filters.who !== undefined || filters.group !== undefined;
-  const types = ['approval.requested', ...(isPersonal ? (['approval.escalated'] as const) : [])] as const;
+  const types = [
+    'approval.requested',
+    ...(isPersonal ? (['approval.escalated', 'approval.joined'] as const) : []),
+  ] as const;
   const entries = await Promise.all(
     types.map((type) => ledger.listEntries({ type, afterPosition: seen, limit: MAX_ARRIVALS })),
   );

@@ -66,7 +66,10 @@ async function findProject(agent: string, { store }: RequestDeps): Promise<strin
 }
 
 /** Raises the terms of a question to those of the operator's approval rules. */
-function applyApprovalRules({ request, call: { question } }: CallDraft, { approvalRules }: RequestDeps): CallQuestion {
+export function applyApprovalRules(
+  { request, call: { question } }: CallDraft,
+  { approvalRules }: Pick<RequestDeps, 'approvalRules'>,
+): CallQuestion {
   const minimum = minimumRuleForCall(approvalRules, request.action);
   if (minimum.where.length === 0) return question;
   const { approvers, sets, timeoutSeconds, rule } = question;

@@ -12,8 +12,11 @@ import type { RequestDeps } from './request-deps.ts';
 /** Once approved, these give an agent more rights. */
 export const GIVES_RIGHTS: readonly string[] = [MANDATE_GRANT, AGENT_PROMOTION];
 
+export type RightsDeps = Pick<RequestDeps, 'store' | 'approvalRules' | 'trustNamespace'> &
+  Partial<Pick<RequestDeps, 'standingApprovers' | 'operators' | 'auditors'>>;
+
 /** Returns the people of each level of a request who may decide it now, by the database and the configuration. */
-export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps: RequestDeps): Promise<Approver[][]> {
+export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps: RightsDeps): Promise<Approver[][]> {
   const { terms } = approval;
   const { kind } = terms.action;
   const [, ...later] = listLevels(terms);
@@ -22,9 +25,13 @@ export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps
   if (GIVES_RIGHTS.includes(kind) && deps.standingApprovers !== undefined)
     required.push([...deps.standingApprovers.approvers, ...later.flat()]);
   const roles = isRoutingUpdateWithoutRule(deps.approvalRules, kind) ? ['operator'] : ['operator', 'person'];
+  const { operators, auditors } = deps;
   return listEntitled(terms, askedAs ?? (await guessAskedAs(terms, deps.store)), (id) => {
     const person = people.get(id);
-    const mayDecide = person && roles.includes(roleOf(person, deps)) && required.every((some) => isAmong(person, some));
+    const mayDecide =
+      person &&
+      roles.includes(roleOf(person, { operators, auditors })) &&
+      required.every((some) => isAmong(person, some));
     return mayDecide === true ? person.groups : undefined;
   });
 }

@@ -77,7 +77,8 @@ export async function judgeMessages(
   const rejected = await findEarlierRejections(existing?.state, edits, store);
   const hasFacts = edits.length > 0 && existing?.state.draft?.call?.contextDigest !== undefined;
   const facts = hasFacts ? await store.callLog.getFacts(id) : undefined;
-  const isConcerned = isSilent || ready.some(({ kind }) => kind === 'decision');
+  const hasApprovals = approval !== undefined && !isEnded(approval) && approval.approvals.length > 0;
+  const isConcerned = isSilent || hasApprovals || ready.some(({ kind }) => kind === 'decision');
   const globalStop = isConcerned ? await store.globalStops.getGlobalStop() : undefined;
   const heedObjections = await readObjections(approval, subject?.run, store, isSilent && backlog === 'stuck');
   const requester = existing === undefined ? await readRequesterFromHistory(call.workflowId) : undefined;
@@ -182,7 +183,10 @@ function applyMessages(
       } as const;
     }
   });
-  if (untilMs !== undefined) now = applyDueEvents(now, changes, Math.min(untilMs, nowMs));
+  if (untilMs !== undefined) {
+    now = applyDueEvents(now, changes, Math.min(untilMs, nowMs));
+    now = finishApproverChange(now, !areDecisionsFrozen(globalStop), changes);
+  }
   if (approvalPath !== undefined && now.draft?.status === 'pending' && now.question === undefined) {
     now = applyApprovalPath(now, new DraftLifecycle(now.draft, changes), approvalPath, changes);
   }
@@ -246,6 +250,15 @@ function applyRights(state: RequestState, entitled: Circumstances['entitled'], c
   const asked = new ApprovalLifecycle(state, state.question, changes);
   asked.applyRights(entitled);
   return { ...state, question: asked.question };
+}
+
+/** Does what is left to a worker after the server has changed the approvers of a tool call. */
+function finishApproverChange(state: RequestState, mayApprove: boolean, changes: RequestChanges): RequestState {
+  if (state.question === undefined || state.draft?.call === undefined) return state;
+  const asked = new ApprovalLifecycle(state, state.question, changes);
+  if (mayApprove) asked.approveByEarlierVotes();
+  asked.notifyJoined();
+  return applyRequestEndToDraft({ ...state, question: asked.question }, changes);
 }
 
 /** Ends a request whose action people have rejected in another request of the run. */

@@ -14,7 +14,7 @@ import type { Entrance } from '../call.ts';
 import { placeBudgets, type Ruling } from '../ruling.ts';
 
 /** The decision about a hook's call, with the state of the rules that made it. */
-export type HookDecision = RuleDecision & Pick<Ruling, 'source' | 'isFaulty'>;
+export type HookDecision = RuleDecision & Pick<Ruling, 'source' | 'isFaulty' | 'hookTerms'>;
 
 /**
  * Returns the entrance of a coding agent's hook, in a session or in a task. `judge` returns the decision by the
@@ -65,7 +65,7 @@ export function toPlace({ folder }: HookCall, { run }: Partial<CallQuestion>): J
 }
 
 function toHookRuling(decision: HookDecision): Ruling {
-  const { verdict, rule, line, lines, source, because, budget, isFaulty = false } = decision;
+  const { verdict, rule, line, lines, source, because, budget, hookTerms, isFaulty = false } = decision;
   const { editable: _editable, ...terms } = decision.terms ?? {};
   return {
     // A hook passes a call with a budget on as one that asks, because only the server knows what is left.
@@ -77,6 +77,7 @@ function toHookRuling(decision: HookDecision): Ruling {
     because: redactSecrets(because),
     terms,
     budget: placeBudgets(budget, source),
+    hookTerms,
     isFaulty,
   };
 }

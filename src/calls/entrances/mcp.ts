@@ -10,6 +10,7 @@ import { readsTime, type LoadedRules } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
+import type { CallDeps } from '../deps.ts';
 import { combineRulings, toRuling, type Ruling } from '../ruling.ts';
 
 /** The folder and the rules of an MCP session. */
@@ -53,6 +54,19 @@ export function createServerToolEntrance(
     offersSession: true,
     awaitsSettlement: true,
   };
+}
+
+/** Returns the rules that restrict a key's calls of a project's server: applied ones, or those of the key's own project. */
+export async function loadRestrictingRules(
+  agent: string,
+  ofProject: LoadedRules,
+  { loadRules, loadAppliedRules }: Pick<CallDeps, 'loadRules' | 'loadAppliedRules'>,
+): Promise<LoadedRules | undefined> {
+  const applied = await loadAppliedRules?.(agent);
+  if (applied !== undefined) return applied;
+  const own = await loadRules?.(agent);
+  const isSame = own?.version === ofProject.version && own?.faults === ofProject.faults;
+  return own?.isMissing || isSame ? undefined : own;
 }
 
 /** Returns the entrance of Mandate's own tool, with which an agent asks about something that it does itself. */

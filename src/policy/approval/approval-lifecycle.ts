@@ -14,7 +14,8 @@ import { cancelRequest, completeDecision, applyDecision, supersedeRequest, type 
 import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
 import { objectionSuffix } from './objection.ts';
-import { eligibleApprovers } from './quorum.ts';
+import { hasQuorum } from './quorum.ts';
+import { compareApprovers, listDeciders } from './replace-approvers.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded, TAKEN_BACK, type ApprovalState, type Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
@@ -96,6 +97,50 @@ export class ApprovalLifecycle {
     for (const { by } of next.approvals.filter((vote) => !approvals.includes(vote)))
       this.addFact('approval.vote_removed', { by });
     this.question = { ...this.question, approval: { ...next, approvals } };
+  }
+
+  /**
+   * Takes over the approvers of `next`, and records who has joined or left. `added` are the people whom Mandate did not
+   * know when the request was made.
+   */
+  changeApprovers(
+    next: ApprovalQuestion,
+    entitled: readonly Approver[][],
+    added: readonly string[],
+    cite: (person: Approver) => JsonObject,
+  ): void {
+    const { approval: before, welcomed = [], toNotify = [] } = this.question;
+    this.question = next;
+    this.applyRights(entitled);
+    const { joined, left } = compareApprovers(before, this.approval);
+    const people = listDeciders(this.approval);
+    const late = people.filter(({ id }) => added.includes(id) && !welcomed.includes(id));
+    if (late.length > 0) this.question = { ...this.question, welcomed: [...welcomed, ...late.map(({ id }) => id)] };
+    const { title } = this.question.subject;
+    const joining = people.filter(({ id }) => [...joined, ...late].some((each) => each.id === id));
+    for (const person of joining)
+      this.addFact('approval.joined', { title, person: person.id, groups: [...person.groups], ...cite(person) });
+    for (const person of left) this.addFact('approval.left', { title, person: person.id, ...cite(person) });
+    const notified = listDeciders(before).filter(({ id }) => !late.some((each) => each.id === id));
+    const to = people.map(({ id }) => id).filter((id) => !notified.some((each) => each.id === id));
+    if (to.length > 0) this.question = { ...this.question, toNotify: [...new Set([...toNotify, ...to])] };
+  }
+
+  /** Notifies the people who have joined, unless they have decided or left since. */
+  notifyJoined(): void {
+    const { toNotify, ...question } = this.question;
+    if (toNotify === undefined) return;
+    this.question = question;
+    const to = eligibleApproversWithoutVote(this.approval).filter((id) => toNotify.includes(id));
+    const message = `${question.subject.title}: a decision is needed by ${this.formatDeadline()}. ${this.decideHint}`;
+    if (to.length > 0 && !isEnded(this.approval)) this.addNotification('approval_required', to, message);
+  }
+
+  /** Approves a request whose votes suffice since its approvers have changed. Their authors cannot vote again. */
+  approveByEarlierVotes(): void {
+    const { approval } = this;
+    if (!isEnded(approval) && hasQuorum(approval))
+      this.transition({ ...approval, status: 'approved', endedAtMs: approval.clockMs });
   }
 
   /** Judges a decision as of its arrival and returns the answer. */
@@ -346,7 +391,7 @@ export class ApprovalLifecycle {
   }
 
   private eligibleApproverIds(): string[] {
-    return eligibleApprovers({ ...this.approval, approvers: currentApprovers(this.approval) }).map(({ id }) => id);
+    return listDeciders(this.approval).map(({ id }) => id);
   }
 
   private get decideHint(): string {

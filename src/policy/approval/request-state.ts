@@ -36,6 +36,10 @@ export interface ApprovalQuestion {
   readonly approval: ApprovalState;
   /** The approvers and each escalation level before groups were resolved. Missing in requests of earlier versions. */
   readonly askedAs?: readonly ApproverList[];
+  /** The approvers who were added to Mandate after the request was made, and have joined it since. */
+  readonly welcomed?: readonly string[];
+  /** The people who have joined, until a worker notifies them. The server may not know the workers' channels. */
+  readonly toNotify?: readonly string[];
   readonly remindedAtMs: number;
   readonly refused: number;
   /** Why the last refused decision did not count. */

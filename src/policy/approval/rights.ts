@@ -11,7 +11,7 @@ export function listLevels({ approvers, escalation }: ApprovalTerms): Approver[]
 
 /**
  * Returns the people of each level who still have the right that they were asked for. `askedAs` has the levels as the
- * request named them. People who joined a group later are not added.
+ * request named them. It adds no people: `replaceApprovers` does that for tool calls.
  */
 export function listEntitled(
   terms: ApprovalTerms,

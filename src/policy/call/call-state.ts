@@ -17,6 +17,14 @@ export type CallQuestion = Omit<ApprovalRequestInput, 'action' | 'approvers'> & 
  */
 export interface CallState extends CallOrigin, CallJudgement, CallClaim, CallEnd {}
 
+/** Who decides by the rules of a hook on another machine, which the server cannot read. */
+export interface HookTerms {
+  /** One entry for each set of approvers. */
+  readonly terms: readonly Partial<ApproverSet>[];
+  /** The default approvers of that machine's file. */
+  readonly approvers?: readonly string[] | undefined;
+}
+
 /** Which call the action belongs to. */
 interface CallOrigin {
   /** The digest that equal calls share. */
@@ -46,6 +54,11 @@ interface CallJudgement {
   readonly lines?: number[] | undefined;
   /** The digest of the rules file that decided. */
   readonly rulesVersion?: string | undefined;
+  /** The line and the version of the rules that have last changed the approvers of the open request. */
+  readonly followed?: Pick<CallJudgement, 'line' | 'rulesVersion'> | undefined;
+  /** The tool's second name, whose lines restrict the call too. */
+  readonly alias?: string | undefined;
+  readonly hookTerms?: HookTerms | undefined;
   readonly because: string;
   readonly question: CallQuestion;
   /** Why people decide even if a standing approval covers the call. */

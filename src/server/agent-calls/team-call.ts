@@ -6,7 +6,7 @@ import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
-import { combineTerms } from '../../judge/terms.ts';
+import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
 
@@ -54,6 +54,7 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
   return {
     ...(own === undefined || own.verdict === 'allow' ? hook : pickStricter(hook, { ...own, source })),
     terms: combineTerms([own?.terms, hook.terms], rules.approvers ?? call.approvers),
+    hookTerms: { terms: listApproverSets(hook.terms ?? {}), approvers: call.approvers },
     ...((hook.isIrreversible ?? own?.isIrreversible) && { isIrreversible: true }),
   };
 }

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { classifyInboundRequest } from '@modelcontextprotocol/server';
+import { loadRestrictingRules } from '../../calls/entrances/mcp.ts';
 import { resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient, type McpServer } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -183,13 +184,6 @@ async function findTarget({ agent, name }: HttpCall, shared: McpShared): Promise
     server: resolved,
     target: { id: resolved.id, name, isLocal: 'command' in resolved.launch },
     loadRules: async () => loadHookRules(project, dataFolder),
-    // A key of another project keeps the restrictions of its own rules.
-    async loadAppliedRules() {
-      const applied = await calls.loadAppliedRules(agent);
-      if (applied !== undefined) return applied;
-      const [own, ofProject] = [await calls.loadRules(agent), loadHookRules(project, dataFolder)];
-      const isSame = own.version === ofProject.version && own.faults === ofProject.faults;
-      return own.isMissing || isSame ? undefined : own;
-    },
+    loadAppliedRules: () => loadRestrictingRules(agent, loadHookRules(project, dataFolder), calls),
   };
 }

@@ -54,6 +54,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'approval.refused': ['A decision about {what} was refused', 'rejected'],
   'approval.edited': ['{by} edited {what}'],
   'approval.escalated': ['More approvers were asked about {what}', 'open'],
+  'approval.joined': ['{person} joined the approvers of {what}', 'open'],
+  'approval.left': ['{person} is no longer an approver of {what}'],
   'approval.suspended': ['The deadline of {what} passed', 'open'],
   'approval.superseded': ['A newer request replaced {what}'],
   'approval.ended': ['The request {what} {ended}'],

@@ -1,0 +1,318 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { CallDeps } from '../../../src/calls/deps.ts';
+import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
+import { createCalls } from '../../../src/calls/gate.ts';
+import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import type { LoadedRules } from '../../../src/judge/rule-set.ts';
+import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
+import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
+import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
+import { loadRulesText } from '../../../src/rules/file.ts';
+import { loadHookRules } from '../../../src/rules/hook-rules.ts';
+import type { PrincipalChange } from '../../../src/store/approval/principals.ts';
+import { createCallDeps } from '../../support/call-deps.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
+import { until } from '../../support/until.ts';
+
+const HOOK_SECRET = randomUUID();
+const approvalRules = MinimumApprovalRules.parse({
+  'tool:wire': { approvers: [{ id: 'lea' }] },
+  'tool:wipe': { approvers: [{ id: 'lea' }, { id: 'max' }], maxSeconds: 3_600, atHalfTime: [{ group: 'heads' }] },
+});
+
+const configFolder = mkdtempSync(join(tmpdir(), 'mandate-stand-in-'));
+
+let world: CallWorld;
+beforeAll(async () => {
+  const config = join(configFolder, 'mandate.yaml');
+  writeFileSync(config, 'approvals: { notify: [log] }');
+  world = await CallWorld.start({
+    approvalRules,
+    env: { MANDATE_CONFIG: config },
+    server: { agentCalls: { hookSecret: HOOK_SECRET, user: 'ana' } },
+  });
+});
+afterAll(async () => {
+  await world.stop();
+  rmSync(configFolder, { recursive: true });
+});
+// An edit of the rules concerns all open requests.
+afterEach(async () => {
+  for (const { state } of await world.mandate.store.toolCalls.listUnclaimed())
+    await world.calls.withdraw(state.draft.request.agent, state.requestId, {});
+});
+
+const changer = (): { by: string; time: string } => ({ by: 'ana', time: new Date().toISOString() });
+const addPerson = (id: string, ...groups: string[]): Promise<unknown> =>
+  world.mandate.store.principals.add({ id, kind: 'person', groups, email: null }, changer());
+const changePerson = (id: string, change: PrincipalChange): Promise<unknown> =>
+  world.mandate.store.principals.update(id, change, changer());
+const approve = (id: string, by: string): Promise<unknown> => castVote(world.client, id, { by, verdict: 'approve' });
+const tryApproval = async (id: string, by: string): Promise<string> =>
+  (await world.client.decide(id, { by, verdict: 'approve' })).outcome;
+const listApprovers = async (id: string): Promise<string[]> => (await world.client.request(id)).approvers.toSorted();
+const toRules = (...lines: string[]): string =>
+  `version: 2\nask:\n${lines.map((line) => `  - { ${line} }\n`).join('')}`;
+
+type Asked = { readonly id: string; readonly call: ToolCallInput };
+
+/** Opens a request whose agent then goes away. */
+async function ask(rules: string, more: Partial<ToolCallInput> = {}): Promise<Asked> {
+  world.writeRules(rules);
+  const call = { session: randomUUID(), tool: 'refund', input: { amount: 90 }, later: true, ...more };
+  const { id = '' } = await world.call(call);
+  await until('the request', async () => (await world.mandate.store.requests.get(id))?.state.question);
+  return { id, call };
+}
+
+async function edit(rules: string): Promise<void> {
+  world.writeRules(rules);
+  await recheck();
+}
+
+const createDeps = (): CallDeps => createCallDeps(world.mandate, join(world.mandate.folder, 'mandate.rules.yaml'));
+
+/** Checks the open requests as a server does after its start. */
+async function recheck(): Promise<void> {
+  await createCalls(createDeps()).recheck();
+}
+
+async function listEntries(id: string, type: 'approval.joined' | 'approval.left'): Promise<JsonObject[]> {
+  const entries = await world.mandate.store.ledger.listEntries({ type });
+  return entries.flatMap(({ body }) => (body['requestId'] === id ? [body] : []));
+}
+
+/** Returns who was told that a decision is needed, once a worker has notified those who have joined. */
+async function listNotified(id: string): Promise<string[]> {
+  const { requests, notifications } = world.mandate.store;
+  await until('the notification', async () => (await requests.get(id))?.state.question?.toNotify === undefined);
+  const all = await notifications.listAbout(id);
+  return all.flatMap((each) => (each.class === 'approval_required' ? (each.to ?? []) : [])).toSorted();
+}
+
+const LEA = 'tool: refund, approvers: [lea]';
+const LEA_OR_MAX = 'tool: refund, approvers: [lea, max]';
+
+describe('a stand-in', () => {
+  it('joins the request of an absent agent once, and her approval runs the call', async () => {
+    const { id, call } = await ask(toRules(LEA));
+    const { deadline } = await world.client.request(id);
+    await world.calls.recheck();
+    const rules = toRules('tool: mail', `${LEA_OR_MAX}, when: input.amount > 0, deadline: 30d`);
+    world.writeRules(rules);
+    await Promise.all([world.calls.recheck(), recheck()]);
+    await recheck();
+
+    expect(await world.client.inbox({ who: 'max' })).toMatchObject([{ requestId: id, deadline }]);
+    const rulesVersion = createHash('sha256').update(rules).digest('hex');
+    expect(await listEntries(id, 'approval.joined')).toMatchObject([{ person: 'max', line: 4, rulesVersion }]);
+    expect(await listNotified(id)).toEqual(['lea', 'max']);
+    await approve(id, 'max');
+    expect(await world.call(call)).toMatchObject({ status: 'run', id });
+  });
+
+  it('keeps votes, edits and the quorum, and counts only for her own line', async () => {
+    const finance = 'tool: refund, when: input.amount > 5, approvers: [fin], editable: [amount]';
+    const { id, call } = await ask(
+      toRules('tool: refund, approvers: [lea, ben], quorum: 2, editable: [amount]', finance),
+    );
+    await castVote(world.client, id, { by: 'ben', verdict: 'approve', edits: { amount: 9 } });
+    await edit(toRules(finance, 'tool: refund, approvers: [lea, ben, max], editable: [amount]'));
+    const { digest, needs } = await world.client.request(id);
+    await castVote(world.client, id, { by: 'max', verdict: 'approve', digest });
+
+    expect(needs.approvals).toBe(2);
+    expect(await world.client.request(id)).toMatchObject({ status: 'pending', needs: { sets: [{ from: ['fin'] }] } });
+    await castVote(world.client, id, { by: 'fin', verdict: 'approve', digest });
+    expect(await world.call(call)).toMatchObject({ status: 'run', id, edits: { amount: 9 } });
+  });
+
+  it('completes the request with the approval that she has given for another line', async () => {
+    const finance = 'tool: refund, when: input.amount > 5, approvers: [fin]';
+    const { id } = await ask(toRules(LEA, finance));
+    await approve(id, 'fin');
+    await edit(toRules('tool: refund, approvers: [lea, fin]', finance));
+
+    await until('the approval', async () => (await world.client.request(id)).status === 'approved');
+    expect(await listEntries(id, 'approval.joined')).toMatchObject([{ person: 'fin', line: 3 }]);
+  });
+
+  it('loses her vote when she is removed again, and her approval if it has ended the request', async () => {
+    const before = toRules('tool: refund, approvers: [lea, ben], quorum: 2');
+    const [open, ended] = [await ask(before), await ask(before)];
+    await edit(before.replace('ben', 'ben, max'));
+    for (const { id } of [open, ended]) await approve(id, 'max');
+    await approve(ended.id, 'ben');
+    await edit(before);
+
+    expect(await world.client.request(open.id)).toMatchObject({ approvers: ['lea', 'ben'], votes: [] });
+    expect(await listEntries(open.id, 'approval.left')).toMatchObject([{ person: 'max' }]);
+    expect(await world.call(ended.call)).toMatchObject({
+      status: 'waiting',
+      id: expect.not.stringContaining(ended.id),
+    });
+  });
+
+  it('replaces an approver in a request of 0.3.0, which has only the members of its groups', async () => {
+    const { id, call } = await ask(toRules(LEA));
+    await world.mandate.store.requests.updateRequest({ id, call: 'old', nowMs: Date.now() }, (current) => {
+      const { askedAs: _askedAs, ...question } = current!.state.question!;
+      return { state: { ...current!.state, question }, changes: createEmptyChanges(), createCallerAnswer: () => null };
+    });
+    await edit('approvers: [max]\nask: [{ tool: refund }]');
+
+    expect(await tryApproval(id, 'lea')).toBe('NotAnApprover');
+    await approve(id, 'max');
+    expect(await world.call(call)).toMatchObject({ status: 'run', id });
+  });
+
+  it('joins no request as its agent, against an approval rule, by a faulty file, or after the deadline', async () => {
+    const rules = toRules('tool: refund|wire, approvers: [lea]');
+    const [refund, wire] = [await ask(rules), await ask(rules, { tool: 'wire' })];
+    await edit(rules.replace('[lea]', '[lea, max], wehn: x'));
+    await edit(rules.replace('lea', 'lea, support'));
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 8 * 86_400_000 });
+    await edit(rules.replace('lea', 'lea, max')).finally(() => vi.useRealTimers());
+    expect(await listApprovers(refund.id)).toEqual(['lea']);
+
+    await recheck();
+    expect(await listApprovers(refund.id)).toEqual(['lea', 'max']);
+    expect(await tryApproval(wire.id, 'max')).toBe('NotAnApprover');
+  });
+
+  it("follows the facts of the call, and the lines of the tool's alias", async () => {
+    const rules = toRules(
+      'tool: refund, when: context.isLarge, approvers: [lea]',
+      'tool: repay, approvers: [fin]',
+      'tool: refund, when: "!context.isLarge", approvers: [ben]',
+    );
+    const { id } = await ask(rules, { alias: 'repay', context: { isLarge: true } });
+    await edit(rules.replace('[fin]', '[fin, flo]').replace('[ben]', '[ben, max]'));
+
+    expect(await listApprovers(id)).toEqual(['fin', 'flo', 'lea']);
+  });
+});
+
+describe('a person', () => {
+  it('joins with her group, also at an escalation level', async () => {
+    await addPerson('gil', 'sales', 'heads');
+    const rules = toRules('tool: refund|wipe, approvers: [lea]');
+    const [refund, wipe] = [await ask(rules), await ask(rules, { tool: 'wipe' })];
+    await edit(toRules('tool: refund, approvers: [lea, "group:sales"]', 'tool: wipe, approvers: [lea, max]'));
+    await world.calls.recheck();
+    await addPerson('hal', 'sales', 'heads');
+    await changePerson('gil', { leave: ['sales'] });
+    await world.calls.recheck();
+
+    expect(await listEntries(refund.id, 'approval.joined')).toMatchObject([
+      { person: 'gil', groups: ['sales'] },
+      { person: 'hal', groups: ['sales'], line: 3 },
+    ]);
+    expect(await listApprovers(refund.id)).toEqual(['hal', 'lea']);
+    expect(await listApprovers(wipe.id)).toEqual(['lea', 'max']);
+    const { approval } = (await world.mandate.store.requests.get(wipe.id))!.state.question!;
+    expect(advanceRequest(approval, Date.now() + 1_801_000).approvers.map(({ id }) => id)).toContain('hal');
+    await approve(refund.id, 'hal');
+  });
+
+  it('is notified when she is added after a line has named her', async () => {
+    const { id } = await ask(toRules('tool: refund, approvers: [ida]'));
+    await addPerson('ida');
+    await recheck();
+    await recheck();
+
+    expect(await listNotified(id)).toEqual(['ida', 'ida']);
+  });
+
+  it('joins the requests without named approvers when she is invited', async () => {
+    const rules = toRules(LEA, 'tool: mail');
+    const [named, unnamed] = [await ask(rules), await ask(rules, { tool: 'mail' })];
+    await createCalls({ ...createDeps(), listInvited: () => ['jo'] }).recheck();
+
+    expect([await listApprovers(named.id), await listApprovers(unnamed.id)]).toEqual([['lea'], ['ana', 'jo']]);
+  });
+});
+
+describe("a stand-in in a project's rules", () => {
+  function createProject(rules: string): { folder: string; write: (text: string) => void } {
+    const folder = join(world.mandate.folder, randomUUID());
+    mkdirSync(join(folder, '.git'), { recursive: true });
+    const write = (text: string): void => writeFileSync(join(folder, 'mandate.rules.yaml'), text);
+    write(rules);
+    return { folder, write };
+  }
+
+  const findRequest = (text: string): Promise<string> =>
+    until(text, async () => (await world.client.inbox()).find(({ title }) => title.includes(text))?.requestId);
+
+  it("joins a hook's request, which keeps its approvers if the file vanishes", async () => {
+    const { folder, write } = createProject('wait: 1s\nask: [{ run: make one, approvers: [lea] }]');
+    await fetch(`${world.url}/agent-calls`, {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${HOOK_SECRET}`, 'X-Agent-Client': 'claude' },
+      body: JSON.stringify({ session_id: 's', cwd: folder, tool_name: 'Bash', tool_input: { command: 'make one' } }),
+    });
+    const id = await findRequest('make one');
+    write('ask: [{ run: make one, approvers: [lea, max] }]');
+    await recheck();
+    rmSync(join(folder, 'mandate.rules.yaml'));
+    await recheck();
+
+    expect(await listApprovers(id)).toEqual(['lea', 'max']);
+  });
+
+  it("joins an MCP server's request, but not in the place of the approvers of applied rules", async () => {
+    const { folder, write } = createProject('ask: [{ tool: pay, approvers: [lea] }]');
+    const loadAppliedRules = async (): Promise<LoadedRules> =>
+      loadRulesText('applied.yaml', 'ask: [{ tool: pay, approvers: [fin] }]');
+    const session = { folder, loadRules: async () => loadHookRules(folder, undefined), loadAppliedRules };
+    const input = { to: 'bea' };
+    const entrance = createServerToolEntrance(
+      session,
+      { server: 'bank', name: 'pay', isReading: false, folder },
+      input,
+    );
+    await world.calls.govern('support', ToolCall.parse({ session: 's', tool: 'bank/pay', input }), {}, entrance);
+    const id = await findRequest('bea');
+    write('ask: [{ tool: pay, approvers: [lea, max] }]');
+    await createCalls({ ...createDeps(), loadAppliedRules }).recheck();
+    await approve(id, 'max');
+
+    expect(await world.client.request(id)).toMatchObject({ status: 'pending', needs: { sets: [{ from: ['fin'] }] } });
+  });
+
+  it("joins a laptop's request by the server's rules at once, and by its own with its next call", async () => {
+    const send = async (...ids: string[]): Promise<unknown> => {
+      const decision = {
+        verdict: 'ask',
+        rule: 'make',
+        because: 'it deploys',
+        terms: { approvers: ids.map((id) => ({ id })) },
+      };
+      const call = {
+        tool: 'Bash',
+        input: { command: 'make two' },
+        folder: '/shop',
+        repository: 'shop',
+        decision,
+        waitSeconds: 0,
+      };
+      return (await world.post('/hook', { client: 'claude', session: 's', call })).text();
+    };
+    world.writeRules('ask: [{ run: make two, approvers: [fin] }]');
+    await send('lea');
+    const id = await findRequest('make two');
+    await edit('ask: [{ run: make two, approvers: [fin, flo] }]');
+    expect(await listApprovers(id)).toEqual(['fin', 'flo', 'lea']);
+
+    await send('lea', 'max');
+    await recheck();
+    expect(await listApprovers(id)).toEqual(['fin', 'flo', 'lea', 'max']);
+  });
+});
