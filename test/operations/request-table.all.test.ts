@@ -6,7 +6,7 @@ import type { LedgerEntry } from '../../src/contract/ledger.ts';
 import { RequestRow } from '../../src/contract/request-table.ts';
 import { REMOVED } from '../../src/policy/retention.ts';
 import { streamRequestRows } from '../../src/server/record/request-rows.ts';
-import type { RequestFilter } from '../../src/store/approval/request-table.ts';
+import type { RequestTableFilter } from '../../src/store/approval/request-table.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
 import { openCli, type Cli } from '../cli/support/mandate-cli.ts';
 import { CallWorld } from '../support/call-world.ts';
@@ -35,14 +35,14 @@ afterAll(async () => {
   await Promise.all([world.stop(), cli.remove()]);
 });
 
-async function readRows(store: Store, filter: RequestFilter = {}): Promise<RequestRow[]> {
+async function readRows(store: Store, filter: RequestTableFilter = {}): Promise<RequestRow[]> {
   const rows: RequestRow[] = [];
   for await (const row of streamRequestRows(filter, store)) rows.push(RequestRow.parse(row));
   return rows;
 }
 
 /** Names each row by its case, which is the session of its call. */
-async function readCases(store: Store, filter: RequestFilter = {}): Promise<Record<string, RequestRow>> {
+async function readCases(store: Store, filter: RequestTableFilter = {}): Promise<Record<string, RequestRow>> {
   const entries = await store.ledger.listEntries({ type: 'draft.created' });
   const name = ({ requestId, answer }: RequestRow): string => {
     const run = entries.find(({ body }) => body['draftId'] === requestId)?.run;
@@ -127,7 +127,10 @@ describe.each([
     expect(cases).toMatchObject({
       quorum: { answer: 'approved', agent: 'support', tool: 'payout', amount: '150000', currency: 'JPY' },
       edit: {
-        ...{ answer: 'edited', amount: '99.90', requestedAmount: '129.90', currency: 'EUR' },
+        answer: 'edited',
+        amount: '99.90',
+        requestedAmount: '129.90',
+        currency: 'EUR',
         decisions: [
           { by: 'ana', counts: false },
           { by: 'ben', counts: true, edits: [{ field: 'cents', before: 12_990, after: 9_990 }] },
@@ -154,7 +157,7 @@ describe.each([
     for (const fact of Object.values(WEEK_FACTS)) expect(text).not.toContain(String(fact));
   });
 
-  it.each<[RequestFilter, string[]]>([
+  it.each<[RequestTableFilter, string[]]>([
     [{ person: 'ana', tool: 'post' }, ['interruption', 'repeat']],
     [{ person: 'ana', tool: 'tool:label' }, ['standing']],
     [{ person: 'ben', agent: 'support', tool: 'payout' }, ['quorum', 'edit', 'open']],

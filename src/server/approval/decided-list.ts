@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { REQUEST_RESULTS } from '../../contract/request-table.ts';
-import type { ListedRequest, RequestFilter } from '../../store/approval/request-table.ts';
+import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
 import type { Store } from '../../store/open.ts';
 import { createCursor, DECIDED_ORDER, splitCursor } from '../cursor.ts';
 import type { Viewer } from '../frame/frame.tsx';
@@ -59,11 +59,15 @@ export async function sendDecidedCsv(context: Context<PageEnv>, store: Store): P
   return streamCsvFile(context, REQUEST_CSV_HEAD, toRequestCsvRows(streamRequestRows(filter, store)));
 }
 
-function toFilter(selection: InboxSelection, viewer: Viewer): RequestFilter {
+function toFilter(selection: InboxSelection, viewer: Viewer): RequestTableFilter {
   const { q: search, only, project, person, agent, tool, missed } = selection;
   const { from, to } = parsePeriodQuery(selection, viewer.clock);
   return {
-    ...{ search, project, person, agent, tool },
+    search,
+    project,
+    person,
+    agent,
+    tool,
     since: [from, missed]
       .filter((time) => time !== undefined)
       .sort()

@@ -8,7 +8,7 @@ import { listDescribingLines, weighTool } from '../../judge/tool-rules.ts';
 import { getArguments, getTool, isCall, type CallDraft } from '../../policy/call/call-request.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import type { ListedRequest, RequestFilter } from '../../store/approval/request-table.ts';
+import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
 import type { Store } from '../../store/open.ts';
 import { actionTitle } from './action-title.ts';
 
@@ -16,7 +16,7 @@ type Amounts = Pick<RequestRow, 'amount' | 'requestedAmount' | 'currency'>;
 
 /** Yields the complete rows of the table of requests, the oldest first. */
 export async function* streamRequestRows(
-  filter: RequestFilter,
+  filter: RequestTableFilter,
   store: Pick<Store, 'requestTable' | 'rules'>,
 ): AsyncGenerator<RequestRow, void> {
   for await (const page of store.requestTable.streamPages(filter))

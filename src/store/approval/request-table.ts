@@ -11,7 +11,7 @@ import { findGrant, readGrants, toKey } from './request-keys.ts';
 import { listSummaryTexts, type SummaryFilter } from './request-lists.ts';
 
 /** A request must match all filters. An index serves each, except `search` and `project`. */
-export interface RequestFilter extends Omit<SummaryFilter, 'agent'> {
+export interface RequestTableFilter extends Omit<SummaryFilter, 'agent'> {
   /** Bounds of the row's `time`, in ISO 8601 and UTC. `until` is excluded. */
   readonly since?: string | undefined;
   readonly until?: string | undefined;
@@ -27,7 +27,7 @@ export interface RequestFilter extends Omit<SummaryFilter, 'agent'> {
   readonly isClosed?: true | undefined;
 }
 
-export interface RequestTableQuery extends RequestFilter {
+export interface RequestTableQuery extends RequestTableFilter {
   /** The last row of the previous page. */
   readonly after?: Pick<RequestRow, 'time' | 'requestId'> | undefined;
   readonly limit: number;
@@ -69,7 +69,7 @@ export function createRequestTable(database: Database) {
    * Yields all matching requests, the oldest first, in the memory of one page. A request that ends in the meantime
    * moves forward in this order, so it may appear twice, but is never missed.
    */
-  const streamPages = (filter: RequestFilter): AsyncGenerator<ListedRequest[], void> =>
+  const streamPages = (filter: RequestTableFilter): AsyncGenerator<ListedRequest[], void> =>
     readPages<ListedRequest>((last) => readPage({ ...filter, after: last?.row, limit: PAGE }, 'asc'));
 
   return {
@@ -78,11 +78,11 @@ export function createRequestTable(database: Database) {
 
     streamPages,
 
-    async *stream(filter: RequestFilter): AsyncGenerator<RequestRow, void> {
+    async *stream(filter: RequestTableFilter): AsyncGenerator<RequestRow, void> {
       for await (const page of streamPages(filter)) yield* page.map(({ row }) => row);
     },
 
-    count: (filter: RequestFilter): Promise<number> =>
+    count: (filter: RequestTableFilter): Promise<number> =>
       database.read(async (db) => {
         const where = sql.join(await listConditions(db, filter), sql` and `);
         const query = sql<{ count: number }>`select count(*) as count from request_keys as listed where ${where}`;
@@ -105,7 +105,7 @@ export function createRequestTable(database: Database) {
   };
 }
 
-async function listConditions(db: Kysely<Tables>, filter: RequestFilter): Promise<RawBuilder<unknown>[]> {
+async function listConditions(db: Kysely<Tables>, filter: RequestTableFilter): Promise<RawBuilder<unknown>[]> {
   const { since, until, ids, isClosed, search, project } = filter;
   const [first = toKey('all'), ...others] = await sortByRarity(db, listFilterKeys(filter));
   return [
@@ -125,7 +125,7 @@ async function listConditions(db: Kysely<Tables>, filter: RequestFilter): Promis
   ];
 }
 
-function listFilterKeys({ person, missedBy, agent, tool, result }: RequestFilter): string[] {
+function listFilterKeys({ person, missedBy, agent, tool, result }: RequestTableFilter): string[] {
   // Approval rules and the report of a period write a tool as `tool:refund`.
   const toolName = tool === undefined ? undefined : nameTool(tool.replace(/^tool:/, ''));
   const names = [
