@@ -43,7 +43,10 @@ export function summarizeValues(values: JsonObject): string {
 }
 
 function summarizeValue(value: Json): string {
-  const text = JSON.stringify(value);
+  // JSON would write the paragraphs of a mail as `\n\n`.
+  const text = JSON.stringify(value, (_, each: unknown) =>
+    typeof each === 'string' ? each.replaceAll(/[\r\n]+/g, ' ↵ ') : each,
+  );
   // The start of a long list or object is hard to read, and says little.
   if (typeof value === 'object' && text.length > MAX_VALUE_LENGTH / 2) return Array.isArray(value) ? '[…]' : '{…}';
   return shorten(text, MAX_VALUE_LENGTH);

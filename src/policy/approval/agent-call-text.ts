@@ -1,4 +1,5 @@
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { STATUS_LABELS } from '../dispatch/status-text.ts';
 import { escapeControls, quoteForShell, toEscapedJson } from '../plain-text.ts';
 import { readFileEdit } from '../review/file-edit.ts';
@@ -10,10 +11,12 @@ export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (rea
   const { command, tool, input, why, folder, reason, concern, session, isForSession } = call;
   const edit = command === undefined ? readFileEdit(input) : undefined;
   const { sentence, diff } = splitConcern(concern ?? '');
+  const { texts, others } = splitLongTexts(command === undefined ? (edit?.others ?? input) : {});
   return [
     command === undefined
-      ? ['call', `${escapeControls(tool)} ${toEscapedJson(edit?.others ?? input, 2)}`]
+      ? ['call', `${escapeControls(tool)} ${toEscapedJson(others, 2)}`]
       : ['command', command.split('\n').map(escapeControls).join('\n')],
+    ...texts.map(([name, text]) => ['text', `${toEscapedJson(name)}:\n${quoteLines(text)}`] as const),
     ['change', edit === undefined ? undefined : quoteLines(edit.diff)],
     ['options', command === undefined || Object.keys(input).length === 0 ? undefined : toEscapedJson(input, 2)],
     ['why', escapeControls(why)],
@@ -29,6 +32,14 @@ export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (rea
         : undefined,
     ],
   ];
+}
+
+/** Takes out the arguments with several lines, such as the body of a mail, which JSON would fill with `\n`. */
+function splitLongTexts(input: JsonObject): { readonly texts: [string, string][]; readonly others: JsonObject } {
+  const isLong = (entry: [string, Json]): entry is [string, string] =>
+    typeof entry[1] === 'string' && entry[1].includes('\n');
+  const entries = Object.entries(input);
+  return { texts: entries.filter(isLong), others: Object.fromEntries(entries.filter((entry) => !isLong(entry))) };
 }
 
 /** Applications choose the ids of their sessions, and people paste them into a shell. */

@@ -78,8 +78,10 @@ function contentLines({ action }: InboxItem, call: CodingAgentCallRequest | unde
 
 /** The prefix keeps untrusted text from imitating the other lines. */
 function memberLines(members: JsonObject): string[] {
-  return Object.entries(redactSecretsIn(members)).map(
-    ([name, value]) => `| ${escapeControls(name)}: ${toEscapedJson(value)}`,
+  return Object.entries(redactSecretsIn(members)).map(([name, value]) =>
+    typeof value === 'string' && value.includes('\n')
+      ? `| ${escapeControls(name)}:\n${quoteLines(value).replaceAll(/^\|/gm, '| |')}`
+      : `| ${escapeControls(name)}: ${toEscapedJson(value)}`,
   );
 }
 

@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import { summarizeCall } from '../../../src/kinds/tool-call.ts';
+import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { phoneText } from '../../../src/policy/notification/phone-text.ts';
 import { anAgentCallItem } from '../../support/agent-call-request.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
@@ -60,4 +62,18 @@ it('shows a tool call with all its arguments, the spent budget and a changed def
     '| +new',
     'Session: support customer-1234',
   ]);
+});
+
+it('shows the paragraphs of an argument without \\n: in the title, on a phone, and in mails and chats', () => {
+  const payload = { to: 'mia', body: 'Dear Mia,\n\nit is late.' };
+  const request = anAgentCallItem({
+    kind: 'tool_call',
+    action: { kind: 'tool_call', target: { tool: 'mail' }, payload },
+  });
+
+  expect(summarizeCall('mail', payload)).toBe('mail(to: "mia", body: "Dear Mia, ↵ it is late.")');
+  expect(phoneText('', request, { ...ASKED, canAnswer: true, link: undefined })).toContain(
+    '| body:\n| | Dear Mia,\n| | \n| | it is late.',
+  );
+  expect(requestText(request, String)).toMatch(/"body":\n +\| Dear Mia,\n +\| \n +\| it is late\./);
 });
