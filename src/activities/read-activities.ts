@@ -1,9 +1,12 @@
+import type { InboxItem } from '../contract/approval/request.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
 import { listKindNames } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import { agentWorkflowId } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
 import { toInboxItem } from '../policy/approval/inbox-item.ts';
+import type { RequestState } from '../policy/approval/request-state.ts';
 import { isEnded } from '../policy/approval/state.ts';
 import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
@@ -46,11 +49,12 @@ export function createReadActivities({
       const review = item && (await readReview(item, store));
       const facts = item && (await readShownFacts(state, store));
       const context = item && (await readCurrentContext(item, state, store));
+      const described = item && (await describeCall({ ...item, ...omitUndefined({ facts }) }, state, store));
       const unused = await store.unusedApprovals.find(state, Date.now());
       const outcome = draft && toDispatchOutcome(draft, question !== undefined);
       return {
         workflowId,
-        ...(item && { item: { ...item, ...omitUndefined({ undelivered, review, facts, context }) } }),
+        ...(item && { item: { ...item, ...described, ...omitUndefined({ undelivered, review, facts, context }) } }),
         ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused }) } }),
       };
     },
@@ -153,4 +157,11 @@ function limitToAnswerSize<Row>(rows: readonly Row[]): readonly Row[] {
     (row, index) => (length += JSON.stringify(row).length) > MAX_PAGE_CHARACTERS && index > 0,
   );
   return fits === -1 ? rows : rows.slice(0, fits);
+}
+
+/** Loads the rules only for a call, because every command that reads would otherwise start slower. */
+async function describeCall(item: InboxItem, state: RequestState, store: Store): Promise<Partial<InboxItem>> {
+  if (item.kind !== TOOL_CALL) return {};
+  const { describeByRules } = await import('./approval/call-rules.ts');
+  return describeByRules(item, state, store);
 }

@@ -136,7 +136,7 @@ function print(node: ASTNode): string {
   });
 }
 
-function readConstant(node: ASTNode): Constant | undefined {
+export function readConstant(node: ASTNode): Constant | undefined {
   if (node.op === '-_') {
     const value = readConstant(node.args);
     return typeof value === 'number' ? -value : undefined;

@@ -33,7 +33,7 @@ export interface ToolJudgement {
   readonly budget?: BudgetUses;
 }
 
-const NO_LINE = 'no line of the rules file matches this call';
+export const NO_LINE = 'no line of the rules file matches this call';
 const NO_FILE =
   'this agent has no rules file; give it one with "mandate apply FILE" or "mandate keys create NAME --rules FILE"';
 
@@ -101,6 +101,11 @@ export function weighTool(
   const meet = call.context === undefined && call.tool.includes('/') ? meetConditionWithoutFacts : meetCondition;
   const matches = matchTool(call.tool, rules).flatMap((match) => meet(match, call, evaluate));
   return weighMatches(matches, rules);
+}
+
+/** Returns the lines that name a tool, whatever their conditions say. */
+export function listToolLines(tool: string, rules: RuleSet): RuleLine[] {
+  return matchTool(tool, rules).map(({ line }) => line);
 }
 
 function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {

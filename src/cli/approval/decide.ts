@@ -14,7 +14,7 @@ import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { currentUser } from '../access/current-user.ts';
 import { createDecider, type Decider } from './decider.ts';
-import { fieldChangeText, previewEdit, parseEditOptions, addEditOption } from './edits.ts';
+import { fieldChangeText, previewEdit, parseEditOptions, addEditOption, refuseDecimalCents } from './edits.ts';
 import { resolveId } from '../ids.ts';
 import { localizeTimes } from '../times.ts';
 
@@ -94,6 +94,7 @@ async function runDecision(
     const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
     const item = needed ? await mandate.request(requestId) : undefined;
     if (changes !== undefined && item !== undefined) requireRounds(item);
+    refuseDecimalCents(options.edit, item?.inCents);
     const given = parseEditOptions(options.edit, item?.action.payload);
     const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
     const digest = options.digest ?? (item && requireSingleDigest(item));

@@ -6,6 +6,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../../policy/plain-text.ts';
+import { explainCents } from '../../policy/typed-money.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 
@@ -38,6 +39,19 @@ export function parseEditOptions(
     });
   // fromEntries also works for a field named __proto__.
   return Object.fromEntries(edits) as JsonObject;
+}
+
+/** Refuses `amount=100.00` for a tool that counts cents. Mandate would get the number 100, and the tool would pay 1.00. */
+export function refuseDecimalCents(editOptions: readonly string[] = [], inCents: readonly string[] = []): void {
+  for (const text of editOptions) {
+    const field = text.slice(0, text.indexOf('='));
+    const value = text.slice(field.length + 1).trim();
+    if (!inCents.includes(field) || !/^-?\d+\.0+$/.test(value)) continue;
+    throw usageError(`--edit ${escapeControls(field)}: ${value} has decimals. ${explainCents(undefined)}`, {
+      field: 'edit',
+      given: text,
+    });
+  }
 }
 
 /** An edited action and its changes. */

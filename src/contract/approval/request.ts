@@ -129,6 +129,10 @@ export const InboxItem = z.object({
   undelivered: z.string().exactOptional(),
   /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
   review: Review.exactOptional(),
+  /** Why a tool call asks, in a sentence. Absent in lists, and if `context.because` says it all. */
+  explanation: z.string().exactOptional(),
+  /** The arguments of a tool call that count the smallest unit of a currency, such as `amount`. Absent in lists. */
+  inCents: Strings.exactOptional(),
   /** The latest `context` of a tool call, and the paths in it that the tool's lines read. Absent in lists. */
   facts: CallFacts.extend({
     seen: z.array(SeenFacts).readonly().exactOptional(),

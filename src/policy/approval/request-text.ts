@@ -50,6 +50,7 @@ export function requestText(
     isOpen(item) ? ['may decide', `${deciders}; needed: ${missingVotesText(item)}`] : ['asked', deciders],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
     ['editable', editable.length === 0 ? undefined : editable.map(escapeControls).join(', ')],
+    ['in cents', item.inCents?.map(escapeControls).join(', ')],
     [
       'edited',
       item.digests.length === 1 || (offersSession && editable.length === 0)
@@ -70,16 +71,20 @@ export function requestText(
 type Rows = readonly (readonly [string, string | undefined])[];
 
 function codingAgentCallRequestRows(
-  { requestId, requester, facts, context }: InboxItem,
+  { requestId, requester, facts, context, explanation }: InboxItem,
   call: CodingAgentCallRequest,
 ): Rows {
   const elsewhere: Rows = context['hasFacts'] === true ? [['facts', "see the request on Mandate's page"]] : [];
   return [
-    ...codingAgentCallRows(call),
+    ...codingAgentCallRows({ ...call, why: explanation === undefined ? call.why : citeRule(explanation, context) }),
     ...(facts === undefined ? elsewhere : factRows(facts)),
     ['request', escapeControls(requestId)],
     ['requester', escapeControls(requester)],
   ];
+}
+
+function citeRule(explanation: string, { rule }: InboxItem['context']): string {
+  return typeof rule === 'string' && rule !== '' ? `${explanation.replace(/\.$/, '')} (rule ${rule})` : explanation;
 }
 
 function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {

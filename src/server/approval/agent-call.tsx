@@ -20,7 +20,7 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { CallTable } from '../session/call-table.tsx';
 import { ActionRows, ActionView } from './action-view.tsx';
 import type { EditableFields } from './editable.tsx';
-import type { WrittenLine } from './rule-line.ts';
+import type { RequestRules, WrittenLine } from './rule-line.ts';
 import type { ShownValue } from './shown-values.ts';
 
 interface AgentCallProps {
@@ -83,13 +83,14 @@ interface WhyProps {
   readonly call: CodingAgentCallRequest;
   /** The context of its request. */
   readonly context: InboxItem['context'];
-  readonly lines: readonly WrittenLine[];
+  readonly rules: RequestRules;
 }
 
 /** Shows why a call asks: the reason of the rules with their lines, and that of the agent. */
-export function WhyItAsks({ call, context: { because }, lines }: WhyProps): Html {
+export function WhyItAsks({ call, context: { because }, rules: { lines, explanation } }: WhyProps): Html {
   const { client, command, why, reason } = call;
-  const given = lines.length > 0 && typeof because === 'string' && because !== '' ? because : why;
+  const recorded = lines.length > 0 && typeof because === 'string' && because !== '' ? because : why;
+  const given = explanation ?? recorded;
   // The judge begins with the command that it means, which says nothing if that is the whole call.
   const sentence = command !== undefined && given.startsWith(`${command}: `) ? given.slice(command.length + 2) : given;
   const isAboutCommand = command?.includes(sentence.split(': ', 1)[0] ?? '') === true;
@@ -99,22 +100,35 @@ export function WhyItAsks({ call, context: { because }, lines }: WhyProps): Html
       <p>
         {escapeMisleadingCharacters(ensureEndPunctuation(isAboutCommand ? sentence : capitalizeFirstLetter(sentence)))}
       </p>
-      {lines.map(({ number, text }) => (
-        <pre class="excerpt">
-          {number !== undefined && <small>Line {number} of the rules</small>}
-          <code>
-            {text.split('\n').map((line) => (
-              <span>{escapeMisleadingCharacters(`${line}\n`)}</span>
-            ))}
-          </code>
-        </pre>
-      ))}
+      {lines.length > 0 && <FoldedLines lines={lines} />}
       {reason !== undefined && (
         <Quote who={`${nameAgent(client)} explains`}>
           <Paragraphs text={reason} />
         </Quote>
       )}
     </section>
+  );
+}
+
+function FoldedLines({ lines }: { lines: readonly WrittenLine[] }): Html {
+  return (
+    <details class="more rule-lines">
+      <summary>
+        <Icon name="right" tone="arrow" /> {lines.length === 1 ? 'The rule' : 'The rules'}
+      </summary>
+      <div>
+        {lines.map(({ number, text }) => (
+          <pre class="excerpt">
+            {number !== undefined && <small>Line {number} of the rules</small>}
+            <code>
+              {text.split('\n').map((line) => (
+                <span>{escapeMisleadingCharacters(`${line}\n`)}</span>
+              ))}
+            </code>
+          </pre>
+        ))}
+      </div>
+    </details>
   );
 }
 

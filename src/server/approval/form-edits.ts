@@ -1,6 +1,6 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { refuseAmounts } from '../../judge/edited-amounts.ts';
-import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
+import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../policy/money.ts';
 import { digestUnits, listEditFields, readValues, type EditField, type EditSetting } from './edit-fields.ts';
@@ -47,7 +47,7 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
     if (text === undefined || !needsReading(field, text, before, after)) continue;
     const parsed = field.parse(text, after);
     if ('problem' in parsed) notes.set(field.name, { text: parsed.problem, isProblem: true });
-    else after = { ...after, input: writeValue(after.input, toPath(field), parsed.value) as JsonObject };
+    else after = { ...after, input: writePath(after.input, toPath(field), parsed.value) as JsonObject };
   }
   for (const field of fields) {
     const note = notes.get(field.name) ?? describeResult(field, before, after, setting);
@@ -132,16 +132,6 @@ function toPath({ name, argument }: EditField): string[] {
 export function readField(field: EditField, { input }: CallValues): Json | undefined {
   if (field.name !== field.argument) return readPath(input, field.name);
   return Object.hasOwn(input, field.name) ? input[field.name] : undefined;
-}
-
-/** Returns a copy with a new value at a path. A part that the approver has removed from its argument stays removed. */
-function writeValue(within: Json | undefined, [name, ...rest]: readonly string[], value: Json): Json {
-  if (name === undefined) return value;
-  if (typeof within !== 'object' || within === null) return within ?? null;
-  if (Array.isArray(within))
-    return within.map((each, index) => (String(index) === name ? writeValue(each, rest, value) : each));
-  if (rest.length > 0 && !Object.hasOwn(within, name)) return within;
-  return { ...within, [name]: writeValue(within[name], rest, value) };
 }
 
 /** Normalizes text like a browser does in a form: line breaks and NUL characters. */

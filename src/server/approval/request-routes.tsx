@@ -237,7 +237,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       sessionId === undefined ? undefined : readEarlierCalls(item, store),
     ]);
     const shown = { ...item, context: current, ...omitUndefined({ review, facts }) };
-    const rules = await readRequestRules(shown, state, store);
+    const rules = await readRequestRules(shown, state, store, options.approvalRules ?? {});
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(

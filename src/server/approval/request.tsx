@@ -143,7 +143,7 @@ export function RequestPage(props: RequestProps): Html {
           {call !== undefined && earlierCalls !== undefined && (
             <EarlierCallsSection earlier={earlierCalls} tool={call.tool} rules={rules} clock={clock} />
           )}
-          {call !== undefined && <WhyItAsks call={call} context={item.context} lines={rules.lines} />}
+          {call !== undefined && <WhyItAsks call={call} context={item.context} rules={rules} />}
           <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}

@@ -1,11 +1,11 @@
 import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
+import { readJudgingRules } from '../../activities/approval/call-rules.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findSeriesExpression } from '../../judge/series.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
-import { findShow } from '../../judge/tool-rules.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import type { Store } from '../../store/open.ts';
 
 /** A line of a rules file as it is written. */
@@ -19,6 +19,8 @@ export interface RequestRules {
   /** The lines that count, the deciding one first. */
   readonly lines: readonly WrittenLine[];
   readonly show: readonly ShowField[];
+  /** Why the call asks, in a sentence. */
+  readonly explanation?: string | undefined;
   /** The `by` of the tool's budget. */
   readonly by?: string | undefined;
 }
@@ -26,26 +28,21 @@ export interface RequestRules {
 /** Reads them from the stored rules, because notifications and the ledger get all that the request itself has. */
 export async function readRequestRules(
   item: InboxItem,
-  { draft }: RequestState,
+  state: RequestState,
   store: Pick<Store, 'rules'>,
+  approvalRules?: MinimumApprovalRules,
 ): Promise<RequestRules> {
-  const call = readCodingAgentCall(item);
   const { line, rulesVersion, lineText } = item.context;
   const number = typeof line === 'number' ? line : undefined;
-  const cited = typeof lineText === 'string' ? [{ number, text: lineText }] : [];
-  if (call === undefined || typeof rulesVersion !== 'string') return { lines: cited, show: [] };
-  // The rules of a hook on another machine may not be stored.
-  const text = (await store.rules.mapTexts([rulesVersion]))[rulesVersion];
-  if (text === undefined) return { lines: cited, show: [] };
-  const { rules } = loadRulesText(RULES_FILE, text);
-  const others = draft?.call?.rulesVersion === rulesVersion ? (draft.call.lines ?? []) : [];
+  const judging = await readJudgingRules(item, state, store, { approvalRules, seesFacts: true });
+  if (judging === undefined)
+    return { lines: typeof lineText === 'string' ? [{ number, text: lineText }] : [], show: [] };
+  const { text, rules, show, explanation } = judging;
+  const stored = state.draft?.call;
+  const others = stored?.rulesVersion === rulesVersion ? (stored?.lines ?? []) : [];
   const numbers = number === undefined ? [] : [...new Set([number, ...others])];
-  const judged = { tool: call.tool, input: draft?.request.action.payload ?? call.input, context: item.facts?.context };
-  return {
-    lines: quoteRuleLines(text, numbers),
-    show: findShow(judged, rules, number),
-    by: findSeriesExpression(rules, call.tool),
-  };
+  const by = findSeriesExpression(rules, readCodingAgentCall(item)?.tool ?? '');
+  return { lines: quoteRuleLines(text, numbers), show, by, explanation };
 }
 
 /** Returns the entries of allow, ask and deny that begin in these lines of a file, each with all its lines of YAML. */

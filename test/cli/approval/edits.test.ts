@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseEditOptions } from '../../../src/cli/approval/edits.ts';
+import { parseEditOptions, refuseDecimalCents } from '../../../src/cli/approval/edits.ts';
 
 it('--edit refuses an integer beyond 2^53, and keeps one that is written as text', () => {
   expect(() => parseEditOptions(['id=9007199254740993'])).toThrow(
@@ -7,4 +7,9 @@ it('--edit refuses an integer beyond 2^53, and keeps one that is written as text
   );
   expect(parseEditOptions(['id="9007199254740993"'])).toEqual({ id: '9007199254740993' });
   expect(parseEditOptions(['id=9007199254740993'], { id: '1' })).toEqual({ id: '9007199254740993' });
+});
+
+it('--edit refuses 100.00 for an amount in cents, because JSON would make 100 of it', () => {
+  expect(() => refuseDecimalCents(['amount=100.00'], ['amount'])).toThrow(/100.00 has decimals.*write 9990 for 99.90/);
+  expect(() => refuseDecimalCents(['amount=10000', 'rate=1.0'], ['amount'])).not.toThrow();
 });

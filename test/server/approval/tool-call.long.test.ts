@@ -17,6 +17,7 @@ deny:
   - { tool: refund, when: input.amount > 5000 }
 allow:
   - { tool: voucher }
+  - { tool: quote, when: input.amount <= 10000 }
   - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 100, per: 24h } }
 ask:
   - { tool: refund, editable: [amount] }
@@ -112,6 +113,8 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     const call = { session: randomUUID(), tool: 'cancel', input: { order: 'A-9' }, context };
     const page = await openRequest((await world.call(call)).id ?? '', PHONE);
 
+    expect(await read(page)).not.toContain('tool: cancel');
+    await page.getByText('The rule', { exact: true }).click();
     const text = await read(page);
     expect(text).toMatch(
       /Cancel order A-9.*Order status\s+shipped.*tool: cancel, when: context\.order\.status != 'open'.*Decides/s,
@@ -161,6 +164,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
       (await world.client.inbox()).find(({ title }) => title === 'Quote 129.90 EUR'),
     );
     const page = await openRequest(requestId, { ...DESK, timezoneId: 'Europe/Berlin' });
+    expect(await read(page)).toContain('The quote is 129.90 EUR; up to 100.00 EUR needs no approval.');
 
     await page.getByText('Edit', { exact: true }).first().click();
     await type(page, 'amount', '99,90');

@@ -84,6 +84,9 @@ it("shows the edited amount as money, with the other calls for the customer, and
   const { state } = (await store.requests.get(id)) as StoredRequest;
 
   expect(item.title).toBe('Pay out 60.00 EUR (edited)');
+  expect(requestText(item, String)).toMatch(
+    /was 129.90 EUR, which is not less than the limit of 0.50 EUR.*in cents +amount/s,
+  );
   expect(await readRequestRules(item, state, store)).toMatchObject({
     lines: [{ text: expect.stringMatching(/^- tool: payout\n.*Customer: context.customer.name$/s) }],
     show: [{ label: 'Amount' }, { label: 'Customer' }],

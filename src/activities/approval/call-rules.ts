@@ -1,0 +1,74 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { ShowField } from '../../judge/rule-line.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+import { findShow } from '../../judge/tool-rules.ts';
+import { explainAsking } from '../../judge/why-asked.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { minimumRuleForCall, type MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { findEdits } from '../../policy/call/call-request.ts';
+import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import type { Store } from '../../store/open.ts';
+
+/** The stored rules that have judged a call, and what they say about its request. */
+export interface JudgingRules {
+  readonly text: string;
+  readonly rules: RuleSet;
+  readonly show: readonly ShowField[];
+  /** Why the call asks, if the rules explain that better than the recorded reason. */
+  readonly explanation: string | undefined;
+}
+
+interface Reader {
+  /** Unset if they are not known. The explanation then promises nothing about other calls. */
+  readonly approvalRules?: MinimumApprovalRules | undefined;
+  readonly seesFacts: boolean;
+}
+
+/** Returns undefined for other requests, and for the rules of a hook on another machine, which may not be stored. */
+export async function readJudgingRules(
+  item: InboxItem,
+  { draft }: RequestState,
+  store: Pick<Store, 'rules'>,
+  { approvalRules, seesFacts }: Reader,
+): Promise<JudgingRules | undefined> {
+  const asked = readCodingAgentCall(item);
+  const { line, rulesVersion, because } = item.context;
+  if (asked === undefined || typeof rulesVersion !== 'string') return undefined;
+  const text = (await store.rules.mapTexts([rulesVersion]))[rulesVersion];
+  if (text === undefined) return undefined;
+  const { rules } = loadRulesText(RULES_FILE, text);
+  const input = draft?.request.action.payload ?? asked.input;
+  const context = item.facts?.context;
+  const call = { tool: asked.tool, input, context };
+  const show = findShow(call, rules, typeof line === 'number' ? line : undefined);
+  if (asked.isFromHook || typeof because !== 'string') return { text, rules, show, explanation: undefined };
+
+  // The built-in rules also judge the tools of MCP servers.
+  const isOwnTool = !asked.tool.includes('/');
+  const explanation = explainAsking({
+    call,
+    rules,
+    because,
+    show,
+    values: { input, ...omitUndefined({ context: seesFacts ? context : undefined }) },
+    isEdited: draft !== undefined && findEdits(draft) !== undefined,
+    doLinesSuffice:
+      isOwnTool && approvalRules !== undefined && minimumRuleForCall(approvalRules, item.action).allowNone,
+  });
+  return { text, rules, show, explanation };
+}
+
+/** Returns what the terminal and the API say about a call. That may pass through Temporal, so it has no facts. */
+export async function describeByRules(
+  item: InboxItem,
+  state: RequestState,
+  store: Pick<Store, 'rules'>,
+): Promise<Pick<InboxItem, 'explanation' | 'inCents'>> {
+  const { show = [], explanation } = (await readJudgingRules(item, state, store, { seesFacts: false })) ?? {};
+  const inCents = show.flatMap(({ path, isInCents }) =>
+    isInCents && path?.startsWith('input.') ? path.slice('input.'.length) : [],
+  );
+  return omitUndefined({ explanation, inCents: inCents.length === 0 ? undefined : inCents });
+}
