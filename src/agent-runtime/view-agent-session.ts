@@ -53,6 +53,7 @@ function describeState(state: RequestState): object {
   return omitUndefined({
     call: describeEditedCall(state),
     status: question?.approval.status,
+    approvedBy: question?.approval.status === 'approved' ? question.approval.approvals.map(({ by }) => by) : undefined,
     draftStatus: draft?.status,
     output: output && truncate(redactSecrets(output), MAX_OUTPUT_LENGTH),
   });

@@ -1,10 +1,8 @@
-import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { findRulesFile } from '../rules/file.ts';
 import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
-import type { AgentSession } from '../contract/agent/session.ts';
 import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -15,6 +13,7 @@ import { findProjectFolder } from '../judge/local-context.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
 import { listBypasses } from '../judge/line-conflicts.ts';
 import { describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
+import { getSessionState } from '../policy/agent/session-state.ts';
 import { describeSource } from '../policy/rule-source.ts';
 import { withReader } from './access/reader.ts';
 import { createStoreForHooks, findMissingStorePath } from './access/store.ts';
@@ -33,8 +32,6 @@ import { readRulesInForce, type RulesInForce } from './rules/agent-rules.ts';
 import { findRunningPageServer, type RunningServer } from './setup/running-server.ts';
 import { statusText, type Activity, type ShownStatus } from './status-text.ts';
 
-// Clients that are killed do not report the end of their session.
-const WORKING_MS = 15 * 60_000;
 const LATEST = 200;
 const NONE_UNUSED = { count: 0, oldest: [] };
 
@@ -109,7 +106,7 @@ async function readActivity(
       const { standstill: globalStop, gap } = await mandate.standstill();
       return {
         requests,
-        sessions: sessions.filter(isWorking),
+        sessions: sessions.filter((session) => getSessionState(session, Date.now()) === 'active'),
         runs: runs.filter(({ status }) => status === 'running'),
         pauses: await mandate.pauses(),
         unknowns: (await mandate.unknowns()).length,
@@ -122,12 +119,6 @@ async function readActivity(
   } catch (error) {
     return { ...none, error: errorMessage(error) };
   }
-}
-
-function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
-  // No session of this machine outlasts a reboot.
-  const longestMs = isNoServerConfigured(process.env) ? Math.min(WORKING_MS, uptime() * 1_000) : WORKING_MS;
-  return endedAt === undefined && Date.now() - Date.parse(lastCallAt) < longestMs;
 }
 
 /** A team's server need not have an agent's file. On one machine, it has moved, and its edits no longer apply. */

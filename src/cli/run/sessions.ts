@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import type { AgentSession, AgentSessionCall, AgentSessionView } from '../../contract/agent/session.ts';
+import { getSessionState } from '../../policy/agent/session-state.ts';
 import { displayNameOfAgent, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
 import { callResultText, quoteSession } from '../../policy/approval/agent-call-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -10,14 +11,14 @@ import { shortenId } from '../ids.ts';
 export function sessionsTable(sessions: readonly AgentSession[]): string {
   return formatTable(
     ['session', 'folder', 'last call', 'allowed', 'denied', 'asked', 'status'],
-    sessions.map(({ sessionId, folder, lastCallAt, allowed, denied, asked, endedAt }) => [
-      toSessionCell(sessionId),
-      { text: folder, short: basename(folder) },
-      toTimeCell(lastCallAt),
-      String(allowed),
-      String(denied),
-      String(asked),
-      endedAt === undefined ? 'running' : 'ended',
+    sessions.map((session) => [
+      toSessionCell(session.sessionId),
+      { text: session.folder, short: basename(session.folder) },
+      toTimeCell(session.lastCallAt),
+      String(session.allowed),
+      String(session.denied),
+      String(session.asked),
+      getSessionState(session, Date.now()),
     ]),
     'No sessions of coding agents. Apply rules to the coding agents of a repository with: mandate init',
   );
@@ -37,6 +38,7 @@ export function sessionText(session: AgentSessionView): string {
     ['session', escapeControls(sessionId)],
     ['agent', escapeControls(displayNameOfAgent(client))],
     ['folder', folder === '' ? undefined : escapeControls(folder)],
+    ['status', getSessionState(session, Date.now())],
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['last call', formatLocalTime(lastCallAt)],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
@@ -61,13 +63,15 @@ export function requestSessionText({ calls }: AgentSessionView, requestId: strin
 
 function callsTable(calls: readonly AgentSessionCall[]): string {
   const hasOutput = calls.some(({ output }) => output !== undefined);
+  const hasApprovers = calls.some(({ approvedBy }) => approvedBy !== undefined);
   return formatTable(
-    ['time', 'result', 'rule', 'call', ...(hasOutput ? ['output'] : [])],
+    ['time', 'result', 'rule', 'call', ...(hasApprovers ? ['approved by'] : []), ...(hasOutput ? ['output'] : [])],
     calls.map((call) => [
       toTimeCell(call.time),
       resultCell(call),
       call.rule,
       call.call,
+      ...(hasApprovers ? [call.approvedBy?.join(', ') ?? ''] : []),
       ...(hasOutput ? [call.output ?? ''] : []),
     ]),
     'No call was denied or needed an approval.',

@@ -10,7 +10,7 @@ export const AgentSession = z.object({
   folder: z.string(),
   startedAt: z.string(),
   lastCallAt: z.string(),
-  /** Set once the client has reported the end. */
+  /** Set once the client has reported the end, or the session's run has ended. */
   endedAt: z.string().exactOptional(),
   /** The number of calls that ran without an approval. Updated every few seconds. */
   allowed: z.number(),
@@ -32,6 +32,8 @@ export const AgentSessionCall = z.object({
   because: z.string(),
   requestId: z.string().exactOptional(),
   status: ApprovalStatus.exactOptional(),
+  /** The people whose approval of the call stands. */
+  approvedBy: z.array(z.string()).readonly().exactOptional(),
   /** The status of the call's action. */
   draftStatus: DraftStatus.exactOptional(),
   /** The start of the call's result or error. */

@@ -1,5 +1,5 @@
-import { IDLE_AFTER_MS } from '../../contract/agent/roster.ts';
 import type { AgentSession } from '../../contract/agent/session.ts';
+import { getSessionState } from '../../policy/agent/session-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import { nameSession, nameWorkplace } from '../../policy/display-names.ts';
 import type { ShownSession } from '../../store/agent/timeline.ts';
@@ -37,6 +37,8 @@ export function CodingAgentSessionListPage({ viewer, sessions, next }: SessionsP
   );
 }
 
+const STATE_LABELS = { active: 'Active', idle: 'Idle', ended: 'Ended' } as const;
+
 interface SessionRowsProps {
   readonly sessions: readonly ShownSession[];
   readonly clock: Clock;
@@ -70,9 +72,8 @@ export function SessionRows({ sessions, clock, isBrief = false }: SessionRowsPro
   );
 }
 
-export function sessionStateText({ endedAt, lastCallAt }: AgentSession, { nowMs }: Clock): 'Active' | 'Idle' | 'Ended' {
-  if (endedAt !== undefined) return 'Ended';
-  return nowMs - Date.parse(lastCallAt) < IDLE_AFTER_MS ? 'Active' : 'Idle';
+export function sessionStateText(session: AgentSession, { nowMs }: Clock): 'Active' | 'Idle' | 'Ended' {
+  return STATE_LABELS[getSessionState(session, nowMs)];
 }
 
 /** Returns what tells sessions with the same name apart. */

@@ -13,6 +13,7 @@ import type { Tables } from '../database/tables.ts';
 import { IS_TOOL_PAUSE } from '../run/stops.ts';
 import { appendFacts, isRecorded } from '../ledger.ts';
 import type { Period } from './actions.ts';
+import { RUN_OF_SESSION } from './timeline.ts';
 import { addToTally } from '../overview/tallies.ts';
 
 /** A session and the number of its calls that ran without an approval. */
@@ -54,9 +55,7 @@ export function createCodingAgentSessions(database: Database) {
   return {
     async list({ limit, after }: AgentSessionsQuery): Promise<AgentSession[]> {
       const rows = await database.read((db) =>
-        db
-          .selectFrom('agent_sessions')
-          .selectAll()
+        selectSessions(db)
           .$if(after !== undefined, (query) =>
             query.where((eb) =>
               eb(eb.refTuple('startedAt', 'id'), '<', eb.tuple(after?.startedAt ?? '', after?.sessionId ?? '')),
@@ -73,9 +72,7 @@ export function createCodingAgentSessions(database: Database) {
     /** Lists the sessions of an agent by their last call, the latest first. */
     async listOfAgent(agent: string, limit: number): Promise<AgentSession[]> {
       const rows = await database.read((db) =>
-        db
-          .selectFrom('agent_sessions')
-          .selectAll()
+        selectSessions(db)
           .where(sqlAgentOfSession(database), '=', agent)
           .orderBy('lastCallAt', 'desc')
           .limit(limit)
@@ -92,9 +89,7 @@ export function createCodingAgentSessions(database: Database) {
       }),
 
     async get(sessionId: string): Promise<AgentSession | undefined> {
-      const row = await database.read((db) =>
-        db.selectFrom('agent_sessions').selectAll().where('id', '=', sessionId).executeTakeFirst(),
-      );
+      const row = await database.read((db) => selectSessions(db).where('id', '=', sessionId).executeTakeFirst());
       return row && toCodingAgentSession(row);
     },
 
@@ -170,6 +165,15 @@ export function createCodingAgentSessions(database: Database) {
       return rows.map(({ requestId }) => requestId);
     },
   };
+}
+
+/** The session of a run ends with that run, although its client reports no end. */
+function selectSessions(db: Kysely<Tables>) {
+  const endOfRun = sql`select ended_at from runs where runs.id = ${RUN_OF_SESSION}`;
+  return db
+    .selectFrom('agent_sessions')
+    .select(['id', 'folder', 'startedAt', 'lastCallAt', 'allowed', 'denied', 'asked', 'approved'])
+    .select(sql<string | null>`coalesce((${endOfRun}), agent_sessions.ended_at)`.as('endedAt'));
 }
 
 /** Returns SQL for the agent of a row of `agent_sessions`, exactly as its index has it. */

@@ -121,12 +121,12 @@ export function createTimelines(database: Database) {
         return rows[0] ?? { allowed: 0, denied: 0 };
       }),
 
-    /** Adds the run or the MCP server of each session. The session of a run ends with it. */
+    /** Adds the run or the MCP server of each session. */
     addNames: (sessions: readonly AgentSession[]): Promise<ShownSession[]> =>
       database.read(async (db) => {
         if (sessions.length === 0) return [];
-        const { rows } = await sql<{ id: string; run: string | null; endedAt: string | null; call: string | null }>`
-          select session.id, runs.id as run, ended_at, call from (
+        const { rows } = await sql<{ id: string; run: string | null; call: string | null }>`
+          select session.id, runs.id as run, call from (
             select id, ${RUN_OF_SESSION} as run, ${CALL_OF_RELAY} as call from agent_sessions
             where id in (${sql.join(sessions.map(({ sessionId }) => sessionId))})
           ) as session left join runs on runs.id = session.run`.execute(db);
@@ -136,11 +136,11 @@ export function createTimelines(database: Database) {
           rows.flatMap(({ run }) => run ?? []),
         );
         return sessions.map((session) => {
-          const { run, endedAt, call } = rows.find(({ id }) => id === session.sessionId) ?? {};
+          const { run, call } = rows.find(({ id }) => id === session.sessionId) ?? {};
           const server = call ? findServer(JSON.parse(call) as RequestState) : undefined;
           return {
             ...session,
-            ...omitUndefined({ runName: names.get(run ?? ''), server, endedAt: endedAt ?? undefined }),
+            ...omitUndefined({ runName: names.get(run ?? ''), server }),
           };
         });
       }),

@@ -4,6 +4,7 @@ import { openStore } from '../../../src/store/open.ts';
 import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const SESSION = 'claude/3f2a1b9c-7d4e';
+const KILLED = 'codex/killed';
 
 let cli: Cli;
 beforeAll(async () => {
@@ -20,6 +21,9 @@ beforeAll(async () => {
     rule: 'skip-checks',
     because: 'the checks of the project would not run',
   });
+  const time = new Date(Date.now() - 6 * 60_000).toISOString();
+  const killed = { sessionId: KILLED, folder: '/srv/blog', startedAt: time, lastCallAt: time, allowed: 1 };
+  await store.agentSessions.addAllowedCallCounts([killed]);
   await store.close();
 });
 afterAll(() => cli.remove());
@@ -29,7 +33,18 @@ it('lists sessions of coding agents below the runs, and alone with --sessions', 
 
   expect(stdout).toMatch(/^No runs\.[^]*\n\nsession +folder[^]*\nclaude\/3f2a1b9c-7d4e +\/srv\/shop/);
   expect(await cli.json(['runs'])).toEqual([]);
-  expect(await cli.json(['runs', '--sessions'])).toMatchObject([{ sessionId: SESSION, denied: 1 }]);
+  expect(await cli.json(['runs', '--sessions'])).toMatchObject([
+    { sessionId: SESSION, denied: 1 },
+    { sessionId: KILLED },
+  ]);
+});
+
+it('calls a session idle as early as the page does, and no longer lists it as working', async () => {
+  const status = await cli.run(['status', '--json']);
+
+  expect(JSON.parse(status.stdout)).toMatchObject({ sessions: [{ sessionId: SESSION }] });
+  expect((await cli.run(['runs', '--sessions'])).stdout).toMatch(/\/srv\/shop.* active\n.*\/srv\/blog.* idle$/);
+  expect((await cli.run(['show', KILLED])).stdout).toMatch(/^status +idle$/m);
 });
 
 it('shows a session with its denied calls', async () => {

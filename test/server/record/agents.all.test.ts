@@ -210,5 +210,8 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     expect(page).toContain(`<a href="/runs/${stage.runId}">flaky-cart</a>`);
     expect(await read('/sessions')).toContain('Claude Code in flaky-cart');
     expect((await store.roster.get('claude', Date.now())).activity.session).toBeUndefined();
+
+    await stage.run.end({ 'stages[0]': { status: 'completed' } });
+    expect(await store.agentSessions.list({ limit: 1 })).toMatchObject([{ endedAt: expect.any(String) }]);
   });
 });
