@@ -23,7 +23,8 @@ export class DecisionCounter {
 
   /** Also counts decisions that an edit has removed, because people made them. */
   add({ question, createdAtMs }: RequestState, kind: string): void {
-    if (question === undefined) return;
+    // A call that inherits an approval has a copy of its votes.
+    if (question === undefined || question.approvedIn !== undefined) return;
     const { accepted, status, endedAtMs = 0, default: applied } = question.approval;
     for (const { decision, atMs } of accepted.filter((each) => this.includes(each.atMs))) {
       for (const tally of [
@@ -71,8 +72,12 @@ function sortByKey(tallies: ReadonlyMap<string, Tally>): [string, Tally][] {
 
 function summarize({ approved, rejected, seconds }: Tally): DecisionCounts {
   if (seconds.length === 0) return { approved, rejected };
-  const sorted = seconds.toSorted((one, other) => one - other);
+  const longest = seconds.reduce((most, each) => Math.max(most, each));
+  return { approved, rejected, medianSeconds: Math.round(findMedian(seconds)), longestSeconds: Math.round(longest) };
+}
+
+export function findMedian(values: readonly number[]): number {
+  const sorted = values.toSorted((one, other) => one - other);
   const at = (index: number): number => sorted[Math.floor(index)] ?? 0;
-  const median = (at((sorted.length - 1) / 2) + at(sorted.length / 2)) / 2;
-  return { approved, rejected, medianSeconds: Math.round(median), longestSeconds: Math.round(at(sorted.length - 1)) };
+  return (at((sorted.length - 1) / 2) + at(sorted.length / 2)) / 2;
 }

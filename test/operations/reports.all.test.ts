@@ -3,6 +3,7 @@ import { toCsv } from '../../src/cli/operations/period-report.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import { addUsage } from '../../src/policy/agent/budget.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
+import { DecisionCounter } from '../../src/policy/period-report.ts';
 import type { Store } from '../../src/store/open.ts';
 import { recordRules } from '../../src/worker/record-rules.ts';
 import { watchWarnings } from '../../src/worker/warning-watch.ts';
@@ -60,6 +61,21 @@ describeOnEachDatabase('the report of a period', (fresh) => {
     expect(later).toMatchObject({ kinds: [{ approved: 0, rejected: 1, expired: 0 }], open: report.open });
     expect(toCsv(report)).toContain('"person","ana","refund",1,1,"","",7200,10800,');
     expect(toCsv(report)).toContain(`"'=1+1"`);
+  });
+
+  it('counts an approval once, although a call that still runs has inherited it', async () => {
+    const store = await openFresh(fresh);
+    const first = await openOn(store, { approvers: [{ id: 'ana' }] });
+    await first.decide({ by: 'ana', verdict: 'approve' });
+    const { state } = (await store.requests.get(first.requestId)) ?? {};
+    const counter = new DecisionCounter(0, Infinity);
+
+    if (state?.question !== undefined) {
+      counter.add(state, 'refund');
+      counter.add({ ...state, question: { ...state.question, approvedIn: state.requestId } }, 'refund');
+    }
+
+    expect(counter.listPeople()).toMatchObject([{ person: 'ana', approved: 1 }]);
   });
 });
 
