@@ -1,7 +1,9 @@
 import { sql, type RawBuilder } from 'kysely';
 import type { LedgerEntry, LedgerEntryType } from '../contract/ledger.ts';
 import { sqlAgentOfSession } from './agent/agent-sessions.ts';
-import type { Database } from './database/database.ts';
+import { toKey } from './approval/request-keys.ts';
+import type { Database, DatabaseKind } from './database/database.ts';
+import { readStateField } from './database/state-field.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents } from './ledger-contents.ts';
 import { splitLedger } from './ledger-windows.ts';
@@ -20,7 +22,7 @@ export interface LedgerSearchQuery {
   readonly omitsEchoes?: boolean | undefined;
   /** Occurs in a field or in the run, in any case. */
   readonly text?: string | undefined;
-  /** Has acted or asked, or is the account that changed. */
+  /** Has acted or asked, has approved the call that ran, or is the account that changed. */
   readonly person?: string | undefined;
   /** Finds the calls of sessions and of stages. */
   readonly calls?: CallResult | undefined;
@@ -58,7 +60,7 @@ export function createLedgerSearch(database: Database): SearchLedger {
   return async (query) => {
     const { run, agent, type, from, to, after, limit } = query;
     const inSessions = agent !== undefined && (await hasSessions(agent));
-    const unindexed = listUnindexed(query, inSessions);
+    const unindexed = listUnindexed(query, inSessions, database.kind);
     const isNarrowed = run !== undefined || agent !== undefined || type !== undefined || unindexed.length > 0;
     const byTime = (from !== undefined || to !== undefined) && !isNarrowed;
     // `coalesce` keeps SQLite from using the index of times. The indexes of runs, agents and types are already in the
@@ -88,15 +90,30 @@ export function createLedgerSearch(database: Database): SearchLedger {
   };
 }
 
-function listUnindexed({ text, person, calls, agent }: LedgerSearchQuery, inSessions: boolean): Condition[] {
+function listUnindexed(
+  { text, person, calls, agent }: LedgerSearchQuery,
+  inSessions: boolean,
+  kind: DatabaseKind,
+): Condition[] {
   const ofPerson = PERSON_FIELDS.map((field) => sqlHas(`"${field}":${JSON.stringify(person)}`));
   return [
     // The entries of calls name their agent only in their run.
     inSessions && sql`(agent = ${agent} or ${sqlIsInSessionOf(agent ?? '')})`,
-    person !== undefined && sql`(${sql.join(ofPerson, sql` or `)})`,
+    person !== undefined && sql`(${sql.join(ofPerson, sql` or `)} or ${sqlRanWithApprovalOf(person, kind)})`,
     calls !== undefined && sqlIsCall(calls),
     text !== undefined && sqlMentions(JSON.stringify(text).slice(1, -1)),
   ].filter((condition) => condition !== false);
+}
+
+/** The entry of a claim names no people, but its id has that of its request. */
+function sqlRanWithApprovalOf(person: string, kind: DatabaseKind): Condition {
+  const requestId = sql`replace(substr(ledger.entry_id, length(ledger.run) + 2), '/claimed', '')`;
+  // The key also finds a vote that an edit has removed. Under a standing approval, the request has no votes of its own.
+  const votes = readStateField(kind, ['question', 'approval', 'approvals']);
+  const counts = sql`${votes} is null or replace(${votes}, ${`"by":${JSON.stringify(person)}`}, '') <> ${votes}`;
+  return sql`case when type in ('call.approved', 'call.allowed') then (
+    select (select ${counts} from requests where id = request_keys.request_id) from request_keys
+    where request_id = ${requestId} and key = ${toKey('person', person)}) end`;
 }
 
 export function sqlIsInSessionOf(agent: string): Condition {

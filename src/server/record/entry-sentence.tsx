@@ -3,9 +3,11 @@ import { ownValue } from '../../contract/own-value.ts';
 import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { REMOVED } from '../../policy/retention.ts';
+import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { ResultKind } from '../frame/result.tsx';
+import { explainRemoval, findPermission, findRequestId } from './entry-approval.ts';
 
 /** Names that entries only refer to. */
 export interface EntryNames {
@@ -13,8 +15,8 @@ export interface EntryNames {
   readonly runs: ReadonlyMap<string, RunName>;
   /** By the id of a request or an action. */
   readonly titles: ReadonlyMap<string, string>;
-  /** The approvers who took approvals back, by request id. */
-  readonly takenBackBy?: ReadonlyMap<string, string>;
+  /** The requests as they stand now, by id. Entries never change, so they lack what happened later. */
+  readonly requests?: ReadonlyMap<string, ListedRequest>;
 }
 
 // `{name}` is a text of the entry, see `readTexts`. `{ended}` and `{decided}` are verbs. A run can be called a task.
@@ -113,6 +115,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'pause.lasting': ['A pause is still in effect', 'unknown'],
 };
 
+const PERMITTED_CALL = ['{agent} called {call}', 'done'] as const;
+
 // By the status of a run, stage, agent, request or action, or by a verdict.
 const VERBS: Readonly<Record<string, readonly [string, ResultKind]>> = {
   approve: ['approved', 'done'],
@@ -147,13 +151,18 @@ interface EntrySentence {
   readonly text: string;
   /** Empty if the entry is about no agent. */
   readonly agent: string;
+  /** The person who has acted, or the people who approved a call. */
+  readonly people: readonly string[];
 }
 
 /** Describes an entry. If a text of its sentence is missing, for example after pruning, returns the title of its type. */
 export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySentence {
   const texts = readTexts(entry, names);
+  const request = names.requests?.get(findRequestId(entry) ?? '');
+  const permission = request && findPermission(entry, request);
+  const removal = request && explainRemoval(entry, request);
   const [verb = 'ended', result] = ownValue(VERBS, texts.get('status') ?? '') ?? [];
-  const [template = entryTitle(entry.type), fixed] = SENTENCES[entry.type] ?? [];
+  const [template = entryTitle(entry.type), fixed] = permission ? PERMITTED_CALL : (SENTENCES[entry.type] ?? []);
   const isTask = names.runs.get(entry.run)?.isTask === true;
   const filled = (isTask ? template.replace('run {run}', 'task {run}') : template)
     .split(/\{(\w+)\}/)
@@ -162,22 +171,26 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
       if (index % 2 === 0) return { text: part };
       return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
     });
-  const parts = filled.some(({ text }) => text === undefined) ? [{ text: entryTitle(entry.type) }] : filled;
-  const takenBackBy = names.takenBackBy?.get(approvedRequestOf(entry) ?? '');
-  const reason = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
-  const detail = takenBackBy === undefined ? reason : `${takenBackBy} took the approval back later`;
+  const isComplete = filled.every(({ text }) => text !== undefined);
+  const parts = isComplete ? filled : [{ text: permission ? 'A call ran' : entryTitle(entry.type) }];
+  if (permission !== undefined) parts.push({ text: ` ${permission.text}` });
+  if (removal !== undefined) parts.push({ text: `, but ${removal}` });
+  const detail = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
+  const kind = fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined);
+  const { by } = entry.body;
   return {
-    kind: fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined),
-    sentence: <>{parts.map(({ text = '', isName }) => (isName ? <b>{escapeMisleadingCharacters(text)}</b> : text))}</>,
+    kind: removal === undefined ? kind : 'idle',
+    sentence: <>{parts.map(formatPart)}</>,
     detail,
     text: `${parts.map(({ text }) => text).join('')}${detail && `: ${detail}`}`,
     agent: findAgent(entry) ?? '',
+    people: permission?.approvers ?? (typeof by === 'string' ? [by] : []),
   };
 }
 
-/** Returns the id of the request if the entry records that it ended as approved. */
-export function approvedRequestOf({ type, body: { status, requestId } }: LedgerEntry): string | undefined {
-  return type === 'approval.ended' && status === 'approved' && typeof requestId === 'string' ? requestId : undefined;
+function formatPart({ text = '', isName }: { text: string | undefined; isName?: boolean }): Html | string {
+  const escaped = escapeMisleadingCharacters(text);
+  return isName ? <b>{escaped}</b> : escaped;
 }
 
 /** Returns the shortened texts of an entry's body, and those that sentences need besides. */

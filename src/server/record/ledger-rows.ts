@@ -1,7 +1,8 @@
 import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
 import { CALL_RESULTS, type LedgerSearchQuery } from '../../store/ledger-search.ts';
 import type { Store } from '../../store/open.ts';
-import { approvedRequestOf, describeEntry, findTitles, type EntryNames } from './entry-sentence.tsx';
+import { findRequestId } from './entry-approval.ts';
+import { describeEntry, findTitles, type EntryNames } from './entry-sentence.tsx';
 import type { ShownPeriod } from './period.tsx';
 
 /** The search fields of the page. Empty ones match everything. With `technical`, it shows every entry. */
@@ -74,30 +75,21 @@ export function toEntryQuery(search: LedgerSearch, { from, to }: ShownPeriod): E
   };
 }
 
-/** Looks up the runs and titles to which entries refer. */
+/** Looks up the runs and requests to which entries refer, for all entries at once. */
 export async function loadEntryNames(entries: readonly LedgerEntry[], store: Store): Promise<EntryNames> {
+  const ids = [...new Set(entries.flatMap((entry) => findRequestId(entry) ?? []))];
+  const listed = await store.requestTable.list({ ids, limit: ids.length });
+  const requests = new Map(listed.map((request) => [request.row.requestId, request]));
+  // The calls that a line has allowed are not in the table.
+  const others = await store.requests.listStates({ ids: ids.filter((id) => !requests.has(id)), limit: ids.length });
   // An edit may follow the other entries, and change the title.
   const titles = new Map(findTitles(entries.filter(({ type }) => type === 'approval.ended')));
-  const ids = new Set(entries.map(({ body }) => body['requestId'] ?? body['draftId']));
-  for (const id of ids) {
-    if (typeof id !== 'string' || titles.has(id)) continue;
-    const { question, draft } = (await store.requests.get(id))?.state ?? {};
+  for (const { requestId, question, draft } of [...listed.map(({ state }) => state), ...others]) {
     const title = question?.subject.title ?? draft?.call?.question.title;
-    if (title !== undefined) titles.set(id, title);
+    if (title !== undefined && !titles.has(requestId)) titles.set(requestId, title);
   }
   const runs = await store.runs.readNames(entries.map(({ run }) => run));
-  return { titles, runs, takenBackBy: await findTakenBack(entries, store) };
-}
-
-/** Finds the approvals that were taken back. Those entries lack the title, so a search would show only the approval. */
-async function findTakenBack(entries: readonly LedgerEntry[], { requests }: Store): Promise<Map<string, string>> {
-  const takenBackBy = new Map<string, string>();
-  for (const id of entries.flatMap((entry) => approvedRequestOf(entry) ?? [])) {
-    const approval = (await requests.get(id))?.state.question?.approval;
-    const by = approval?.status === 'rejected' ? approval.rejections.at(-1)?.by : undefined;
-    if (by !== undefined) takenBackBy.set(id, by);
-  }
-  return takenBackBy;
+  return { titles, runs, requests };
 }
 
 /** Yields all entries that a search finds, the latest first, in parts. */
@@ -115,9 +107,8 @@ export async function* listLedgerCsvRows(query: EntryQuery, store: Store): Async
     const names = await loadEntryNames(entries, store);
     for (const entry of entries) {
       const { position, time, type, run, body, hash } = entry;
-      const { text, agent } = describeEntry(entry, names);
-      const person = typeof body['by'] === 'string' ? body['by'] : '';
-      yield [position, time, text, type, person, agent, run, JSON.stringify(body), hash];
+      const { text, agent, people } = describeEntry(entry, names);
+      yield [position, time, text, type, people.join(', '), agent, run, JSON.stringify(body), hash];
     }
   }
 }

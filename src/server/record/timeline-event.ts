@@ -5,6 +5,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { EvidenceCall } from '../../contract/run/evidence.ts';
 import { callResultText } from '../../policy/approval/agent-call-text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { hasRow } from '../../policy/request-row.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import type { TimelineItem } from '../../store/agent/timeline.ts';
 import { requestPath } from '../approval/request-summary.ts';
@@ -38,7 +39,7 @@ export function toTimelineEvents(items: readonly TimelineItem[]): TimelineEvent[
     const call = entry === undefined ? state && describeCallAction(state, at) : toSessionCall(entry, state);
     if (call === undefined) return entry === undefined && state !== undefined ? describeAction(at, state) : [];
     const sessionId = entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run);
-    const notes = [call.output, ruleText(call), state?.question && decidedByText(state)];
+    const notes = [call.output, ruleText(call), state && hasRow(state) ? decidedByText(state) : undefined];
     const named = entry?.body['folder'];
     const folder = typeof named === 'string' && named !== REMOVED ? named : state?.draft?.call?.folder;
     return {
@@ -98,6 +99,12 @@ function ruleText({ rule = '', because = '' }: { readonly rule?: string; readonl
 }
 
 function decidedByText(state: RequestState): string {
+  const approval = state.question?.approval;
+  // The approvals that remain beside a rejection, a take-back or an expiry have decided nothing.
+  if (approval !== undefined && approval.status !== 'approved' && state.draft?.mandate === undefined) {
+    const people = approval.status === 'rejected' ? approval.rejections.map(({ by }) => by) : [];
+    return people.length === 0 ? '' : `Decided by ${people.join(', ')}`;
+  }
   const source = decisionSourceText(state);
   const isByPolicy = state.draft?.approvedBy === 'policy' && state.draft.mandate === undefined && !state.question;
   return source === '' || isByPolicy ? source : `Decided by ${source}`;

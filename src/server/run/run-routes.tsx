@@ -12,6 +12,7 @@ import { extractInboxItems, loadItems } from '../approval/requests.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { actionTitle } from '../record/action-title.ts';
+import { loadEntryNames } from '../record/ledger-rows.ts';
 import { ordersOf } from '../orders.ts';
 import { addCodingAgentSessionRoutes } from '../session/session-routes.tsx';
 import { ReportPage } from './report.tsx';
@@ -121,6 +122,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
         stage={stage}
         outputs={outputs}
         events={events}
+        names={await loadEntryNames(events, store)}
         log={log}
       />,
     );

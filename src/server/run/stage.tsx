@@ -8,7 +8,7 @@ import { Values } from '../approval/values.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultBadge } from '../frame/result.tsx';
-import { findTitles } from '../record/entry-sentence.tsx';
+import type { EntryNames } from '../record/entry-sentence.tsx';
 import { LedgerRows } from '../record/ledger.tsx';
 import { STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
@@ -24,12 +24,13 @@ interface StageProps {
   readonly outputs: readonly Output[];
   /** Its ledger entries, the latest first. */
   readonly events: readonly LedgerEntry[];
+  readonly names: EntryNames;
   /** The last part of its program's standard error. */
   readonly log: string;
 }
 
 /** Shows the results, the log and the events of a stage. */
-export function StagePage({ viewer, run, runName, stage, outputs, events, log }: StageProps): Html {
+export function StagePage({ viewer, run, runName, stage, outputs, events, names, log }: StageProps): Html {
   const { name, agentId = '', status, error } = stage;
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
@@ -70,11 +71,7 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, log }:
       </section>
       <section class="group" data-live="events">
         <h2>Events</h2>
-        <LedgerRows
-          rows={events}
-          names={{ runs: new Map([[run.runId, runName]]), titles: findTitles(events) }}
-          clock={viewer.clock}
-        />
+        <LedgerRows rows={events} names={names} clock={viewer.clock} />
         <p class="hint">
           <a href={`/ledger?${all.toString()}`}>Ledger of this stage</a>
         </p>

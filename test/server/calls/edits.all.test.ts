@@ -59,10 +59,10 @@ it('names the edited value in each entry of the ledger from the edit on', async 
   const since = entries.slice(entries.findIndex(({ type }) => type === 'approval.edited'));
   const texts = since.filter(({ type }) => type !== 'call.asked').map((entry) => describeEntry(entry, names).text);
   expect(texts).toContain('ana approved Refund $60 (edited)');
-  expect(texts).toContainEqual(expect.stringContaining('called Refund $60 (edited) with approval'));
+  expect(texts).toContainEqual(expect.stringContaining('called Refund $60 (edited) with approval from ana'));
   expect(texts.join('\n')).not.toContain('89');
   expect(await viewCodingAgentSession(`support/${call.session}`, store)).toMatchObject({
-    calls: [{ call: 'Refund $60 (edited)' }],
+    calls: [{ call: 'Refund $60 (edited)', approvedBy: ['ana'] }],
   });
 });
 

@@ -1,0 +1,52 @@
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { RequestRow } from '../../contract/request-table.ts';
+import type { ListedRequest } from '../../store/approval/request-table.ts';
+
+/** What let a call run. */
+export interface CallPermission {
+  /** For example `with approval from ana and ben`. */
+  readonly text: string;
+  readonly approvers: readonly string[];
+}
+
+const NAMES = new Intl.ListFormat('en-GB');
+
+/** Returns the id of the request that an entry is about. */
+export function findRequestId({ body }: LedgerEntry): string | undefined {
+  const id = body['requestId'] ?? body['draftId'] ?? body['request'];
+  return typeof id === 'string' ? id : undefined;
+}
+
+/** Returns the people whose approvals count. */
+export function listApprovers({ decisions }: RequestRow): string[] {
+  return decisions.flatMap(({ by, verdict, counts }) => (verdict === 'approve' && counts ? by : []));
+}
+
+/** Says on whose approval the call of an entry has run. Undefined for other entries, and if a line allowed it. */
+export function findPermission({ type }: LedgerEntry, { row, state }: ListedRequest): CallPermission | undefined {
+  if (type !== 'call.approved' && type !== 'call.allowed') return undefined;
+  if (row.answer === 'approved_by_timeout') return { text: 'after its timeout approved it', approvers: [] };
+  const approvers = listApprovers(row);
+  const from = approvers.length === 0 ? '' : ` from ${NAMES.format(approvers)}`;
+  if (row.answer === 'standing_approval')
+    return { text: `under the standing approval ${state.draft?.mandate}${from}`, approvers };
+  return { text: `with ${row.approvedIn === undefined ? 'approval' : 'an earlier approval'}${from}`, approvers };
+}
+
+/** Says why the approval or the vote that an entry records no longer counts. Undefined while it does. */
+export function explainRemoval({ type, body }: LedgerEntry, { row, state }: ListedRequest): string | undefined {
+  const takeBack = row.decisions.find(({ verdict }) => verdict === 'take_back');
+  const takenBack = takeBack && `${takeBack.by} took the approval back later`;
+  if (type === 'approval.ended') return body['status'] === 'approved' ? takenBack : undefined;
+  if (type !== 'approval.decision') return undefined;
+
+  const accepted = state.question?.approval.accepted.find(({ decision }) => decision.decisionId === body['decisionId']);
+  const index = row.decisions.findIndex(({ by, at }) => by === body['by'] && Date.parse(at) === accepted?.atMs);
+  const vote = row.decisions[index];
+  if (vote === undefined) return undefined;
+  const edit = row.decisions.slice(index + 1).find(({ edits, isForSession }) => edits !== undefined || isForSession);
+  if (edit !== undefined) return `an edit by ${edit.by} removed this vote`;
+  // A take-back also ends the approval of the others in a quorum.
+  if (vote.verdict === 'approve' && takenBack !== undefined) return takenBack;
+  return vote.counts ? undefined : 'this vote no longer counts';
+}
