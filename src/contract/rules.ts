@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { JsonObject } from './json.ts';
+import { RowDecision } from './request-table.ts';
 
 /** The owner of a source that is for all agents. No agent can have this name. */
 export const ALL_AGENTS = '*';
@@ -52,6 +53,18 @@ export const SeenNames = z.object({
 });
 export type SeenNames = z.infer<typeof SeenNames>;
 
+/** What people answered about a recorded call. */
+export const PastAnswer = RowDecision.pick({ reason: true, edits: true }).extend({
+  result: z.enum(['approved', 'edited', 'rejected', 'expired']),
+  /** The person who rejected or edited the call, or who approved it last. */
+  by: z.string().exactOptional(),
+  /** Set if the rejection has replaced an approval. */
+  isTakenBack: z.boolean().exactOptional(),
+  /** Set if people were asked because the budget of a line was spent. */
+  isOverBudget: z.boolean().exactOptional(),
+});
+export type PastAnswer = z.infer<typeof PastAnswer>;
+
 /** A recorded call of a governed tool or an MCP server, with the verdict of its rules. */
 export const PastToolCall = z.object({
   id: z.string(),
@@ -84,12 +97,16 @@ export const PastToolCall = z.object({
   isWatched: z.boolean(),
   /** Set for a watched call that would not have run, because an equal one had. */
   isRepeat: z.boolean().optional(),
+  /** Missing if people were not asked or have not answered yet, and from a server of 0.3.0. */
+  answer: PastAnswer.optional(),
 });
 export type PastToolCall = z.infer<typeof PastToolCall>;
 
 export const PastCallsQuery = z.strictObject({
   since: z.iso.datetime({ offset: true, error: 'must be a time such as 2026-01-31T00:00:00Z' }),
   agent: z.string().max(200).optional(),
+  /** `hooks` lists the calls of coding agents that people have answered instead, the latest first. */
+  source: z.enum(['tools', 'hooks']).optional(),
   limit: z.coerce.number().int().min(1).max(200).default(50),
   after: z.string().max(2_000).optional(),
 });

@@ -1,6 +1,9 @@
 import type { Json } from '../contract/json.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from '../contract/rules.ts';
+import type { CallLogQuery } from '../store/call/call-log.ts';
 import type { Store } from '../store/open.ts';
+import { toAnsweredHookCall, toPastAnswer } from './past-answers.ts';
 import { readSourceFile } from './source-file.ts';
 
 /** Returns the rules of all agents with a key as their next calls will find them. Stores nothing. */
@@ -22,23 +25,50 @@ export async function listAgentsWithKeys({ principals, tokens }: Store): Promise
   return (await principals.list()).flatMap(({ id, kind }) => (kind === 'agent' && holders.has(id) ? id : []));
 }
 
-/** Returns a page of the recorded calls, oldest first, with the rules that have judged them. */
-export async function readPastCalls({ callLog, rules }: Store, query: PastCallsQuery): Promise<PastCallsPage> {
+/** Returns a page of the recorded calls, oldest first, with the rules that have judged them and the answers of people. */
+export async function readPastCalls(store: Store, query: PastCallsQuery): Promise<PastCallsPage> {
+  if (query.source === 'hooks') return readAnsweredHookCalls(store, query);
+  const { callLog, rules, requestTable } = store;
   const { agent, limit } = query;
-  // The database compares times as texts, so they need one form.
-  const from = new Date(query.since).toISOString();
-  const [time = '', ...id] = query.after?.split(' ') ?? [];
-  const after = time === '' ? undefined : { time, id: id.join(' ') };
+  const { from, after } = parseRange(query);
   const rows = await callLog.list({ from, agent, after, limit });
   const last = rows.length === limit ? rows.at(-1) : undefined;
   const repeats = await callLog.selectRepeats(rows.flatMap(({ id, isWatched }) => (isWatched ? [id] : [])));
+  const requests = await requestTable.list({ ids: rows.flatMap(({ requestId }) => requestId ?? []), limit });
+  const answers = new Map(requests.map((request) => [request.row.requestId, toPastAnswer(request)]));
   return {
-    rows: rows.map((row) => (repeats.includes(row.id) ? { ...row, isRepeat: true } : row)),
+    rows: rows.map((row) => ({
+      ...row,
+      ...(repeats.includes(row.id) && { isRepeat: true }),
+      ...omitUndefined({ answer: answers.get(row.requestId ?? '') }),
+    })),
     ...(after === undefined && { failedLookUps: await callLog.countFailedLookUps({ from, agent }) }),
     ...(last && { next: `${last.time} ${last.id}` }),
     pruned: after === undefined ? await callLog.countPruned({ from, agent }) : 0,
     texts: await rules.mapTexts(rows.flatMap(({ rulesVersion }) => rulesVersion ?? [])),
   };
+}
+
+/** The log lacks the calls of hooks, so this reads a page of all requests, and keeps theirs. */
+async function readAnsweredHookCalls({ requestTable, rules }: Store, query: PastCallsQuery): Promise<PastCallsPage> {
+  const { agent, limit } = query;
+  const { from, after } = parseRange(query);
+  const cursor = after && { time: after.time, requestId: after.id };
+  const requests = await requestTable.list({ since: from, agent, after: cursor, limit });
+  const last = requests.length === limit ? requests.at(-1)?.row : undefined;
+  const rows = requests.flatMap((request) => toAnsweredHookCall(request) ?? []);
+  return {
+    rows,
+    ...(last && { next: `${last.time} ${last.requestId}` }),
+    pruned: 0,
+    texts: await rules.mapTexts(rows.flatMap(({ rulesVersion }) => rulesVersion ?? [])),
+  };
+}
+
+function parseRange({ since, after }: PastCallsQuery): Pick<CallLogQuery, 'from' | 'after'> {
+  const [time = '', ...id] = after?.split(' ') ?? [];
+  // The database compares times as texts, so they need one form.
+  return { from: new Date(since).toISOString(), after: time === '' ? undefined : { time, id: id.join(' ') } };
 }
 
 const RECENT_CALLS = 300;

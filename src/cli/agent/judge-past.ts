@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { ADAPTERS } from '../../adapters/adapters.ts';
+import { MandateError } from '../../client/error.ts';
 import { readConfig } from '../../config/config.ts';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
+import { errorMessage } from '../../contract/text.ts';
 import { expandHome, getHomeFolder } from '../../files/home.ts';
 import { findProjectFolder, toPosixPath } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, type LoadedRules } from '../../judge/rule-set.ts';
@@ -17,9 +19,11 @@ import { judgeRecordedCall, type Candidate, type ReplayReport } from '../rules/r
 import { invalidInput, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
 import { readRulesInForce } from '../rules/agent-rules.ts';
+import { overruledText } from '../rules/overruled.ts';
 import { explainNoReplay, MS_PER_DAY, replayPastCalls, replayText } from '../rules/past.ts';
 import { wrapText } from '../wrap-text.ts';
 import { listOtherClients } from './check/coverage.ts';
+import { findOverruledHookCalls } from './past-answers.ts';
 import { isInsideProject, judgePastCalls } from './past-calls.ts';
 import { nextStepText, pastReportText, pastSourcesText } from './past-report.ts';
 import { listInstalledClients } from './setup/client-settings.ts';
@@ -74,12 +78,20 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
   const isOnlyProject = (options.folder ?? options.file) !== undefined;
   const search = { project, isOnlyProject, home, env: process.env, sinceMs: Date.now() - days * MS_PER_DAY };
   if (agent === undefined && process.stderr.isTTY) printToStderr('Reading your sessions. Many can take a minute ...\n');
-  const sessions = agent === undefined ? judgePastCalls(search, loaded.rules, options.file !== undefined) : undefined;
+  const isTried = options.file !== undefined;
+  const sessions = agent === undefined ? judgePastCalls(search, loaded.rules, isTried) : undefined;
+  const ofHooks =
+    sessions === undefined || recorded === undefined
+      ? []
+      : await findOverruledHookCalls(readConfig(process.env), { ...search, days }, loaded.rules, isTried).catch(
+          skipHookCalls,
+        );
+  const overruled = [...(recorded?.overruled ?? []), ...ofHooks];
   const { calls, changed } = sessions?.version2 ?? NOT_COMPARED;
   const version2 =
     calls + compared.calls === 0 ? undefined : { calls: calls + compared.calls, changed: changed + compared.changed };
   const unsupported = listUnsupportedClients(home);
-  const result = { ...sessions, ...(sessions && { unsupported }), recorded, version2 };
+  const result = { ...sessions, ...(sessions && { unsupported }), overruled, recorded, version2 };
   printAnswer(json, result, () => {
     const hasRecorded = recorded !== undefined && (recorded.calls + recorded.pruned > 0 || sessions === undefined);
     const shown = sessions !== undefined && (sessions.calls > 0 || !hasRecorded) ? sessions : undefined;
@@ -90,6 +102,7 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
     const hasOwnCalls = shown?.projects.some(({ folder }) => folder === toPosixPath(project)) === true;
     const off = hasOwnCalls ? describeRulesOff(loaded.rules) : undefined;
     return [
+      overruledText(overruled),
       shown && pastReportText(shown, view),
       shown && pastSourcesText(shown, unsupported),
       off && wrapText('', off),
@@ -100,6 +113,16 @@ export async function printPastJudgements(past: string, given: PastOptions): Pro
       .filter((text) => text !== undefined && text !== '')
       .join('\n\n');
   });
+}
+
+function skipHookCalls(error: unknown): never[] {
+  // A server of 0.3.0 does not know the query.
+  const isOlderServer = error instanceof MandateError && error.type === 'InvalidInput';
+  if (!isOlderServer)
+    printToStderr(
+      `Warning: the answers to calls of coding agents were not read: ${escapeControls(errorMessage(error))}`,
+    );
+  return [];
 }
 
 function addProject(options: PastOptions): ProjectOptions {

@@ -59,7 +59,7 @@ export interface PastReport {
   readonly version2?: VersionComparison | undefined;
 }
 
-interface PastSearch extends SessionSearch {
+export interface PastSearch extends SessionSearch {
   /** Whether only the calls in and below `project` count. */
   readonly isOnlyProject: boolean;
 }
@@ -152,7 +152,11 @@ function createCallFilter({ project, isOnlyProject, sinceMs }: PastSearch): (cal
 }
 
 /** Returns a function that finds the place of a call from its folder, and from the folder where its session started. */
-function createPlaceFinder(own: string, rules: RuleSet, isTried: boolean): (folder: string, start: string) => Place {
+export function createPlaceFinder(
+  own: string,
+  rules: RuleSet,
+  isTried: boolean,
+): (folder: string, start: string) => Place {
   const ownFile = findRulesFile(own);
   const places = new Map<string, Place>();
   const find = (folder: string, start: string): Place => {

@@ -81,6 +81,9 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
     (error: unknown) => void warnings.push(explainNoReplay(error)),
   );
   if (!json) {
+    const { overruledText } = await import('./overruled.ts');
+    const overruled = overruledText(recorded?.overruled ?? []);
+    if (overruled !== '') process.stdout.write(`${overruled}\n\n`);
     if (difference !== '') process.stdout.write(`${colorDifference(difference)}\n\n`);
     if (recorded !== undefined && recorded.calls + recorded.pruned > 0)
       process.stdout.write(`${replayText(recorded, PAST_DAYS)}\n\n`);

@@ -1,7 +1,9 @@
 import { APPROVAL_TOOL } from '../../calls/entrances/mcp.ts';
 import type { Config } from '../../config/config.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { PastToolCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
@@ -30,29 +32,42 @@ interface RecordedReport extends ReplayReport {
 export const MS_PER_DAY = 24 * 3600 * 1000;
 const PAGE = 200;
 
-/** Judges the recorded calls of governed tools and MCP servers again. Reads them over the API or from the database. */
+/** Judges the recorded calls of governed tools and MCP servers again. */
 export async function replayPastCalls(config: Config, options: ReplayOptions): Promise<RecordedReport> {
   const { days, agent, choose, inspect } = options;
   const replay = createReplay();
-  const query = { since: new Date(Date.now() - days * MS_PER_DAY).toISOString(), limit: PAGE, ...(agent && { agent }) };
   let [pruned, repeats, failedLookUps] = [0, 0, 0];
+  await visitPastCalls(config, days, omitUndefined({ agent: agent || undefined }), async ({ rows, texts, ...page }) => {
+    pruned += page.pruned;
+    failedLookUps += page.failedLookUps ?? 0;
+    for (const call of rows) {
+      // No line can allow it.
+      if (call.tool === APPROVAL_TOOL) continue;
+      const candidate = choose(call);
+      if (candidate === undefined) continue;
+      // The gate answers a repeat before it asks the rules, so it takes nothing from a budget either.
+      if (call.isRepeat === true) repeats += 1;
+      else await replay.add(call, loadRecordedRules(call, texts), candidate);
+      await inspect?.(call, candidate);
+    }
+  });
+  return { ...replay.report(pruned), repeats, failedLookUps };
+}
+
+/** Passes each page of the recorded calls of the last days to `visit`. Reads over the API or from the database. */
+export async function visitPastCalls(
+  config: Config,
+  days: number,
+  filter: Pick<PastCallsQuery, 'agent' | 'source'>,
+  visit: (page: PastCallsPage) => Promise<void> | void,
+): Promise<void> {
+  const query = { since: new Date(Date.now() - days * MS_PER_DAY).toISOString(), limit: PAGE, ...filter };
   const readAll = async (read: (query: PastCallsQuery) => Promise<PastCallsPage>): Promise<void> => {
     let after: string | undefined;
     do {
-      const { rows, texts, next, ...page } = await read({ ...query, ...(after && { after }) });
-      pruned += page.pruned;
-      failedLookUps += page.failedLookUps ?? 0;
-      for (const call of rows) {
-        // No line can allow it.
-        if (call.tool === APPROVAL_TOOL) continue;
-        const [candidate, text] = [choose(call), texts[call.rulesVersion ?? '']];
-        if (candidate === undefined) continue;
-        // The gate answers a repeat before it asks the rules, so it takes nothing from a budget either.
-        if (call.isRepeat === true) repeats += 1;
-        else await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);
-        await inspect?.(call, candidate);
-      }
-      after = next;
+      const page = await read({ ...query, ...(after && { after }) });
+      await visit(page);
+      after = page.next;
     } while (after !== undefined);
   };
   const api = getApiAccessRequiringToken(config);
@@ -61,7 +76,15 @@ export async function replayPastCalls(config: Config, options: ReplayOptions): P
     const call = (await import('../../client/api-client.ts')).createApiCaller(api);
     await readAll((each) => call('pastCalls', {}, each));
   }
-  return { ...replay.report(pruned), repeats, failedLookUps };
+}
+
+/** Returns the rules that have judged a call, if their text is known. */
+export function loadRecordedRules(
+  { rulesVersion }: PastToolCall,
+  texts: PastCallsPage['texts'],
+): LoadedRules | undefined {
+  const text = texts[rulesVersion ?? ''];
+  return text === undefined ? undefined : loadRulesText(RULES_FILE, text);
 }
 
 export function explainNoReplay(error: unknown): string {

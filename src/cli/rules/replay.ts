@@ -9,6 +9,7 @@ import { citeLine, citeWithNumber, findMissingFact, namesTool } from '../../judg
 import { atTime, type LoadedRules } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+import { isBudgetRaised, OverruledCalls, type OverruledGroup } from './overruled.ts';
 
 /** The rules by which a recorded call is judged again. */
 export interface Candidate {
@@ -29,6 +30,8 @@ interface Group {
 /** What other rules would have done with the recorded calls of governed tools and MCP servers. */
 export interface ReplayReport {
   readonly calls: number;
+  /** The changes that contradict an answer of people. `changes` counts them too. */
+  readonly overruled: readonly OverruledGroup[];
   readonly changes: readonly (Group & { readonly before: Permission; readonly ruleBefore: string })[];
   /** The verdicts of watched calls, changed or not. */
   readonly watched: readonly (Group & { readonly because: string })[];
@@ -53,6 +56,7 @@ export function createReplay(): Replay {
   const changes = new Counter<Omit<ReplayReport['changes'][number], 'count'>>();
   const watched = new Counter<Omit<ReplayReport['watched'][number], 'count'>>();
   const lacking = new Counter<{ readonly fact: string }>();
+  const overruled = new OverruledCalls();
   let calls = 0;
   return {
     async add(call, recorded, candidate) {
@@ -60,23 +64,40 @@ export function createReplay(): Replay {
       const [was, is] = await judgeBoth(call, recorded, candidate);
       const fact = findNewFact(call, is, recorded, candidate.loaded);
       if (fact !== undefined) return lacking.add([fact], () => ({ fact }));
-      const [before, after] = [spendBefore(call, was), spendAfter(call, is)];
+      const [before, after] = correctBudgets(call, spendBefore(call, was), spendAfter(call, is));
       const [rule, ruleBefore] = [citeWithNumber(after), citeWithNumber(before)];
       const describe = (): Omit<Group, 'count'> => ({
         verdict: after.verdict,
         rule,
         example: summarizeCall(call.tool, call.input),
       });
-      if (before.verdict !== after.verdict)
+      if (before.verdict !== after.verdict) {
+        overruled.add(call, after.verdict, rule);
         changes.add([before.verdict, ruleBefore, after.verdict, rule], () => ({
           before: before.verdict,
           ruleBefore,
           ...describe(),
         }));
+      }
       if (call.isWatched) watched.add([after.verdict, rule], () => ({ ...describe(), because: after.because }));
     },
-    report: (pruned) => ({ calls, changes: changes.list(), watched: watched.list(), lacking: lacking.list(), pruned }),
+    report: (pruned) => ({
+      calls,
+      overruled: overruled.list(),
+      changes: changes.list(),
+      watched: watched.list(),
+      lacking: lacking.list(),
+      pruned,
+    }),
   };
+}
+
+/** Calls from before the period may have spent a budget. The replay lacks them, but the request tells. */
+function correctBudgets({ answer }: PastToolCall, before: Verdict, after: Verdict): [Verdict, Verdict] {
+  if (answer?.isOverBudget !== true || before.verdict !== 'allow' || before.budget === undefined)
+    return [before, after];
+  const stillAsks = after.verdict === 'allow' && !isBudgetRaised(before.budget, after.budget);
+  return [{ ...before, verdict: 'ask' }, stillAsks ? { ...after, verdict: 'ask' } : after];
 }
 
 /** Returns the recorded verdict and that of the candidate. */

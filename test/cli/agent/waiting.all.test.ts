@@ -9,7 +9,7 @@ async function readStatus(home: HookHome): Promise<ShownStatus> {
   return JSON.parse(await home.mandate(['status', '--json'])) as ShownStatus;
 }
 
-it('announces a waiting call on the desktop, in the terminal and in the status', async () => {
+it('announces a waiting call on the desktop, in the terminal and in the status, and replays its answer', async () => {
   const home = new HookHome('.claude', '.copilot');
   home.write('bin/notify-send', `#!/bin/sh\necho "$*" >> ${home.path('notices')}\n`);
   expect(await readStatus(home)).toMatchObject({
@@ -48,6 +48,16 @@ it('announces a waiting call on the desktop, in the terminal and in the status',
   const link = `${status.page}/requests/${await approve()}`;
   expect(JSON.parse(await second)).toEqual({ type: 'progress', message: expect.stringContaining(link) });
   expect(home.read('notices')).toBe(notice);
+
+  const third = home.call('gem push shop.gem');
+  const { requestId } = await until('a request', async () => (await readStatus(home)).requests[0]);
+  await home.mandate(['reject', requestId, '--reason', 'not released yet']);
+  await third;
+  home.write('shop/new.yaml', 'deny: [npm publish]');
+  expect(await home.mandate(['judge', '--past', '1d'])).not.toContain('These rules would');
+  expect(await home.mandate(['judge', '--past', '1d', '--rules', 'new.yaml'])).toMatch(
+    /^These rules would allow 1 call that people rejected.*gem push.*not released yet.*would deny 1 call.*npm publish/s,
+  );
 
   await home.mandate(['stop-all', '--reason', 'test']);
   expect((await readStatus(home)).pauses).toMatchObject([{ scope: 'everything' }]);

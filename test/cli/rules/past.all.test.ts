@@ -160,3 +160,27 @@ it('says which watched calls would stop whatever the rules allow, and that a pau
   expect((await mandate(['pause', '--agent', 'billing'])).stderr).toContain('the calls of billing still run');
   expect((await mandate(['pause', '--agent', 'other'])).stderr).not.toContain('still run,');
 });
+
+it('says first that a raised limit would allow a rejected call, also over the API and before apply', async () => {
+  const upTo = (limit: number): string => `approvers: [ana]\nallow: [{ tool: credit, when: input.amount <= ${limit} }]`;
+  write(upTo(50), 'low.yaml');
+  write(upTo(100), 'high.yaml');
+  const { key } = await json(['keys', 'create', 'credits']);
+  await json(['apply', 'low.yaml', '--agent', 'credits'], team);
+  const response = await fetch(`${team['MANDATE_URL']}/api/calls`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${key}` },
+    body: JSON.stringify({ session: 's1', tool: 'credit', input: { amount: 80 }, attempt: randomUUID() }),
+  });
+  const { id } = (await response.json()) as { id: string };
+  await json(['reject', id, '--reason', 'paid twice'], team);
+  const past = ['judge', '--past', '1d', '--rules', 'high.yaml', '--agent', 'credits'];
+  const apply = ['apply', 'high.yaml', '--agent', 'credits'];
+  const first = /^These rules would allow 1 call that people rejected\..*amount: 80.*"paid twice".*1 ask → allow/s;
+  const overruled = [{ count: 1, answer: 'rejected', examples: [{ requestId: id, by: 'ana', reason: 'paid twice' }] }];
+
+  expect((await mandate(past)).stdout).toMatch(first);
+  expect(await json(past, team)).toMatchObject({ overruled, recorded: { overruled } });
+  expect(await json([...apply, '--dry-run'])).toMatchObject({ recorded: { overruled } });
+  expect((await mandate(apply, team)).stdout).toMatch(first);
+});

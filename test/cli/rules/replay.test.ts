@@ -1,4 +1,6 @@
+import { stripVTControlCharacters } from 'node:util';
 import { expect, it } from 'vitest';
+import { overruledText } from '../../../src/cli/rules/overruled.ts';
 import { replayText } from '../../../src/cli/rules/past.ts';
 import { omitUndefined } from '../../../src/contract/omit-undefined.ts';
 import type { PastToolCall } from '../../../src/contract/rules.ts';
@@ -62,6 +64,56 @@ it('lists changed verdicts by line with an example, and all verdicts of watched 
     '    1 deny: rule refund when input.amount > 100 (line 1): too much',
     '      such as refund(amount: 900)',
   ]);
+});
+
+const upTo = (amount: number): string => `allow: [{ tool: refund, when: input.amount <= ${amount} }]`;
+
+it('says which calls it would allow against the answers of people, with their reasons', async () => {
+  const calls = [
+    refund(60, { answer: { result: 'approved', by: 'ana' } }),
+    refund(61, { answer: { result: 'expired' } }),
+    refund(62, { answer: { result: 'edited', by: 'ana', edits: [{ field: 'amount', before: 62, after: 20 }] } }),
+    refund(63, { answer: { result: 'rejected', by: 'ana' } }),
+    refund(64, { answer: { result: 'rejected', by: 'ben', reason: 'fraud\u001B[2J' } }),
+    refund(65, { answer: { result: 'rejected', by: 'ana', reason: 'wrong order', isTakenBack: true } }),
+    // Open, or withdrawn.
+    refund(66),
+    // The agent's amount still asks, although the edited one would not.
+    refund(900, { answer: { result: 'edited', by: 'ana', edits: [{ field: 'amount', before: 900, after: 90 }] } }),
+    // A concern made it ask, as it would under the new rules.
+    refund(5, { answer: { result: 'rejected', by: 'ana' } }),
+  ];
+
+  const { overruled, changes } = await replay(upTo(50), upTo(100), calls);
+
+  expect(changes).toMatchObject([{ count: 7, before: 'ask', verdict: 'allow' }]);
+  expect(stripVTControlCharacters(overruledText(overruled)).split('\n')).toEqual([
+    'These rules would allow 3 calls that people rejected, 1 call that people edited first and 1 call that expired undecided.',
+    '    3 rejected, now allowed by rule refund when input.amount <= 100 (line 1)',
+    '      such as refund(amount: 64)',
+    expect.stringMatching(/^ {14}ben rejected it: "fraud\S+2J"$/),
+    '      such as refund(amount: 65)',
+    '              ana took the approval back: "wrong order"',
+    '    1 edited, now allowed by rule refund when input.amount <= 100 (line 1)',
+    '      such as refund(amount: 62)',
+    '              ana changed it to (amount: 20)',
+    '    1 expired, now allowed by rule refund when input.amount <= 100 (line 1)',
+    '      such as refund(amount: 61)',
+  ]);
+  expect(overruledText((await replay(upTo(50), limit(50), calls)).overruled)).toMatch(
+    /^These rules would deny 1 call that people approved\.\n.*\n.*amount: 60\)$/,
+  );
+});
+
+it.each([
+  ['in the period', [refund(60)]],
+  ['before the period', []],
+])('finds a rejected call that a raised budget would allow, if it was spent %s', async (_when, earlier) => {
+  const calls = [...earlier, refund(60, { answer: { result: 'rejected', by: 'ana', isOverBudget: true } })];
+
+  expect((await replay(budget(100), budget(200), calls)).overruled).toMatchObject([{ count: 1, answer: 'rejected' }]);
+  for (const max of [100, 90])
+    expect(await replay(budget(100), budget(max), calls)).toMatchObject({ overruled: [], changes: [] });
 });
 
 it('spends budgets by agent and window, so that only another budget changes verdicts', async () => {

@@ -1,0 +1,62 @@
+import { isHookCall } from '../contract/dispatch/subject.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import type { RequestAnswer } from '../contract/request-table.ts';
+import type { PastAnswer, PastToolCall } from '../contract/rules.ts';
+import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
+import { isCall } from '../policy/call/call-request.ts';
+import { isErased } from '../policy/retention.ts';
+import type { ListedRequest } from '../store/approval/request-table.ts';
+
+// An earlier rejection counts, because it has stopped this call too. An open or withdrawn request has no answer.
+const RESULTS: Readonly<Partial<Record<RequestAnswer, PastAnswer['result']>>> = {
+  approved: 'approved',
+  edited: 'edited',
+  rejected: 'rejected',
+  taken_back: 'rejected',
+  earlier_rejection: 'rejected',
+  expired: 'expired',
+};
+
+// The start of the reason that the gate stores when it passes an allowed call to people.
+const OVER_BUDGET = 'the call exceeds the budget';
+
+/** Returns what people answered about a call, with the decision that says most about it. */
+export function toPastAnswer({ row, state }: ListedRequest): PastAnswer | undefined {
+  const result = RESULTS[row.answer];
+  if (result === undefined) return undefined;
+  const isOverBudget = state.draft?.call?.because.startsWith(OVER_BUDGET) === true || undefined;
+  if (result === 'expired') return { result, ...omitUndefined({ isOverBudget }) };
+  const decision = row.decisions.findLast(({ verdict, edits }) => {
+    if (result === 'edited') return edits !== undefined;
+    return result === 'approved' ? verdict === 'approve' : verdict !== 'approve';
+  });
+  const isTakenBack = row.answer === 'taken_back' || undefined;
+  const { by, reason, edits } = decision ?? {};
+  return { result, ...omitUndefined({ by, reason, edits, isTakenBack, isOverBudget }) };
+}
+
+/** Returns the call of a coding agent's hook as its agent made it, if people have answered. */
+export function toAnsweredHookCall(request: ListedRequest): PastToolCall | undefined {
+  const { row, state } = request;
+  const answer = toPastAnswer(request);
+  if (answer === undefined || !isCall(state) || isErased(state.draft.call)) return undefined;
+  const { action, agent } = state.draft.request;
+  const call = isHookCall(action) ? readCodingAgentCall({ kind: action.kind, action, context: {} }) : undefined;
+  if (call === undefined) return undefined;
+  const { sessionId, folder, rule, line, rulesVersion } = state.draft.call;
+  return {
+    id: row.requestId,
+    requestId: row.requestId,
+    time: row.askedAt,
+    agent,
+    session: sessionId,
+    tool: call.tool,
+    input: { ...omitUndefined({ command: call.command }), ...call.input },
+    folder,
+    verdict: 'ask',
+    rule,
+    ...omitUndefined({ line, rulesVersion }),
+    isWatched: false,
+    answer,
+  };
+}
