@@ -46,7 +46,8 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
       <li class="rule-line">
         <VerdictBadge verdict="ask" />
         <p>{sort === 'agent' ? 'All other calls' : 'Other MCP tools that may change something'}</p>
-        <CallCount count={record.unmatched} />
+        <CallCount count={record.unmatched.count} />
+        <Answers answers={record.unmatched.answers} />
       </li>
       {sort !== 'agent' && (
         <li class="rule-line">
@@ -58,7 +59,7 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
   );
 }
 
-function LineRow({ line, count, budgets }: LineRecord): Html {
+function LineRow({ line, count, answers, budgets }: LineRecord): Html {
   const { verdict, kind, text, when, budget } = line;
   const isCounted = count > 0 || verdict !== 'allow' || kind === 'tool' || budget !== undefined;
   return (
@@ -84,8 +85,15 @@ function LineRow({ line, count, budgets }: LineRecord): Html {
         ))}
       </div>
       {isCounted && <CallCount count={count} />}
+      <Answers answers={answers} />
     </li>
   );
+}
+
+function Answers({ answers }: Pick<LineRecord, 'answers'>): Html {
+  // On a phone, the line breaks only between two figures.
+  const figures = (answers?.listFigures() ?? []).map((figure) => figure.replaceAll(' ', '\u00A0'));
+  return figures.length === 0 ? <></> : <small class="rule-answers">{figures.join('\u00A0· ')}</small>;
 }
 
 function CallCount({ count }: { count: number }): Html {

@@ -1,6 +1,7 @@
 import { dirname, sep } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { RequestRow } from '../../contract/request-table.ts';
 import { findBudgetProject } from '../../judge/budget-project.ts';
 import { listBudgets, toLimit } from '../../judge/budget.ts';
 import { describeLine, type Budget, type RuleLine } from '../../judge/rule-line.ts';
@@ -9,12 +10,14 @@ import { findRulesFile } from '../../rules/file.ts';
 import type { Spending } from '../../store/call/budget-spending.ts';
 import type { Store } from '../../store/open.ts';
 import type { LineCount } from '../../store/overview/rule-figures.ts';
+import { LineAnswers } from './line-answers.ts';
 import { loadVersion, type ShownRules } from './rule-sets.ts';
 
 /** A line with what it has done. */
 export interface LineRecord {
   readonly line: RuleLine;
   readonly count: number;
+  readonly answers: LineAnswers | undefined;
   readonly budgets: readonly BudgetRecord[];
 }
 
@@ -34,40 +37,79 @@ export interface RulesChange {
 export interface RulesRecord {
   readonly lines: readonly LineRecord[];
   /** The calls that no line matched. */
-  readonly unmatched: number;
+  readonly unmatched: Pick<LineRecord, 'count' | 'answers'>;
   /** The latest first. */
   readonly changes: readonly RulesChange[];
 }
+
+/** What the ledger and the table of requests say about the line that decided a call. */
+type Citation = Omit<LineCount, 'count'>;
+
+/** Returns the key of the cited line, or undefined if other rules than those shown have decided. */
+type FindLine = (citation: Citation) => Promise<string | undefined>;
 
 const MAX_CHANGES = 10;
 const SEARCHED_CHANGES = 1_000;
 // The rule of a call that no line matches, in governed tools and in MCP servers.
 const NO_LINE = ['', 'changing-tool'];
+const UNMATCHED = 'unmatched';
 
 export async function readRulesRecord(shown: ShownRules, from: string, store: Store): Promise<RulesRecord> {
   const { sort, id, loaded } = shown;
   const entries = await listChanges(shown, store);
   const versions = new Set([loaded.version, ...entries.map(({ body }) => body['version'])]);
-  const all = await store.overview.countByLine(from, sort === 'agent' ? id : undefined);
-  const counts = all.filter((each) => sort === 'agent' || isOfProject(each, shown, versions));
-  const byLine = new Map<string, number>();
-  for (const each of counts) {
-    const key = await identifyCounted(each, shown, store);
-    byLine.set(key, (byLine.get(key) ?? 0) + each.count);
+  const agent = sort === 'agent' ? id : undefined;
+  const findLine = createLineFinder(shown, versions, store);
+  const counts = new Map<string | undefined, number>();
+  for (const counted of await store.overview.countByLine(from, agent)) {
+    const key = await findLine(counted);
+    counts.set(key, (counts.get(key) ?? 0) + counted.count);
   }
+  const answers = await collectAnswers(store.requestTable.stream({ since: from, agent }), findLine);
   const lines: LineRecord[] = [];
   for (const line of loaded.rules.lines.filter(({ kind }) => sort !== 'agent' || kind === 'tool')) {
     const key = identifyLine(line);
-    lines.push({ line, count: byLine.get(key) ?? 0, budgets: await readBudgets(line, shown, store) });
+    const budgets = await readBudgets(line, shown, store);
+    lines.push({ line, count: counts.get(key) ?? 0, answers: answers.get(key), budgets });
     // Of two equal lines, the first decides.
-    byLine.delete(key);
+    counts.delete(key);
+    answers.delete(key);
   }
-  const unmatched = counts.filter(({ rule, folder }) => NO_LINE.includes(rule) && folder !== undefined);
   return {
     lines,
-    unmatched: unmatched.reduce((sum, { count }) => sum + count, 0),
+    unmatched: { count: counts.get(UNMATCHED) ?? 0, answers: answers.get(UNMATCHED) },
     changes: await Promise.all(entries.slice(0, MAX_CHANGES).map((entry) => readChange(entry, store))),
   };
+}
+
+/** Remembers its results, because thousands of requests cite the same line. */
+function createLineFinder(shown: ShownRules, versions: Set<unknown>, store: Store): FindLine {
+  const find: FindLine = async (citation) => {
+    if (shown.sort !== 'agent' && !isOfProject(citation, shown, versions)) return undefined;
+    const key = await identifyCounted(citation, shown, store);
+    return key === '' && NO_LINE.includes(citation.rule) && citation.folder !== undefined ? UNMATCHED : key;
+  };
+  const found = new Map<string, Promise<string | undefined>>();
+  return (citation) => {
+    const id = JSON.stringify([citation.rule, citation.line, citation.rulesVersion, citation.folder]);
+    const key = found.get(id) ?? find(citation);
+    found.set(id, key);
+    return key;
+  };
+}
+
+async function collectAnswers(rows: AsyncIterable<RequestRow>, findLine: FindLine): Promise<Map<string, LineAnswers>> {
+  const byLine = new Map<string, LineAnswers>();
+  for await (const row of rows) {
+    const { rule, line, rulesVersion, folder = '' } = row;
+    // Only the requests about calls have a rule.
+    const key = rule === undefined ? undefined : await findLine({ rule, line, rulesVersion, folder });
+    if (key === undefined) continue;
+    const answers = byLine.get(key) ?? new LineAnswers();
+    answers.add(row);
+    byLine.set(key, answers);
+  }
+  return byLine;
 }
 
 async function listChanges({ sort, id, source }: ShownRules, store: Store): Promise<LedgerEntry[]> {
@@ -79,16 +121,16 @@ async function listChanges({ sort, id, source }: ShownRules, store: Store): Prom
   });
 }
 
-function isOfProject({ folder, rulesVersion }: LineCount, { sort, id }: ShownRules, versions: Set<unknown>): boolean {
+function isOfProject({ folder, rulesVersion }: Citation, { sort, id }: ShownRules, versions: Set<unknown>): boolean {
   if (folder === '') return false;
   if (sort === 'built-in') return rulesVersion === undefined && (folder === undefined || !findRulesFile(folder));
   if (folder === undefined) return rulesVersion !== undefined && versions.has(rulesVersion);
   return `${folder}${sep}`.startsWith(`${dirname(id)}${sep}`);
 }
 
-/** A line keeps its count when other lines change, or when it moves. */
+/** A line keeps its figures when other lines change, or when it moves. */
 async function identifyCounted(
-  { rule, line, rulesVersion }: LineCount,
+  { rule, line, rulesVersion }: Citation,
   shown: ShownRules,
   store: Store,
 ): Promise<string> {

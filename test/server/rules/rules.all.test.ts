@@ -1,9 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createSource, readInto } from '../../../src/rules/source-file.ts';
+import { readPastCalls } from '../../../src/rules/view.ts';
+import { aMandate, grantIn } from '../../support/mandates.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
@@ -52,7 +54,10 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   }
 
   beforeAll(async () => {
-    world = await CallWorld.start({ env: await useDatabase() });
+    world = await CallWorld.start({
+      env: await useDatabase(),
+      server: { agentCalls: { hookSecret: 'secret', user: 'ana' } },
+    });
     file = join(world.mandate.folder, 'applied.yaml');
     page = new PageWorld(world.mandate.store, { operators: [{ id: 'gus' }] });
     await page.people('ana', 'ben');
@@ -76,7 +81,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
 
     expect(text).toMatch(/applied by ana, version \w{8}/);
     expect(text).toMatch(/Deny refund when .* Line 4 · not her &lt;i&gt;order&lt;\/i&gt; 1 call Allow refund/);
-    expect(text).toContain('399.5 left of 500 of input.amount per 24h 2 calls Ask All other calls 1 call');
+    expect(text).toContain('399.5 left of 500 of input.amount per 24h 2 calls Ask All other calls 1 call 1 rejected');
     expect(text).toMatch(/applied by ana: a comment .* applied by ana: first/);
     expect(html).toContain('<ins>+# moved</ins>');
     expect((await page.get('/rules/agent?id=stranger', cookie)).status).toBe(404);
@@ -128,6 +133,122 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     ]);
     expect(JSON.parse(lines)).toMatchObject({ type: 'call.denied' });
     expect(await rowsOf('person=ben&type=data.exported')).toHaveLength(2);
+  });
+
+  describe('and the answers of two approvers', () => {
+    const lines = `approvers: [ana, ben]
+ask:
+  - { tool: credit, quorum: 2, editable: [amount] }
+  - { tool: gift, deadline: 1s }
+allow:
+  - { tool: tip, budget: { sum: input.amount, max: 5, per: 24h } }
+`;
+    const toCall = (order: string, tool = 'credit') => ({ session: 'answers', tool, input: { order, amount: 90 } });
+    const ask = async (order: string, tool?: string): Promise<string> =>
+      (await world.call(toCall(order, tool))).id ?? '';
+    const approve = (id: string, by: string, more = {}): Promise<void> =>
+      castVote(world.client, id, { verdict: 'approve', by, ...more });
+
+    beforeAll(async () => {
+      await apply(lines, 'credits');
+      const expiring = await ask('G-1', 'gift');
+      const [approved, edited, takenBack, tip] = [
+        await ask('C-1'),
+        await ask('C-2'),
+        await ask('C-3'),
+        await ask('T-1', 'tip'),
+      ];
+      for (const id of [approved, edited, takenBack]) await approve(id, 'ana');
+      for (const id of [approved, takenBack]) await approve(id, 'ben');
+      await approve(edited, 'ben', { edits: { amount: 9 } });
+      await world.client.takeBack({ requestId: takenBack, by: 'ben', reason: 'wrong customer' });
+      await approve(edited, 'ana', { digest: (await world.client.request(edited)).digest });
+      await castVote(world.client, tip, { verdict: 'reject', by: 'ben', reason: 'no tips' });
+      await world.call(toCall('C-1'));
+      await until('the expiry', async () => (await world.client.request(expiring)).status === 'expired');
+      await apply(`# moved\n${lines}`, 'a comment');
+    });
+
+    it('shows on each line what people answered, also after the line has moved', async () => {
+      const text = textOf(await read('/rules/agent?id=support'));
+
+      expect(text).toMatch(/credit Line 4 .* 3 calls 1 approved · 1 edited · 1 rejected · median wait \d+ s Ask gift/);
+      expect(text).toMatch(/1 call 1 expired Allow tip .* 1 call 1 rejected · median wait \d+ s Ask All other/);
+    });
+
+    it('names the approvers of a call that ran, also in the download and for the filter by person', async () => {
+      const ran = /^support called .*C-1.* with approval from ana and ben/;
+
+      expect(await rowsOf('type=call.approved')).toEqual([expect.stringMatching(ran)]);
+      expect(await rowsOf('person=ben&q=C-1')).toContainEqual(expect.stringMatching(ran));
+      expect(await rowsOf('person=gus&type=call.approved')).toEqual([]);
+      expect(await read('/ledger/found.csv?type=call.approved')).toContain('"call.approved","ana, ben","support"');
+    });
+
+    it('marks the votes that a take-back or an edit has removed', async () => {
+      const listVotes = async (order: string): Promise<string[]> =>
+        (await rowsOf(`type=approval.decision&q=${order}`)).map((row) =>
+          row.replace(/credit.*\)/, '').replaceAll(/ +/g, ' '),
+        );
+
+      expect(await listVotes('C-3')).toEqual(
+        ['ben', 'ana'].map((by) => `${by} approved , but ben took the approval back later`),
+      );
+      expect(await listVotes('C-2')).toEqual(
+        ['ana approved', 'ben approved', 'ana approved , but an edit by ben removed this vote'].map((text) =>
+          expect.stringMatching(`^${text} ?$`),
+        ),
+      );
+      expect(await read('/ledger/found.csv?q=C-3')).toMatch(/was approved, but ben took the approval back later/);
+      expect(textOf(await read('/sessions/support/answers'))).toMatch(/C-3.* wrong customer .*?Decided by ben /);
+    });
+
+    it('names the standing approval under which a call ran', async () => {
+      const scope = { kinds: ['tool_call'], targets: [{ tool: 'coupon' }], agents: ['support'] };
+      const { id } = await grantIn(world.mandate.store, aMandate({}, scope));
+      await apply('approvers: [ana]\nask: [{ tool: coupon }]', 'coupons');
+      await ask('S-1', 'coupon');
+
+      expect(await rowsOf('q=S-1')).toContainEqual(expect.stringContaining(`under the standing approval ${id}`));
+      expect(textOf(await read('/sessions/support/answers'))).toContain(`Decided by standing approval ${id}`);
+    });
+
+    it("shows the answers to a project's built-in rules, also to a denial that its agent has asked about", async () => {
+      const rules = join(world.mandate.folder, 'shop', 'mandate.rules.yaml');
+      mkdirSync(dirname(rules));
+      writeFileSync(rules, 'deny: [skip-checks]\nask: [publish]');
+      for (const [command, verdict] of [
+        ['git commit --no-verify # ask: the hook is broken', 'reject'],
+        ['npm publish', 'approve'],
+      ] as const) {
+        const call = { session_id: 's1', cwd: dirname(rules), tool_name: 'Bash', tool_input: { command } };
+        const hook = fetch(`${world.url}/agent-calls`, {
+          method: 'POST',
+          headers: { Authorization: 'Bearer secret', 'X-Agent-Client': 'claude' },
+          body: JSON.stringify({ hook_event_name: 'PreToolUse', ...call }),
+        });
+        const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
+        await castVote(world.client, requestId, { verdict, by: 'ana', reason: 'because' });
+        await (await hook).text();
+      }
+
+      expect(textOf(await read(`/rules/project?id=${encodeURIComponent(rules)}`))).toMatch(
+        /Deny skip-checks .* 1 call 1 rejected · median wait \d+ s Ask publish .* 1 call 1 approved · median wait/,
+      );
+    });
+
+    it('gives a replay the answers', async () => {
+      const { rows } = await readPastCalls(world.mandate.store, { since: new Date(0).toISOString(), limit: 50 });
+
+      expect(Object.fromEntries(rows.map(({ input, answer }) => [input['order'], answer]))).toMatchObject({
+        'A-1': undefined,
+        'C-1': { result: 'approved' },
+        'C-2': { result: 'edited', by: 'ben', edits: [{ field: 'amount', before: 90, after: 9 }] },
+        'C-3': { result: 'rejected', by: 'ben', reason: 'wrong customer', isTakenBack: true },
+        'G-1': { result: 'expired' },
+        'T-1': { result: 'rejected', isOverBudget: true },
+      });
+    });
   });
 });
 
