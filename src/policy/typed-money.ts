@@ -14,6 +14,8 @@ import {
 interface TypedMoneyUnit extends Pick<MoneyUnit, 'currency' | 'isInCents'> {
   /** Set if only its name says that the value is money. It may then be a rate such as 1.799. */
   readonly isGuessed?: boolean;
+  /** Set if the currency is a fact. A refusal must not name it, because the ledger records refusals. */
+  readonly isFact?: boolean;
 }
 
 // A sign, a currency before the number, the number, and a currency after it. The dot of `$.75` is a decimal point.
@@ -47,7 +49,8 @@ export function parseTypedMoney(typed: string, before: number | string, unit: Ty
 
 /** Returns why an amount in the tool's own unit cannot replace the one of the agent, or undefined. */
 export function refuseAmount(edited: Json, before: Json | undefined, unit: TypedMoneyUnit): string | undefined {
-  const { currency, isInCents = false } = unit;
+  const { isInCents = false } = unit;
+  const currency = unit.isFact === true ? undefined : unit.currency;
   const given = typeof edited === 'string' ? quoteInvalidValue(edited) : JSON.stringify(edited);
   const isAmount = typeof edited === 'number' || formatMoney(edited) !== undefined;
   if (!isAmount && (typeof edited !== 'string' || formatMoney(before ?? null) === undefined)) return undefined;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Json, JsonObject } from '../../src/contract/json.ts';
+import { refuseEditedValues } from '../../src/judge/edited-values.ts';
 import type { ShowField } from '../../src/judge/rule-line.ts';
 import { identifySeries, isSessionSeries } from '../../src/judge/series.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
@@ -166,4 +167,20 @@ it("groups a tool's calls by the customer of its budget, or else by session", ()
     expect(identify(other)).not.toBe(identify());
   expect([identify(), identify({ context: {} })].map(isSessionSeries)).toEqual([false, true]);
   expect(identify({ context: {} })).not.toBe(identify({ context: {}, session: 't' }));
+});
+
+describe("a program's edit", () => {
+  const show = toShow('Due: { date: input.due }', 'Sum: { money: input.sum, currency: context.currency }');
+  const before = { input: { due: '2020-06-03', sum: 5 }, context: { currency: 'JPY' } };
+  const refuse = (edits: JsonObject): string | undefined =>
+    refuseEditedValues(show, before, { ...before, input: { ...before.input, ...edits } });
+
+  it('must keep a date a date', () => {
+    expect(refuse({ due: '12 Jan' })).toBe('due: "12 Jan" is not a date. Write it like "2020-06-03".');
+    expect(refuse({ due: '2021-01-12' })).toBeUndefined();
+  });
+
+  it('is checked in a currency from the facts, which the refusal does not name', () => {
+    expect(refuse({ sum: 4.5 })).toBe('sum: 4.5 has decimals. The amount is a whole number.');
+  });
 });

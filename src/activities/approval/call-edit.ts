@@ -1,7 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { withConditions } from '../../judge/conditions.ts';
-import { refuseAmounts } from '../../judge/edited-amounts.ts';
+import { refuseEditedValues } from '../../judge/edited-values.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
@@ -22,8 +22,8 @@ export function refuseCallEdit(
   const { serverTool, line: cited } = draft.call;
   const show = findShow({ tool, input: given, context: facts }, stored, cited);
   const context = facts ?? {};
-  const wrongAmount = refuseAmounts(show, { input: given, context }, { input: payload, context });
-  if (wrongAmount !== undefined) return wrongAmount;
+  const wrongValue = refuseEditedValues(show, { input: given, context }, { input: payload, context });
+  if (wrongValue !== undefined) return wrongValue;
   if (serverTool !== undefined) return explainDenial(judgeServerCall(serverTool, { given, input: payload }, { rules }));
   const refusal = refuseEdit({ tool, input: given }, payload, { rules });
   if (refusal !== undefined || facts === undefined) return refusal;

@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { refuseAmounts } from '../../judge/edited-amounts.ts';
+import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../policy/money.ts';
@@ -90,7 +90,7 @@ function describeResult(
   );
   const problem =
     refuseCurrency(affected, before, after, setting) ??
-    refuseAmounts(
+    refuseEditedValues(
       affected.filter(({ path }) => isWithin(path)),
       before,
       after,
