@@ -13,12 +13,15 @@ import { describeTeam, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
 import { shortenId } from './ids.ts';
 import type { Outage } from './operations/outages.ts';
+import type { UndecidableRequest } from './status-undecidable.ts';
 import { formatAge } from './times.ts';
 import { formatFields } from './output.ts';
 
 export interface Activity {
   /** The open requests that the user may decide. */
   readonly requests: readonly InboxRow[];
+  /** The open requests that too few existing people can decide, if there are any. */
+  readonly undecidable?: readonly UndecidableRequest[];
   /** The sessions of coding agents with a recent call. */
   readonly sessions: readonly AgentSession[];
   readonly runs: readonly RunState[];
@@ -136,6 +139,7 @@ function listActivityRows(status: ShownStatus): readonly Row[] {
   const paused = pauses.map((pause) => `${describePausedScope(pause)}, by ${pause.by}: ${pause.resume}`);
   return [
     ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
+    ...listUndecidableRows(status.undecidable ?? []),
     ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to settle: mandate inbox --unknown`],
     ...listUnusedRows(unusedApprovals),
     // A stopped Mandate may miss the end of a session, so it cannot know who still works.
@@ -147,6 +151,12 @@ function listActivityRows(status: ShownStatus): readonly Row[] {
     ...(isStopped && running.length > 0 ? listRows('waits for Mandate', running, 'mandate runs') : []),
     ...listRows('paused', paused, 'mandate paused'),
   ];
+}
+
+function listUndecidableRows(requests: readonly UndecidableRequest[]): readonly Row[] {
+  if (requests.length === 0) return [];
+  const lines = requests.map(({ requestId, title, cause }) => `${title} (${shortenId(requestId)}): ${cause}`);
+  return listRows('lacks approvers', lines, 'mandate inbox');
 }
 
 function listUnusedRows({ count, oldest }: UnusedApprovals): readonly Row[] {

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { MandateError } from '../client/error.ts';
 import { findRulesFile } from '../rules/file.ts';
 import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
 import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import type { SeenNames } from '../contract/rules.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
 import { readSharingState } from '../dev/sharing.ts';
@@ -12,6 +14,7 @@ import { getHomeFolder } from '../files/home.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
 import { listBypasses } from '../judge/line-conflicts.ts';
+import { lintApprovers } from '../judge/lint.ts';
 import { describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
 import { getSessionState } from '../policy/agent/session-state.ts';
 import { describeSource } from '../policy/rule-source.ts';
@@ -29,8 +32,10 @@ import { EXIT } from './errors.ts';
 import { listOutages, type Outage } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
 import { readRulesInForce, type RulesInForce } from './rules/agent-rules.ts';
+import { readKnownNames } from './rules/findings.ts';
 import { findRunningPageServer, type RunningServer } from './setup/running-server.ts';
 import { statusText, type Activity, type ShownStatus } from './status-text.ts';
+import { listUndecidable } from './status-undecidable.ts';
 
 const LATEST = 200;
 const NONE_UNUSED = { count: 0, oldest: [] };
@@ -46,7 +51,8 @@ export function addStatusCommand(program: Command): void {
     )
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
-      const { globalStop, gap, ...activity } = await readActivity(config);
+      const known = await readKnownNames(config);
+      const { globalStop, gap, ...activity } = await readActivity(config, known);
       const running = await findRunningPageServer(config.dataFolder, { wakes: false });
       const team = await readTeamStatus(config.dataFolder);
       // If the rules cannot be read, `error` names the cause.
@@ -59,11 +65,11 @@ export function addStatusCommand(program: Command): void {
           ...listGone(process.cwd(), config.dataFolder),
         ],
         ...activity,
-        ...readRules(config),
+        ...readRules(config, known),
         agents: agents.map(({ agent, source }) => ({
           agent,
           rules: describeSource(source),
-          ...omitUndefined({ problems: source && listRuleProblems(source.loaded.rules) }),
+          ...omitUndefined({ problems: source && listRuleProblems(source.loaded.rules, known) }),
         })),
         ...omitUndefined({ team }),
       };
@@ -93,6 +99,7 @@ async function readServer(
 
 async function readActivity(
   config: Config,
+  { accounts }: SeenNames,
 ): Promise<Activity & { readonly globalStop?: GlobalStop | undefined; readonly gap?: Gap | undefined }> {
   const none = { requests: [], sessions: [], runs: [], pauses: [], unknowns: 0, unusedApprovals: NONE_UNUSED };
   if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
@@ -104,14 +111,15 @@ async function readActivity(
       const sessions = await mandate.agentSessions({ limit: LATEST });
       const runs = await mandate.runs({ limit: LATEST });
       const { standstill: globalStop, gap } = await mandate.standstill();
+      const undecidable = accounts === undefined ? [] : listUndecidable(await mandate.inbox(), accounts);
       return {
         requests,
+        ...(undecidable.length > 0 && { undecidable }),
         sessions: sessions.filter((session) => getSessionState(session, Date.now()) === 'active'),
         runs: runs.filter(({ status }) => status === 'running'),
         pauses: await mandate.pauses(),
         unknowns: (await mandate.unknowns()).length,
-        // A server of 0.3.0 or older cannot count them.
-        unusedApprovals: await mandate.unusedApprovals().catch(() => NONE_UNUSED),
+        unusedApprovals: await mandate.unusedApprovals().catch(ignoreOlderServer),
         globalStop,
         gap,
       };
@@ -119,6 +127,15 @@ async function readActivity(
   } catch (error) {
     return { ...none, error: errorMessage(error) };
   }
+}
+
+/** Servers and workers of 0.3.0 or older cannot count unused approvals. Any other error is a problem. */
+function ignoreOlderServer(error: unknown): Activity['unusedApprovals'] {
+  const isUnknownOperation = error instanceof MandateError && error.type === 'InvalidInput';
+  // Temporal's SDK gives this type to the failure of an activity that the worker does not have.
+  const isUnknownActivity = (error as { cause?: { type?: unknown } } | null)?.cause?.type === 'NotFoundError';
+  if (isUnknownOperation || isUnknownActivity) return NONE_UNUSED;
+  throw error;
 }
 
 /** A team's server need not have an agent's file. On one machine, it has moved, and its edits no longer apply. */
@@ -133,16 +150,16 @@ function listLostRules(agents: RulesInForce['agents']): Outage[] {
     }));
 }
 
-/** Names the lines of a file without version that never match, or that an earlier line lets calls pass. */
-function listRuleProblems(rules: RuleSet): string[] | undefined {
+/** Names the lines that never match, that an earlier line lets calls pass, or whose approvers cannot decide. */
+function listRuleProblems(rules: RuleSet, known: SeenNames): string[] | undefined {
   const dead = rules.lines.map((each) => ({ line: each.line, message: explainDeadLine(each) }));
-  const all = [...dead, ...listBypasses(rules)].flatMap(({ line, message }) =>
-    message ? `line ${line}: ${message}` : [],
+  const all = [...dead, ...listBypasses(rules), ...lintApprovers(rules, known)].flatMap(({ line, message }) =>
+    message ? `${line === undefined ? 'approvers' : `line ${line}`}: ${message}` : [],
   );
   return all.length === 0 ? undefined : all;
 }
 
-function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients' | 'notCovered'> {
+function readRules({ dataFolder }: Config, known: SeenNames): Pick<ShownStatus, 'rules' | 'clients' | 'notCovered'> {
   const [folder, home] = [process.cwd(), getHomeFolder()];
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
@@ -160,7 +177,7 @@ function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients
   return {
     rules: {
       isShadow: rules.isShadow,
-      ...omitUndefined({ file, goneFile, faults, isKept, off, problems: listRuleProblems(rules) }),
+      ...omitUndefined({ file, goneFile, faults, isKept, off, problems: listRuleProblems(rules, known) }),
     },
     clients,
     ...(gaps.length > 0 && { notCovered: gaps }),

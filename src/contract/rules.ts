@@ -42,6 +42,15 @@ export const RulesView = z.object({
 });
 export type RulesView = z.infer<typeof RulesView>;
 
+/** A person or an agent that a line could name as an approver. */
+export const KnownAccount = z.object({
+  id: z.string(),
+  groups: z.array(z.string()).readonly(),
+  /** Only an `active` one can decide. */
+  state: z.enum(['active', 'disabled', 'auditor', 'agent']),
+});
+export type KnownAccount = z.infer<typeof KnownAccount>;
+
 /** The names against which rules are checked for typing errors. */
 export const SeenNames = z.object({
   /** The tools of recent calls, with the names of their arguments. */
@@ -50,6 +59,8 @@ export const SeenNames = z.object({
   facts: z.record(z.string(), z.array(z.string()).readonly()).exactOptional(),
   people: z.array(z.string()).readonly(),
   groups: z.array(z.string()).readonly(),
+  /** All people and agents. Missing up to 0.3.0. */
+  accounts: z.array(KnownAccount).readonly().exactOptional(),
 });
 export type SeenNames = z.infer<typeof SeenNames>;
 

@@ -1,4 +1,3 @@
-import { findClosestName } from '../contract/closest-name.ts';
 import { listSpellings, listToolGlobs, matchesTool, splitNames, toServerName } from '../contract/tool-name.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
@@ -6,20 +5,19 @@ import { listBudgetExpressions } from './budget.ts';
 import { covers } from './cover.ts';
 import { explainDeadLine } from './dead-line.ts';
 import { compareLines, quoteLine } from './line-conflicts.ts';
+import { checkApprovers, type KnownPeople } from './lint-approvers.ts';
+import { findMeant } from './meant-name.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
 import { listShownPaths } from './show.ts';
-import { toApprovers, type LineTerms } from './terms.ts';
 import type { RuleSet } from './rule-set.ts';
 import { isKnownTool } from './tools.ts';
 
-/** The names that exist. Except for groups, a name is reported only if it resembles one, so they need not be complete. */
-export interface KnownNames {
+/** The names that exist. A tool or a fact is reported only if it resembles one, so they need not be complete. */
+export interface KnownNames extends KnownPeople {
   /** The tools that were called, with the names of their arguments. */
   readonly tools: ReadonlyMap<string, ReadonlySet<string>>;
   /** The tools that were called with facts, with the paths of those facts, such as `order.status`. */
   readonly facts?: ReadonlyMap<string, readonly string[]>;
-  readonly people: readonly string[];
-  readonly groups: readonly string[];
 }
 
 export interface Finding {
@@ -32,7 +30,7 @@ export interface Finding {
 /** Returns the lines of a rules file that probably do not do what they seem to do. */
 export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[] {
   const lines = rules.lines.filter(({ line }) => line !== undefined);
-  const ofFile = checkApprovers(toApprovers(rules.approvers ?? []), known).map((message) => ({
+  const ofFile = checkApprovers(undefined, rules, known).map((message) => ({
     line: undefined,
     message,
   }));
@@ -46,11 +44,18 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
       ...checkTools(each, known),
       ...checkArguments(each, known),
       ...checkFacts(each, known),
-      ...checkApprovers(each.terms?.approvers, known),
+      ...checkApprovers(each, rules, known),
     ].flatMap((message) => (message === undefined ? [] : [{ line: each.line, message }])),
   );
   const conflicts = compareLines(rules, [...known.tools.keys()]);
   return [...ofFile, ...[...conflicts, ...ofLines].toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))];
+}
+
+/** Returns only the findings about approvers. */
+export function lintApprovers(rules: RuleSet, known: KnownPeople): readonly Finding[] {
+  return [undefined, ...rules.lines.filter(({ line }) => line !== undefined)].flatMap((each) =>
+    checkApprovers(each, rules, known).map((message) => ({ line: each?.line, message })),
+  );
 }
 
 function checkBuiltInRules(line: RuleLine, inherited: RuleLine | undefined, { version }: RuleSet): string | undefined {
@@ -145,42 +150,6 @@ function checkFacts(line: RuleLine, { facts = new Map() }: KnownNames): string[]
     }),
   );
   return [...new Set(messages)];
-}
-
-function checkApprovers(approvers: LineTerms['approvers'], { people, groups }: KnownNames): string[] {
-  return (approvers ?? []).flatMap((each) => {
-    if ('group' in each) {
-      const meant = findMeant(each.group, groups);
-      if (meant !== undefined) return [`there is no group "${each.group}"; did you mean group:${meant}?`];
-      return people.length === 0 || groups.includes(each.group)
-        ? []
-        : [`no person is in the group "${each.group}"; add people to it, or name other approvers`];
-    }
-    if (people.includes(each.id)) return [];
-    const words = each.id.split(/ +/);
-    const list = words.length > 1 && words.every((word) => people.includes(word)) ? `[${words.join(', ')}]` : undefined;
-    const meant = groups.includes(each.id) ? `group:${each.id}` : (list ?? findMeant(each.id, people));
-    return meant === undefined ? [] : [`there is no person "${each.id}"; did you mean ${meant}?`];
-  });
-}
-
-/** Returns the known name of which an unknown one is probably a typing error. */
-function findMeant(name: string, known: readonly string[]): string | undefined {
-  if (known.includes(name)) return undefined;
-  const flatten = (text: string): string => text.toLowerCase().replaceAll(/[_-]/g, '');
-  // Two edits also lead from `block_user` to `unblock_user`, and one from `get_user` to `set_user`.
-  const alike = known.filter((other) => other[0] === name[0] || other.slice(1) === name);
-  return (
-    known.find((other) => flatten(other) === flatten(name)) ??
-    findClosestName(name, alike) ??
-    known.find((other) => isSwapped(name, other))
-  );
-}
-
-/** Two swapped letters count as two edits, which is too many for a short name. */
-function isSwapped(name: string, other: string): boolean {
-  const at = name.split('').findIndex((letter, index) => letter !== other[index]);
-  return at >= 0 && other === `${name.slice(0, at)}${name.charAt(at + 1)}${name.charAt(at)}${name.slice(at + 2)}`;
 }
 
 function readArguments(expression: string | undefined): readonly string[] {

@@ -1,6 +1,9 @@
+import type { Principal } from '../contract/approval/principal.ts';
 import type { Json } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import type { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from '../contract/rules.ts';
+import type { KnownAccount, PastCallsPage, PastCallsQuery, SeenNames, RulesView } from '../contract/rules.ts';
+import type { Operators } from '../contract/run/order.ts';
+import { isAmong } from '../policy/roles.ts';
 import type { CallLogQuery } from '../store/call/call-log.ts';
 import type { Store } from '../store/open.ts';
 import { toAnsweredHookCall, toPastAnswer } from './past-answers.ts';
@@ -73,8 +76,10 @@ function parseRange({ since, after }: PastCallsQuery): Pick<CallLogQuery, 'from'
 
 const RECENT_CALLS = 300;
 
-export async function readSeenNames({ callLog, principals, rules }: Store): Promise<SeenNames> {
-  const people = (await principals.list()).filter(({ kind }) => kind === 'person');
+export async function readSeenNames({ accessSettings, callLog, principals, rules }: Store): Promise<SeenNames> {
+  const all = await principals.list();
+  const { auditors = [] } = (await accessSettings.get()) ?? {};
+  const people = all.filter(({ kind }) => kind === 'person');
   // The log also has denied and watched calls, and the actions also have the calls of hooks.
   const calls = await callLog.list({ from: '', newestFirst: true, limit: RECENT_CALLS });
   const tools = mergeByTool([
@@ -89,7 +94,14 @@ export async function readSeenNames({ callLog, principals, rules }: Store): Prom
     facts: Object.fromEntries(facts),
     people: people.map(({ id }) => id),
     groups: [...new Set(people.flatMap(({ groups }) => groups))],
+    accounts: all.map((each) => ({ id: each.id, groups: each.groups, state: getAccountState(each, auditors) })),
   };
+}
+
+function getAccountState(principal: Principal, auditors: Readonly<Operators>): KnownAccount['state'] {
+  if (principal.kind === 'agent') return 'agent';
+  if (principal.disabledAt !== null) return 'disabled';
+  return isAmong(principal, auditors) ? 'auditor' : 'active';
 }
 
 function mergeByTool(entries: readonly (readonly [string, readonly string[]])[]): [string, string[]][] {

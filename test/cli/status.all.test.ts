@@ -1,4 +1,7 @@
+import { mkdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { openStore } from '../../src/store/open.ts';
+import { openOn } from '../support/requests.ts';
 import { HookHome } from './agent/hook-home.ts';
 
 it('reports a missing hook only in a project that uses hooks', async () => {
@@ -46,4 +49,27 @@ it('tells a working hook of another version from one that judges no calls', asyn
   expect(older).not.toContain('without rules');
   expect(checks).toContainEqual(expect.objectContaining({ check: 'hook claude', status: 'warn' }));
   expect(onlyEvents).toMatch(/^without rules +Claude Code/m);
+});
+
+it('warns of an approver who does not exist, and names the open requests that wait for her', async () => {
+  const home = new HookHome();
+  home.write('shop/mandate.rules.yaml', 'ask:\n  - { tool: refund, approvers: [lea] }\n');
+  const rules = await home.mandate(['rules']);
+  mkdirSync(home.path('data'), { recursive: true });
+  const store = await openStore({ file: home.path('data/mandate.db') });
+  await store.migrate();
+  await store.principals.add(
+    { id: 'ana', kind: 'person', groups: [], email: null },
+    { by: 'ana', time: new Date().toISOString() },
+  );
+  await openOn(store, { title: 'Refund 90', approvers: [{ id: 'lea' }] });
+  await openOn(store, { title: 'Refund 80', approvers: [{ id: 'lea' }, { id: 'ana' }] });
+  await store.close();
+
+  const status = await home.mandate(['status']);
+
+  expect(rules).toMatch(/warning +mandate.rules.yaml:2: there is no person "lea"/);
+  expect(status).toMatch(/^problem +line 2: there is no person "lea"/m);
+  expect(status).toMatch(/^lacks approvers +Refund 90 .*mandate people invite lea$/m);
+  expect(status).not.toMatch(/Refund 80 .*no person/);
 });

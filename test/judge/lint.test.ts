@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.ts';
+import type { KnownAccount } from '../../src/contract/rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { lintRules } from '../../src/judge/lint.ts';
 
@@ -141,4 +142,25 @@ it('reports a restriction of a whole server that cannot hold governed tools', ()
 
   expect(denied.map((tool) => count(`deny: [{ tool: "${tool}" }]`))).toEqual([1, 1, 0, 0, 0, 0]);
   expect(count('allow: [{ tool: mcp__shop }]')).toBe(0);
+});
+
+const ACCOUNTS: KnownAccount[] = [
+  { id: 'ana', groups: ['finance'], state: 'active' },
+  { id: 'ben', groups: ['legal'], state: 'disabled' },
+  { id: 'cleo', groups: [], state: 'auditor' },
+  { id: 'shop', groups: [], state: 'agent' },
+];
+
+it.each([
+  ['approvers: [lea]', ['there is no person "lea"; run: mandate people invite lea']],
+  ['ask: [{ tool: pay, approvers: [ben] }]', ['"ben" is deactivated; run: mandate people enable ben']],
+  ['ask: [{ tool: pay, approvers: [cleo, shop] }]', ['"cleo" is an auditor', '"shop" is an agent']],
+  ['ask: [{ tool: pay, approvers: [group:legal] }]', ['mandate people change ID --group legal']],
+  ['ask: [{ tool: pay, approvers: [ana, group:finance], quorum: 2 }]', ['needs 2 approvals, but only ana']],
+  ['approvers: [group:finance]\nask: [{ tool: pay, quorum: 2 }]', ['needs 2 approvals, but only ana']],
+  ['ask: [{ tool: pay, approvers: [ana, group:finance] }]', []],
+])('reports approvers who cannot decide: %j', (text, expected) => {
+  const findings = lintRules(parseCodingAgentRules('rules.yaml', text), { ...KNOWN, accounts: ACCOUNTS });
+
+  expect(findings.map(({ message }) => message)).toEqual(expected.map((part) => expect.stringContaining(part)));
 });

@@ -19,6 +19,7 @@ import {
   createDeactivatedPersonError,
   createEmailTakenError,
   createNotAPersonError,
+  explainRights,
   parseOptionValue,
 } from './people.ts';
 import { parseTokenLifetimeMs } from './tokens.ts';
@@ -59,25 +60,25 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
   const expiresAt = new Date(Date.now() + parseTokenLifetimeMs(options.expires)).toISOString();
   const page = await requireOuterPage(readConfig(process.env));
   const { createInvitation } = await import('../../server/sign-in/session.ts');
-  const { person, role, token } = await withStore(async (store) => {
+  const { person, access, token } = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'people invite', store);
     const changer = { by, time: new Date().toISOString() };
     const added = await ensurePerson(wanted, changer, store);
-    const access = await readEffectiveAccessSettings(store);
-    return { person: added, role: roleOf(added, access), token: await createInvitation(id, expiresAt, changer, store) };
+    const roles = await readEffectiveAccessSettings(store);
+    return { person: added, access: roles, token: await createInvitation(id, expiresAt, changer, store) };
   });
   const link = `${page}/sign-in#${token}`;
-  printAnswer(json, { id, role, link, expiresAt }, () => link);
+  printAnswer(json, { id, role: roleOf(person, access), link, expiresAt }, () => link);
   if (json) return;
   const notes = [
     `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`,
-    role === 'person' ? undefined : `${id} is an ${role}, and stays one.`,
+    explainRights(person, access),
     person.signedUpWith === INVITATION
-      ? `New requests of tools ask ${id} too, unless their rules name approvers. For a task, add: --approver ${quoteForShell(id)}`
+      ? `Open and new requests of tools ask ${id} too, unless their rules name approvers. For a task, add: --approver ${quoteForShell(id)}`
       : undefined,
     isSecureUrl(page) ? undefined : TLS_ADVICE,
   ];
-  for (const note of notes) if (note !== undefined) printToStderr(escapeControls(note));
+  for (const note of notes) for (const line of note?.split('\n') ?? []) printToStderr(escapeControls(line));
 }
 
 /** Returns the address at which a colleague reaches the page. */

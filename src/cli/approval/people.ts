@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { z } from 'zod';
 import { EmailAddress, GroupName, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
-import { roleOf } from '../../policy/roles.ts';
+import { roleOf, type Roles } from '../../policy/roles.ts';
 import type { Changer, PrincipalChange, PrincipalChanged } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -29,7 +29,7 @@ export function addPeopleCommands(program: Command): void {
     .option('--agent', 'add an agent, which can never decide on requests')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate people add ada --group owners --group security --email ada@example.org\n  mandate people add publisher --agent',
+      '\nAn added person is an operator, unless the configuration file lists the operators.\nFor a colleague who only decides, use: mandate people invite\n\nExamples:\n  mandate people add ada --group owners --group security --email ada@example.org\n  mandate people add publisher --agent',
     )
     .action(addPrincipal);
   addPrincipalOptions(people.command('change'), '{outcome, id, ...}')
@@ -110,9 +110,10 @@ async function addPrincipal(id: string, options: AddOptions): Promise<void> {
     email: email === undefined ? null : parseOptionValue(EmailAddress, '--email', email),
   };
   if (new Set(principal.groups).size > 100) throw createTooManyGroupsError();
-  const added = await withStore(async (store) =>
-    store.principals.add(principal, await requireAuthorizedChanger(options, 'people add', store)),
-  );
+  const { added, access } = await withStore(async (store) => ({
+    added: await store.principals.add(principal, await requireAuthorizedChanger(options, 'people add', store)),
+    access: await readEffectiveAccessSettings(store),
+  }));
   if (added.outcome === 'email_taken') throw createEmailTakenError(added.holder);
   if (added.outcome === 'id_taken') {
     const holder = added.principal.kind === 'agent' ? 'an agent' : 'a person';
@@ -122,7 +123,27 @@ async function addPrincipal(id: string, options: AddOptions): Promise<void> {
       hint: 'Change an existing person or agent with "mandate people change ID", or reactivate with: mandate people enable ID',
     });
   }
-  printAnswer(json, { outcome: 'added', ...added.principal }, () => `Added ${principalText(added.principal)}`);
+  printAnswer(
+    json,
+    { outcome: 'added', ...added.principal },
+    () => `Added ${principalText(added.principal)}\n${explainRights(added.principal, access)}`,
+  );
+}
+
+/** Says what a person or an agent may do, and how to restrict an operator whom the configuration does not name. */
+export function explainRights(principal: Principal, roles: Roles): string {
+  const id = escapeControls(principal.id);
+  if (principal.kind === 'agent') return `${id} is an agent, and can never decide.`;
+  const role = roleOf(principal, roles);
+  if (role === 'auditor') return `${id} is an auditor, who can see everything, but cannot decide.`;
+  if (role === 'person') return `${id} can see everything and decide requests when asked, but is no operator.`;
+  const rights = `${id} is an operator, who can also start runs, stop agents, and change rules, people and tokens.`;
+  if (roles.operators !== undefined) return rights;
+  return [
+    rights,
+    'Every added person is one, unless you list "operators" in the configuration file.',
+    'To add a colleague who only decides, use: mandate people invite ID',
+  ].join('\n');
 }
 
 async function changePrincipal(id: string, options: ChangeOptions): Promise<void> {

@@ -1,22 +1,42 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Config } from '../../config/config.ts';
+import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import type { SeenNames } from '../../contract/rules.ts';
+import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import { lintRules } from '../../judge/lint.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { readSeenNames } from '../../rules/view.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
-import { withOptionalStore } from '../access/store.ts';
+import { findLoginName } from '../access/current-user.ts';
+import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
+import { findTeamServer } from '../agent/team-server.ts';
 
 /** Returns a warning for each line of a file that is dead, overlaps, or probably has a typing error. */
 export type ListFindings = (file: string, loaded: LoadedRules) => string[];
 
 const NO_NAMES: SeenNames = { tools: [], people: [], groups: [] };
 
-/** Reads the names that Mandate has seen. If it cannot, rules are checked without them. */
+/** Reads the names that Mandate has seen. They have `accounts` only if no other people can be meant. */
+export async function readKnownNames(config: Config): Promise<SeenNames> {
+  const { env } = process;
+  // Before the first start, no database exists, and no person either.
+  const none = isNoServerConfigured(env) && !env['MANDATE_URL'] ? { ...NO_NAMES, accounts: [] } : NO_NAMES;
+  const { accounts, ...names } = (await readNames(config).catch(() => NO_NAMES)) ?? none;
+  if (accounts === undefined) return names;
+  if (config.url !== undefined) return { ...names, accounts };
+  // The people of a team are in its server's database.
+  if (findTeamServer(join(config.dataFolder, HOOK_FOLDER)) !== undefined) return names;
+  if (!isNoServerConfigured(env)) return hasAccessToWorkersStore(config) ? { ...names, accounts } : names;
+  // Mandate adds the user of this machine when it starts.
+  const id = findLoginName();
+  const isKnown = id === undefined || accounts.some((each) => each.id === id);
+  return { ...names, accounts: isKnown ? accounts : [...accounts, { id, groups: [], state: 'active' }] };
+}
+
+/** If the names cannot be read, rules are checked without them. */
 export async function prepareFindings(config: Config): Promise<ListFindings> {
-  const { tools, facts = {}, ...names } = (await readNames(config).catch(() => undefined)) ?? NO_NAMES;
+  const { tools, facts = {}, ...names } = await readKnownNames(config);
   const known = {
     ...names,
     facts: new Map(Object.entries(facts)),

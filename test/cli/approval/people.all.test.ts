@@ -102,6 +102,12 @@ describe('mandate people', () => {
     });
   });
 
+  it('says that an added person is an operator, and how to avoid that', async () => {
+    const { stdout } = await cli.run(['people', 'add', 'olga']);
+
+    expect(stdout).toMatch(/^olga is an operator.*\n.*"operators".*\n.*mandate people invite ID$/m);
+  });
+
   it('refuses an address that is in use', async () => {
     await people('add', 'first', '--email', 'one@example.org');
 

@@ -68,7 +68,7 @@ describe('mandate rules', () => {
 
     expect(text).toContain(
       [
-        'mandate.rules.yaml allow skip-checks allow change-guardrails',
+        '--group ops allow skip-checks allow change-guardrails',
         'allow tool: refund when input.amount < 100 budget: 500 of input.amount per 24h',
         'ask run: npm run release approvers: 2 of ana, group:ops; deadline: 2 h; it tags \\u001b[2J Built-in rules',
       ].join(' '),

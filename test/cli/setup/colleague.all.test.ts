@@ -61,6 +61,9 @@ it('lets an invited colleague approve at the shared address, also after a restar
     return (await fetch(`${shared}/api/calls`, { method: 'POST', headers, body })).json() as never;
   };
   const { id } = await refund();
+  const invitation = await home.mandate(['people', 'invite', 'max'], { all: true });
+  expect(invitation).toContain('is no operator');
+  await until('the stand-in', async () => (await json(home, 'inbox', id)).approvers.includes('max'));
   const cookie = cookieOf(await post(`${shared}/sign-in`, { token }));
   const html = await until('the request', async () => {
     const response = await fetch(`${shared}/requests/${id}`, { headers: { cookie } });

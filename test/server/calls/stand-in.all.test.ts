@@ -2,6 +2,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Client } from '@temporalio/client';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { CallDeps } from '../../../src/calls/deps.ts';
 import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
@@ -115,6 +116,17 @@ describe('a stand-in', () => {
     expect(await listNotified(id)).toEqual(['lea', 'max']);
     await approve(id, 'max');
     expect(await world.call(call)).toMatchObject({ status: 'run', id });
+  });
+
+  it('is notified even if the signal to the workflow is lost', async () => {
+    const { id } = await ask(toRules(LEA));
+    const client = new Client({ connection: world.mandate.client.connection, namespace: 'missing' });
+    world.writeRules(toRules(LEA_OR_MAX));
+    await createCalls({ ...createDeps(), client }).recheck();
+    expect(await listApprovers(id)).toEqual(['lea', 'max']);
+
+    await recheck();
+    expect(await listNotified(id)).toEqual(['lea', 'max']);
   });
 
   it('keeps votes, edits and the quorum, and counts only for her own line', async () => {
