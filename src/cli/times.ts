@@ -40,9 +40,17 @@ export function formatAge(iso: string, now = Date.now()): string {
   return formatDuration(now - Date.parse(iso));
 }
 
+const LOCAL_TIME = { dateStyle: 'medium', timeStyle: 'medium' } as const;
+
 /** Formats a time for the user's locale. */
 export function formatLocalTime(iso: string): string {
-  return new Date(iso).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
+  return new Date(iso).toLocaleString(undefined, LOCAL_TIME);
+}
+
+/** Returns `formatLocalTime` for thousands of times, each of which would otherwise create a formatter. */
+export function createTimeFormatter(): (iso: string) => string {
+  const formatter = new Intl.DateTimeFormat(undefined, LOCAL_TIME);
+  return (iso) => formatter.format(new Date(iso));
 }
 
 /** Returns a time for a table. Its short form has the minute, or the day if it is in another year. */

@@ -8,7 +8,7 @@ import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withStore } from '../access/store.ts';
 import { toIdCell } from '../ids.ts';
 import { formatTable, printParts, type Cell } from '../output.ts';
-import { formatLocalTime } from '../times.ts';
+import { createTimeFormatter } from '../times.ts';
 import { parsePeriod, type PeriodOptions } from './period-report.ts';
 
 export type RequestReportOptions = PeriodOptions & Pick<RequestRowsQuery, 'person' | 'agent' | 'tool'>;
@@ -18,7 +18,7 @@ type Rows = AsyncIterable<RequestRow>;
 const HEAD = ['time', 'agent', 'tool', 'title', 'amount', 'line', 'answer', 'decisions', 'edits', 'outcome', 'id'];
 
 // The widths of columns depend on all rows of a table, so a long report is printed as several.
-const ROWS_PER_TABLE = 500;
+const ROWS_PER_TABLE = 100;
 
 /** Prints one row for each request of a period, without holding them all in memory. */
 export async function printRequestReport({
@@ -59,26 +59,27 @@ async function* toJson({ since, until }: Record<'since' | 'until', string>, rows
 }
 
 async function* toText({ since, until }: Record<'since' | 'until', string>, rows: Rows): AsyncGenerator<string, void> {
-  yield `From ${formatLocalTime(since)} to ${formatLocalTime(until)}\n`;
+  const formatTime = createTimeFormatter();
+  yield `From ${formatTime(since)} to ${formatTime(until)}\n`;
   const table: Cell[][] = [];
   for await (const row of rows) {
     if (table.length === ROWS_PER_TABLE) yield `\n${formatTable(HEAD, table.splice(0), '')}\n`;
-    table.push(toCells(row));
+    table.push(toCells(row, formatTime));
   }
   yield `\n${formatTable(HEAD, table, 'No requests.')}\n`;
 }
 
-function toCells(row: RequestRow): Cell[] {
+function toCells(row: RequestRow, formatTime: (iso: string) => string): Cell[] {
   const { time, agent = '', tool, title, amount, currency, rule = '', line, answer, decisions, outcome } = row;
   return [
-    formatLocalTime(time),
+    formatTime(time),
     agent,
     tool,
     title,
     rowAmountText(amount, currency),
     line === undefined || rule.endsWith(`(line ${line})`) ? rule : `${line}: ${rule}`,
     answer.replaceAll('_', ' '),
-    decisions.map((each) => rowDecisionText(each, formatLocalTime)).join('; '),
+    decisions.map((each) => rowDecisionText(each, formatTime)).join('; '),
     rowEditsText(row),
     outcome === 'none' ? '' : outcome.replaceAll('_', ' '),
     toIdCell(row.requestId),

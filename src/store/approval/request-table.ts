@@ -6,7 +6,7 @@ import { toRequestRow } from '../../policy/request-row.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { PAGE, readPages } from '../operations/pages.ts';
+import { readPages } from '../operations/pages.ts';
 import { findGrant, readGrants, toKey } from './request-keys.ts';
 import { listSummaryTexts, type SummaryFilter } from './request-lists.ts';
 
@@ -39,6 +39,9 @@ export interface ListedRequest {
   readonly state: RequestState;
 }
 
+// With larger pages, requests outlive the quick garbage collections, and a long export piles up memory.
+const STREAMED_PAGE = 20;
+
 // Counting this many entries of an index takes less than a millisecond.
 const MAX_PROBED = 5_000;
 
@@ -47,7 +50,9 @@ export function createRequestTable(database: Database) {
   const readPage = (query: RequestTableQuery, order: 'asc' | 'desc'): Promise<ListedRequest[]> =>
     database.read(async (db) => {
       const { after, limit } = query;
-      const conditions = await listConditions(db, query);
+      // The cursor replaces the bound that it has passed. Given both, SQLite would start each page at the bound.
+      const bound = order === 'asc' ? { since: undefined } : { until: undefined };
+      const conditions = await listConditions(db, after === undefined ? query : { ...query, ...bound });
       if (after !== undefined)
         conditions.push(
           sql`(time, request_id) ${sql.raw(order === 'asc' ? '>' : '<')} (${after.time}, ${after.requestId})`,
@@ -70,7 +75,7 @@ export function createRequestTable(database: Database) {
    * moves forward in this order, so it may appear twice, but is never missed.
    */
   const streamPages = (filter: RequestTableFilter): AsyncGenerator<ListedRequest[], void> =>
-    readPages<ListedRequest>((last) => readPage({ ...filter, after: last?.row, limit: PAGE }, 'asc'));
+    readPages<ListedRequest>((last) => readPage({ ...filter, after: last?.row, limit: STREAMED_PAGE }, 'asc'));
 
   return {
     /** Returns a page of the table, the latest first. */
