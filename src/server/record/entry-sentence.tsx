@@ -130,11 +130,14 @@ const VERBS: Readonly<Record<string, readonly [string, ResultKind]>> = {
   verify_failed: ['was refused', 'rejected'],
   rejected: ['was rejected', 'rejected'],
   revoked: ['was revoked', 'rejected'],
-  expired: ['reached its deadline', 'idle'],
+  expired: ['reached its deadline', 'expired'],
   cancelled: ['was cancelled', 'idle'],
   superseded: ['was replaced', 'idle'],
   skipped: ['was skipped', 'idle'],
 };
+
+// A run also has the status `rejected` if its request has expired.
+const NOT_APPROVED = ['was not approved', 'idle'] as const;
 
 // The first of these texts follows the sentence.
 const DETAILS = ['reason', 'rule', 'error', 'message', 'change', 'doing'];
@@ -161,7 +164,9 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
   const request = names.requests?.get(findRequestId(entry) ?? '');
   const permission = request && findPermission(entry, request);
   const removal = request && explainRemoval(entry, request);
-  const [verb = 'ended', result] = ownValue(VERBS, texts.get('status') ?? '') ?? [];
+  const status = texts.get('status') ?? '';
+  const isUnapprovedRun = entry.type === 'run.ended' && status === 'rejected';
+  const [verb = 'ended', result] = isUnapprovedRun ? NOT_APPROVED : (ownValue(VERBS, status) ?? []);
   const [template = entryTitle(entry.type), fixed] = permission ? PERMITTED_CALL : (SENTENCES[entry.type] ?? []);
   const isTask = names.runs.get(entry.run)?.isTask === true;
   const filled = (isTask ? template.replace('run {run}', 'task {run}') : template)

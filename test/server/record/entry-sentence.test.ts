@@ -5,6 +5,12 @@ import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
 
 const NAMES = { runs: new Map(), titles: new Map([['r1', 'Refund 7']]) };
 
+it('does not call a run rejected, whose request may have expired', () => {
+  const entry = { type: 'run.ended', run: 'k3f9', agent: null, body: { status: 'rejected' } as JsonObject };
+
+  expect(describeEntry(entry as LedgerEntry, NAMES).text).toMatch(/^The run .* was not approved$/);
+});
+
 it.each<[LedgerEntryType, JsonObject, string, string]>([
   ['agent.ended', { status: 'COMPLETED', phase: 'EXIT' }, 'done', 'The agent Claude Code completed'],
   ['effect.settled', { status: 'completed_with_error', draftId: 'r1' }, 'failed', 'The action Refund 7 failed'],
