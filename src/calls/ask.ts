@@ -1,4 +1,4 @@
-import { describeUses } from '../judge/budget.ts';
+import { describeUses, OVER_BUDGET } from '../judge/budget.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -29,7 +29,7 @@ export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): 
 export function reopen(draft: DraftLifecycle, call: Call, asking: Asking): Partial<CallState> {
   const { action, ruling, reason } = asking;
   const budget = reason === undefined ? findBudget(action.state, ruling) : undefined;
-  const exceeded = budget && `the call exceeds the budget of ${asking.exceeded ?? describeUses(budget)}`;
+  const exceeded = budget && `${OVER_BUDGET}${asking.exceeded ?? describeUses(budget)}`;
   draft.reopenUncoveredDraft(reason ?? exceeded ?? 'its standing approval has ended');
   return { ...toCallState(call, ruling), because: exceeded ?? ruling.because };
 }

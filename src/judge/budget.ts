@@ -32,6 +32,9 @@ export function toBudgetFields(uses: BudgetUses | undefined): { budget?: BudgetU
   return uses === undefined || budget === undefined ? {} : { budget, budgets: uses };
 }
 
+/** Starts the reason of a call that asks because a budget is spent. The budget follows. */
+export const OVER_BUDGET = 'the call exceeds the budget of ';
+
 /** Larger amounts have no exact number of millionths. */
 export const MAX_BUDGET = 1e9;
 

@@ -3,7 +3,7 @@ import { capitalizeFirstLetter } from '../contract/text.ts';
 import { toLabel } from '../policy/label.ts';
 import { guessMoney } from '../policy/money.ts';
 import { ensureEndPunctuation } from '../policy/plain-text.ts';
-import { describeBudget } from './budget.ts';
+import { describeBudget, OVER_BUDGET } from './budget.ts';
 import { listLimits, meetsLimit, negateLimit, type Limit, type Comparator } from './limits.ts';
 import { explainLine, type Budget, type RuleLine, type ShowField } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -25,8 +25,6 @@ export interface AskingCall {
   /** Whether a call that a line allows needs no people. An operator's approval rules or other rules may require them. */
   readonly doLinesSuffice: boolean;
 }
-
-const OVER_BUDGET = 'the call exceeds the budget of ';
 
 // Each limit takes several judgements.
 const MAX_LIMITS = 20;

@@ -2,6 +2,7 @@ import { isHookCall } from '../contract/dispatch/subject.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { RequestAnswer } from '../contract/request-table.ts';
 import type { PastAnswer, PastToolCall } from '../contract/rules.ts';
+import { OVER_BUDGET } from '../judge/budget.ts';
 import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
 import { isCall } from '../policy/call/call-request.ts';
 import { isErased } from '../policy/retention.ts';
@@ -16,9 +17,6 @@ const RESULTS: Readonly<Partial<Record<RequestAnswer, PastAnswer['result']>>> = 
   earlier_rejection: 'rejected',
   expired: 'expired',
 };
-
-// The start of the reason that the gate stores when it passes an allowed call to people.
-const OVER_BUDGET = 'the call exceeds the budget';
 
 /** Returns what people answered about a call, with the decision that says most about it. */
 export function toPastAnswer({ row, state }: ListedRequest): PastAnswer | undefined {
