@@ -1,9 +1,9 @@
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import type { RequestRow } from '../../contract/request-table.ts';
+import { listDeciders } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 
 /** What let a call run. */
-export interface CallPermission {
+interface CallPermission {
   /** For example `with approval from ana and ben`. */
   readonly text: string;
   readonly approvers: readonly string[];
@@ -17,16 +17,11 @@ export function findRequestId({ body }: LedgerEntry): string | undefined {
   return typeof id === 'string' ? id : undefined;
 }
 
-/** Returns the people whose approvals count. */
-export function listApprovers({ decisions }: RequestRow): string[] {
-  return decisions.flatMap(({ by, verdict, counts }) => (verdict === 'approve' && counts ? by : []));
-}
-
 /** Says on whose approval the call of an entry has run. Undefined for other entries, and if a line allowed it. */
 export function findPermission({ type }: LedgerEntry, { row, state }: ListedRequest): CallPermission | undefined {
   if (type !== 'call.approved' && type !== 'call.allowed') return undefined;
   if (row.answer === 'approved_by_timeout') return { text: 'after its timeout approved it', approvers: [] };
-  const approvers = listApprovers(row);
+  const approvers = listDeciders(row, 'approve');
   const from = approvers.length === 0 ? '' : ` from ${NAMES.format(approvers)}`;
   if (row.answer === 'standing_approval')
     return { text: `under the standing approval ${state.draft?.mandate}${from}`, approvers };

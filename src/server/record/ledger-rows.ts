@@ -31,6 +31,8 @@ const TECHNICAL: readonly LedgerEntryType[] = [
   'proposal.judged',
   'proposal.accepted',
   'draft.created',
+  // The edit of its request has an entry.
+  'draft.edited',
   'draft.deferred',
   'effect.claimed',
   'item.opened',

@@ -4,7 +4,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
-import { rejectionReasonsText, listValidVotes } from '../../policy/approval/state.ts';
+import { rejectionReasonsText } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 
 /** The state of an action or a request. `idle`: it was withdrawn or replaced. */
@@ -101,7 +101,10 @@ export function getRequestOutcome({ question, draft }: RequestState): ShownOutco
 
 /** Returns who approved or rejected a request: people, a standing approval, or rules that need no approval. */
 export function decisionSourceText({ question, draft }: RequestState): string {
-  const people = question === undefined ? [] : listValidVotes(question.approval).map(({ by }) => by);
+  // The approvals that remain beside a rejection, a take-back or an expiry have decided nothing.
+  const { status, approvals = [], rejections = [] } = question?.approval ?? {};
+  const votes = status === 'rejected' ? rejections : status === 'approved' ? approvals : [];
+  const people = votes.map(({ by }) => by);
   if (people.length > 0) return people.join(', ');
   if (draft?.mandate !== undefined) return `standing approval ${draft.mandate}`;
   return draft?.approvedBy === 'policy' ? 'no approval needed' : '';

@@ -99,12 +99,6 @@ function ruleText({ rule = '', because = '' }: { readonly rule?: string; readonl
 }
 
 function decidedByText(state: RequestState): string {
-  const approval = state.question?.approval;
-  // The approvals that remain beside a rejection, a take-back or an expiry have decided nothing.
-  if (approval !== undefined && approval.status !== 'approved' && state.draft?.mandate === undefined) {
-    const people = approval.status === 'rejected' ? approval.rejections.map(({ by }) => by) : [];
-    return people.length === 0 ? '' : `Decided by ${people.join(', ')}`;
-  }
   const source = decisionSourceText(state);
   const isByPolicy = state.draft?.approvedBy === 'policy' && state.draft.mandate === undefined && !state.question;
   return source === '' || isByPolicy ? source : `Decided by ${source}`;

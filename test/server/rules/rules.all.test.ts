@@ -164,7 +164,7 @@ allow:
       await world.client.takeBack({ requestId: takenBack, by: 'ben', reason: 'wrong customer' });
       await approve(edited, 'ana', { digest: (await world.client.request(edited)).digest });
       await castVote(world.client, tip, { verdict: 'reject', by: 'ben', reason: 'no tips' });
-      await world.call(toCall('C-1'));
+      for (const order of ['C-1', 'C-2']) await world.call(toCall(order));
       await until('the expiry', async () => (await world.client.request(expiring)).status === 'expired');
       await apply(`# moved\n${lines}`, 'a comment');
     });
@@ -178,9 +178,10 @@ allow:
 
     it('names the approvers of a call that ran, also in the download and for the filter by person', async () => {
       const ran = /^support called .*C-1.* with approval from ana and ben/;
+      const both = [expect.stringMatching(/C-2.* with approval from ben and ana/), expect.stringMatching(ran)];
 
-      expect(await rowsOf('type=call.approved')).toEqual([expect.stringMatching(ran)]);
-      expect(await rowsOf('person=ben&q=C-1')).toContainEqual(expect.stringMatching(ran));
+      expect(await rowsOf('type=call.approved')).toEqual(both);
+      expect(await rowsOf('person=ben&type=call.approved')).toEqual(both);
       expect(await rowsOf('person=gus&type=call.approved')).toEqual([]);
       expect(await read('/ledger/found.csv?type=call.approved')).toContain('"call.approved","ana, ben","support"');
     });
@@ -199,6 +200,7 @@ allow:
           expect.stringMatching(`^${text} ?$`),
         ),
       );
+      expect((await rowsOf('agent=support')).filter((row) => / edited credit/.test(row))).toHaveLength(1);
       expect(await read('/ledger/found.csv?q=C-3')).toMatch(/was approved, but ben took the approval back later/);
       expect(textOf(await read('/sessions/support/answers'))).toMatch(/C-3.* wrong customer .*?Decided by ben /);
     });
