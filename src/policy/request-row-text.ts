@@ -34,7 +34,7 @@ export function rowEditsText({ decisions }: RequestRow): string {
 }
 
 /** Returns the people whose decisions of one sort count. A take-back is a rejection. */
-export function listDeciders({ decisions }: RequestRow, verdict: 'approve' | 'reject'): string[] {
+export function listVoters({ decisions }: RequestRow, verdict: 'approve' | 'reject'): string[] {
   const counted = decisions.filter((each) => each.counts && (each.verdict === 'approve') === (verdict === 'approve'));
   return counted.map(({ by }) => by);
 }

@@ -2,7 +2,7 @@ import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RequestRow } from '../../contract/request-table.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RunName } from '../../policy/display-names.ts';
-import { listDeciders, rowAmountText } from '../../policy/request-row-text.ts';
+import { listVoters, rowAmountText } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -53,7 +53,7 @@ export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): H
 
 /** The result of a rejection already names its people. */
 function describeApprovers(row: RequestRow): string {
-  const people = listDeciders(row, 'approve').join(', ');
+  const people = listVoters(row, 'approve').join(', ');
   if (people === '') return row.answer === 'approved_by_timeout' && row.outcome !== 'none' ? 'approved by timeout' : '';
   if (row.answer === 'standing_approval') return `standing approval by ${people}`;
   if (row.answer === 'earlier_approval') return `approved earlier by ${people}`;

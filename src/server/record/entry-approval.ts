@@ -1,5 +1,5 @@
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { listDeciders } from '../../policy/request-row-text.ts';
+import { listVoters } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 
 /** What let a call run. */
@@ -21,7 +21,7 @@ export function findRequestId({ body }: LedgerEntry): string | undefined {
 export function findPermission({ type }: LedgerEntry, { row, state }: ListedRequest): CallPermission | undefined {
   if (type !== 'call.approved' && type !== 'call.allowed') return undefined;
   if (row.answer === 'approved_by_timeout') return { text: 'after its timeout approved it', approvers: [] };
-  const approvers = listDeciders(row, 'approve');
+  const approvers = listVoters(row, 'approve');
   const from = approvers.length === 0 ? '' : ` from ${NAMES.format(approvers)}`;
   if (row.answer === 'standing_approval')
     return { text: `under the standing approval ${state.draft?.mandate}${from}`, approvers };

@@ -1,6 +1,6 @@
 import type { RequestRow } from '../../contract/request-table.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { listDeciders, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
+import { listVoters, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
 import type { CsvCell } from './csv.ts';
 
 const COLUMNS: Readonly<Record<string, (row: RequestRow) => CsvCell | undefined>> = {
@@ -15,8 +15,8 @@ const COLUMNS: Readonly<Record<string, (row: RequestRow) => CsvCell | undefined>
   rule: (row) => row.rule,
   line: (row) => row.line,
   answer: (row) => row.answer,
-  approvedBy: (row) => listDeciders(row, 'approve').join(', '),
-  rejectedBy: (row) => listDeciders(row, 'reject').join(', '),
+  approvedBy: (row) => listVoters(row, 'approve').join(', '),
+  rejectedBy: (row) => listVoters(row, 'reject').join(', '),
   decisions: (row) => row.decisions.map((each) => rowDecisionText(each, String)).join('; '),
   edits: rowEditsText,
   seconds: (row) => row.seconds,
