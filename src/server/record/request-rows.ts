@@ -4,7 +4,7 @@ import type { RequestRow } from '../../contract/request-table.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { findCurrency, formatField } from '../../judge/show.ts';
-import { listDescribingLines, weighTool } from '../../judge/tool-rules.ts';
+import { findShow } from '../../judge/tool-rules.ts';
 import { getArguments, getTool, isCall, type CallDraft } from '../../policy/call/call-request.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
@@ -40,9 +40,10 @@ export async function completeRows(
 
 /** Reads no facts, not even a currency, because they stay out of exports. */
 function findAmounts(draft: CallDraft, rules: RuleSet): Amounts {
-  const field = findMoneyField(draft, rules);
-  if (field === undefined) return {};
   const [requested, approved] = [draft.request.action.payload, getArguments(draft)];
+  const show = findShow({ tool: getTool(draft), input: requested }, rules, draft.call.line);
+  const field = show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
+  if (field === undefined) return {};
   const [before, after] = [
     formatField(field, { input: requested }, 'UTC'),
     formatField(field, { input: approved }, 'UTC'),
@@ -55,19 +56,6 @@ function findAmounts(draft: CallDraft, rules: RuleSet): Amounts {
     requestedAmount: isChanged ? toDecimal(before) : undefined,
     currency,
   });
-}
-
-function findMoneyField(draft: CallDraft, rules: RuleSet): ShowField | undefined {
-  if (rules.lines.every(({ show }) => show === undefined)) return undefined;
-  const { line, lines = [] } = draft.call;
-  const counted = [line, ...lines].flatMap((number) =>
-    rules.lines.filter((each) => number !== undefined && each.line === number),
-  );
-  const findShow = (candidates: RuleSet['lines']): readonly ShowField[] | undefined =>
-    candidates.find(({ show }) => show !== undefined)?.show;
-  const call = { tool: getTool(draft), input: draft.request.action.payload };
-  const show = findShow(counted) ?? findShow(listDescribingLines(weighTool(call, rules)));
-  return show?.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
 }
 
 /** A row has one currency, so it omits the requested amount if approvers have changed that too. */
