@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
@@ -38,6 +39,7 @@ export function createRulesReader({ loadRules, dataFolder }: CallDeps): RulesRea
       return loaded?.faults === undefined ? loaded : undefined;
     },
     ofFolder(folder) {
+      if (!existsSync(folder)) return undefined;
       const loaded = folders.get(folder) ?? loadHookRules(findProjectFolder(folder), dataFolder);
       folders.set(folder, loaded);
       return loaded.faults === undefined && loaded.goneFile === undefined ? loaded : undefined;

@@ -7,7 +7,9 @@ import { getArguments, type CallRequest } from '../policy/call/call-request.ts';
 import { readRepeatedCall } from '../policy/call/repeated-call.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { loadCodingAgentRules } from '../rules/file.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
 import { awaitsWorker, changeApprovers, followsRules } from './change-approvers.ts';
+import type { Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
 import { createRulesReader, judgeStoredCall } from './judge-stored.ts';
@@ -57,21 +59,29 @@ function createApproverCheck(deps: CallDeps): (controls: string) => Promise<void
     if (open.length > 0) await deps.checkRestore?.();
     const reader = createRulesReader(deps);
     const checked = new Set<string>();
-    let isComplete = true;
-    for (const action of open) {
+    const check = async (action: StoredCall): Promise<Changed | undefined> => {
       const { state, version } = action;
       const { folder, hookTerms } = state.draft.call;
       const ofProject = folder === '' || hookTerms !== undefined ? undefined : reader.ofFolder(folder);
       const key = `${state.requestId} ${version} ${ofProject?.version}`;
+      const isKnown = isSame && last.checked.has(key);
+      const rules = isKnown ? undefined : await judgeStoredCall(state, reader, deps);
+      const changed = isKnown ? undefined : await changeApprovers(action, rules, principals, deps);
       checked.add(key);
-      if (isSame && last.checked.has(key)) continue;
-      const changed = await changeApprovers(action, await judgeStoredCall(state, reader, deps), principals, deps);
+      if (!isKnown && changed === undefined && awaitsWorker(state))
+        void signalWorkflow(deps.client, state).catch(() => checked.delete(key));
+      return changed;
+    };
+    const errors: unknown[] = [];
+    let isComplete = true;
+    for (const action of open) {
+      // A request that fails must not keep the others from their approvers. It is tried again with the next look.
+      const changed = await check(action).catch((error: unknown) => void errors.push(error));
       // A decision or another process was faster, so the next round looks again.
       if (changed === 'changed') isComplete = false;
-      if (changed === undefined && awaitsWorker(state))
-        void signalWorkflow(deps.client, state).catch(() => checked.delete(key));
     }
     last = { inputs, checked, atMs: isComplete ? performance.now() : -Infinity };
+    if (errors.length > 0) throw errors[0];
   };
 }
 

@@ -1,6 +1,8 @@
 import { mkdirSync } from 'node:fs';
+import Sqlite from 'libsql';
 import { expect, it } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
+import { writeMigratedSqlite } from '../support/migrated-sqlite.ts';
 import { openOn } from '../support/requests.ts';
 import { HookHome } from './agent/hook-home.ts';
 
@@ -56,8 +58,8 @@ it('warns of an approver who does not exist, and names the open requests that wa
   home.write('shop/mandate.rules.yaml', 'ask:\n  - { tool: refund, approvers: [lea] }\n');
   const rules = await home.mandate(['rules']);
   mkdirSync(home.path('data'), { recursive: true });
+  await writeMigratedSqlite(home.path('data/mandate.db'));
   const store = await openStore({ file: home.path('data/mandate.db') });
-  await store.migrate();
   await store.principals.add(
     { id: 'ana', kind: 'person', groups: [], email: null },
     { by: 'ana', time: new Date().toISOString() },
@@ -72,4 +74,15 @@ it('warns of an approver who does not exist, and names the open requests that wa
   expect(status).toMatch(/^problem +line 2: there is no person "lea"/m);
   expect(status).toMatch(/^lacks approvers +Refund 90 .*mandate people invite lea$/m);
   expect(status).not.toMatch(/Refund 80 .*no person/);
+});
+
+it('reports an error of the count of unused approvals', async () => {
+  const home = new HookHome();
+  mkdirSync(home.path('data'), { recursive: true });
+  await writeMigratedSqlite(home.path('data/mandate.db'));
+  const database = new Sqlite(home.path('data/mandate.db'));
+  database.exec('drop table later_calls');
+  database.close();
+
+  expect(await home.mandate(['status'])).toMatch(/^not known +.*later_calls/m);
 });

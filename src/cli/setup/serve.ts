@@ -155,9 +155,9 @@ export async function startApproverPage(
     // Calls and readiness report an unavailable database.
     const recheck = async (): Promise<void> => {
       invited = await readInvited(store);
-      await calls.recheck();
       // With PostgreSQL, other machines change stops too.
       await store.hookCopy.refresh();
+      await calls.recheck();
     };
     const rechecking = runInBackground(recheck, () => undefined, RECHECK_EVERY_MS);
     cleanUps.push(() => rechecking.stop());
