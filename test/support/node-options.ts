@@ -3,8 +3,17 @@ import { fileURLToPath } from 'node:url';
 /** Speeds up the loading of Temporal's SDK. Run with the V8 options of a process, it writes the cache for that process. */
 export const CODE_CACHE = fileURLToPath(new URL('code-cache.cjs', import.meta.url));
 
-/** V8 optimizes code and collects garbage in further threads, which pays only if cores are idle. */
-export const SHORT_LIVED_V8 = ['--no-opt', '--single-threaded-gc', '--min-semi-space-size=8'];
+/**
+ * V8 optimizes code and collects garbage in further threads, which pays only if cores are idle. That includes the HTTP
+ * parser of `fetch`, which is WebAssembly: optimizing it takes as long as the rest of a small program.
+ */
+export const SHORT_LIVED_V8 = [
+  '--no-opt',
+  '--no-wasm-tier-up',
+  '--no-wasm-dynamic-tiering',
+  '--single-threaded-gc',
+  '--min-semi-space-size=8',
+];
 
 /**
  * All cores are busy, so fewer garbage collections in one thread are cheaper. Some tests turn on `--expose-gc`, and a
