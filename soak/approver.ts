@@ -3,6 +3,7 @@ import { createMandate } from '../src/client.ts';
 import type { Action } from '../src/contract/action.ts';
 import { TOOL_CALL } from '../src/contract/call/call.ts';
 import type { Agents } from './agents.ts';
+import { createDirectReader } from './chats/approver.ts';
 import type { Environment } from './environment.ts';
 import type { Decision, Payment } from './payment-consistency.ts';
 import type { Receiver } from './receiver.ts';
@@ -31,6 +32,8 @@ export function createApprover(environment: Environment, agents: Agents): Approv
   const decisions: Decision[] = [];
   const seen = new Set<string>();
   const postponed = new Set<string>();
+  // By request, so that she reads a postponed one only once.
+  const jobIds = new Map<string, string>();
   const state = { isWorking: false };
   let working = Promise.resolve();
 
@@ -49,10 +52,12 @@ export function createApprover(environment: Environment, agents: Agents): Approv
   };
 
   const decide = async (requestId: string): Promise<void> => {
+    if (postponed.has(jobIds.get(requestId) ?? '')) return;
     const request = await calls.attempt('read a request', () => mandate.request(requestId));
     const job = agents.jobs.get(getJobId(request?.action));
     if (request?.status !== 'pending' || job === undefined) return;
     seen.add(job.id);
+    jobIds.set(requestId, job.id);
     if (postponed.has(job.id) || agents.isPaying(job.id)) return;
     const isWarned = WARNING.test(request.title);
     const verdict = isWarned && (await isPaid(job.id)) ? 'reject' : job.verdict;
@@ -76,9 +81,11 @@ export function createApprover(environment: Environment, agents: Agents): Approv
 
   const work = async (): Promise<void> => {
     while (state.isWorking) {
-      const open = (await calls.attempt('read the inbox', () => mandate.inbox())) ?? [];
+      // A list that passes through Temporal and a worker costs much more, and she looks twice a second.
+      const reader = createDirectReader(environment);
+      const open = (await calls.attempt('read the inbox', () => reader.inbox())) ?? [];
       await Promise.all(open.filter(isCall).map(({ requestId }) => decide(requestId)));
-      const unknown = (await calls.attempt('list the unknown', () => mandate.unknowns())) ?? [];
+      const unknown = (await calls.attempt('list the unknown', () => reader.unknowns())) ?? [];
       await Promise.all(unknown.filter(({ tool }) => tool === 'pay').map(({ draftId }) => settle(draftId)));
       await sleep(LOOK_MS);
     }

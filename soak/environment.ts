@@ -3,13 +3,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { Client, Connection } from '@temporalio/client';
-import { execa } from 'execa';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { openStore, type Store } from '../src/store/open.ts';
 import { built } from '../test/cli/support/built.ts';
-import { SHORT_LIVED } from '../test/support/node-options.ts';
+import { runHosted } from '../test/cli/support/hosts.ts';
 import { createCalls, type Calls } from './calls.ts';
 import { createSoakData } from './database.ts';
 import { CALL_RULES } from './jobs.ts';
@@ -138,10 +137,9 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
       serverUrls: addresses.map((address) => `http://${address}`),
       limited: false,
       async run(...args) {
-        const options = { cwd: folder, env: env(), extendEnv: false };
-        return JSON.parse(
-          (await execa(process.execPath, [...SHORT_LIVED, program, ...args, '--json'], options)).stdout,
-        ) as unknown;
+        const { exitCode, stdout, stderr } = await runHosted([...args, '--json'], env(), folder);
+        if (exitCode !== 0) throw new Error(`mandate ${args.join(' ')} has ended with ${exitCode}: ${stderr}`);
+        return JSON.parse(stdout) as unknown;
       },
       async restore(backup) {
         await store.close();

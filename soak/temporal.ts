@@ -2,7 +2,7 @@ import { copyFile, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { copySqlite } from '../src/cli/operations/copy-sqlite.ts';
 import { findFreePorts, type TemporalServer } from '../src/dev/temporal-server.ts';
-import { startTemporalServer } from '../test/support/temporal-server.ts';
+import { startTemporalServer, THRIFTY_SETTINGS } from '../test/support/temporal-server.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
 
 /** A Temporal server that can be killed, and comes back on the same port with what it had written. */
@@ -24,7 +24,14 @@ const START_ATTEMPTS = 5;
 export async function startMortalTemporal(binary: string, dataFile: string): Promise<MortalTemporal> {
   const [port = 0] = await findFreePorts(1);
   const start = (): Promise<TemporalServer> =>
-    startTemporalServer({ binary, dataFile, port, uiPort: null, searchAttributes: SEARCH_ATTRIBUTES });
+    startTemporalServer({
+      binary,
+      dataFile,
+      port,
+      uiPort: null,
+      searchAttributes: SEARCH_ATTRIBUTES,
+      settings: THRIFTY_SETTINGS,
+    });
   let server = await again(start);
   let isUp = true;
   let back = Promise.resolve();

@@ -10,6 +10,17 @@ import { registerSearchAttributes } from '../../src/temporal/registration.ts';
 
 const CONNECT_TIMEOUT_MS = 2_000;
 
+/** Settings with which a server needs less processor time. */
+export const THRIFTY_SETTINGS: readonly string[] = [
+  // The default of development servers reads the search attributes from the database for each request.
+  'system.forceSearchAttributesCacheRefreshOnRead=false',
+  // Each new worker would poll four partitions of each queue.
+  'matching.numTaskqueueReadPartitions=1',
+  'matching.numTaskqueueWritePartitions=1',
+  // Each second, the server goes through all its metrics, which it would keep for each task queue.
+  'metrics.breakdownByTaskQueue=false',
+];
+
 /** Starts a development server and registers the search attributes in all its namespaces. */
 export async function startTemporalServer(options: TemporalServerOptions): Promise<TemporalServer> {
   const server = await spawnTemporalServer(options);

@@ -7,7 +7,7 @@ import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { CODE_CACHE, LONG_LIVED_V8, SHORT_LIVED_V8 } from './node-options.ts';
 import { writeLauncher } from './temporal-launcher.ts';
-import { startTemporalServer } from './temporal-server.ts';
+import { startTemporalServer, THRIFTY_SETTINGS } from './temporal-server.ts';
 import { isStale } from '../cli/support/built.ts';
 import { bundleWorkflows, getPrebuiltBundlePath } from '../../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
@@ -57,13 +57,7 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     settings: [
       // Otherwise the server waits half a minute before it deletes a workflow that has just ended.
       'history.transferProcessorEnsureCloseBeforeDelete=false',
-      // The default of development servers reads the search attributes from the database for each request.
-      'system.forceSearchAttributesCacheRefreshOnRead=false',
-      // Each file starts new workers, which would poll four partitions of each queue.
-      'matching.numTaskqueueReadPartitions=1',
-      'matching.numTaskqueueWritePartitions=1',
-      // Each second, the server goes through all its metrics, which it would keep for each task queue.
-      'metrics.breakdownByTaskQueue=false',
+      ...THRIFTY_SETTINGS,
     ],
   });
   const [server, code] = await Promise.all([starting, loadWorkflows(), writeCodeCaches()]);
