@@ -55,8 +55,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
   });
 
   it('gets the bundled typeface, and searches the ledger from its folded filters', async () => {
-    const page = await world.signIn('ana');
-    await page.goto(`${world.url}/ledger`);
+    const page = await world.signIn('ana', DESK, '/ledger');
     const wasShown = await page.getByLabel('Run', { exact: true }).isVisible();
 
     await page.keyboard.press('/');
@@ -159,8 +158,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
 
   it('downloads the found entries of the ledger as CSV', async () => {
     await Promise.all(['Feed the cat', 'Walk the dog'].map(ask));
-    const page = await world.signIn('ana', PHONE);
-    await page.goto(`${world.url}/ledger?q=the+cat`);
+    const page = await world.signIn('ana', PHONE, '/ledger?q=the+cat');
 
     await page.getByText('Download', { exact: true }).click();
     const [download] = await Promise.all([
@@ -173,8 +171,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
   });
 
   it('says when it has tried the name of a tool as a shell command', async () => {
-    const page = await world.signIn('ana');
-    await page.goto(`${world.url}/rules/built-in`);
+    const page = await world.signIn('ana', DESK, '/rules/built-in');
 
     await page.getByLabel('Shell command, or tool').fill('wiki/edit');
     await page.getByRole('button', { name: 'Try' }).click();

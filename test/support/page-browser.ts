@@ -1,5 +1,5 @@
 import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
-import { inject, onTestFinished } from 'vitest';
+import { expect, inject, onTestFinished } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';
@@ -23,7 +23,8 @@ export interface PageInBrowser {
   restart(options?: Partial<ServerOptions>): Promise<void>;
   /** Opens a separate browser context without a session, until the test ends. */
   open(how?: BrowserContextOptions): Promise<Page>;
-  signIn(person: string, how?: BrowserContextOptions): Promise<Page>;
+  /** Opens a path with a new session, by default the inbox. */
+  signIn(person: string, how?: BrowserContextOptions, path?: string): Promise<Page>;
   stop(): Promise<void>;
 }
 
@@ -74,11 +75,14 @@ export async function startPageInBrowser(
       server = await start(port, more);
     },
     open,
-    async signIn(person, how) {
+    async signIn(person, how, path = '/inbox') {
       const page = await open(how);
-      await page.goto(`http://127.0.0.1:${server.port}/sign-in#${await createOneTimeSignInToken(person, store)}`);
-      await page.getByRole('button', { name: 'Sign in' }).click();
-      await page.waitForURL('**/inbox');
+      const url = `http://127.0.0.1:${server.port}`;
+      const form = { token: await createOneTimeSignInToken(person, store) };
+      // The browser gets the cookie without showing the form, because each shown page costs processor time.
+      const answer = await page.request.post(`${url}/sign-in`, { form, headers: { Origin: url }, maxRedirects: 0 });
+      expect(answer.status()).toBe(303);
+      await page.goto(`${url}${path}`);
       return page;
     },
     async stop() {

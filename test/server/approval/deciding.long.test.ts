@@ -40,11 +40,8 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     return requestId;
   };
   const requestOf = (id: string): Promise<InboxItem> => mandate.request(id);
-  const show = async (id: string, person: string, look: BrowserContextOptions): Promise<Page> => {
-    const page = await world.signIn(person, look);
-    await page.goto(`${world.url}/requests/${id}`);
-    return page;
-  };
+  const show = (id: string, person: string, look: BrowserContextOptions): Promise<Page> =>
+    world.signIn(person, look, `/requests/${id}`);
   const approve = (page: Page): Promise<void> => page.getByRole('button', { name: /^Approve/ }).click();
 
   it('takes the text that is typed after a click on Reject as the reason', async () => {
@@ -345,8 +342,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     it('shows the buttons again after the first step of a new start', async () => {
       const ana = await newPerson();
       const id = await ask(ana);
-      const page = await world.signIn('gus', look);
-      await page.goto(`${world.url}/stop`);
+      const page = await world.signIn('gus', look, '/stop');
       await page.getByRole('button', { name: 'Stop everything now' }).click();
       const hers = await show(id, ana, look);
       await hers.getByText('An operator has to allow decisions again').waitFor();
@@ -413,8 +409,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const [yes, no] = [await ask(ana, { title: `Paint ${tag}` }), await ask(ana, { title: `Sell ${tag}` })];
       await castVote(mandate, yes, { by: ana, verdict: 'approve' });
       await castVote(mandate, no, { by: ana, verdict: 'reject', reason: 'too cheap' });
-      const page = await world.signIn(ana, look);
-      await page.goto(`${world.url}/inbox?tab=decided`);
+      const page = await world.signIn(ana, look, '/inbox?tab=decided');
 
       await page.getByRole('searchbox').fill(tag);
       await page.keyboard.press('Enter');

@@ -37,8 +37,7 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
 
   it('fits 200 files into the width of a phone, with the decision in reach', async () => {
     const id = await askForReview(MANY_FILES);
-    const page = await world.signIn('ana', PHONE);
-    await page.goto(`${world.url}/requests/${id}`);
+    const page = await world.signIn('ana', PHONE, `/requests/${id}`);
     expect(await page.locator('.file-row').count()).toBe(200);
     expect((await page.locator('.diff').first().boundingBox())?.y).toBeLessThan(740);
 
@@ -94,8 +93,7 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
     ['a light desk', DESK],
   ])('has no accessibility faults on %s, and requests changes', async (_, look) => {
     const id = await askForReview(CART_DIFF);
-    const page = await world.signIn('ana', look);
-    await page.goto(`${world.url}/requests/${id}`);
+    const page = await world.signIn('ana', look, `/requests/${id}`);
     expect(await findPageFaults(page)).toEqual([]);
 
     expect(await page.locator('.diff ins mark').allInnerTexts()).toContain('Math');
