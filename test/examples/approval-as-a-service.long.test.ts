@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, type InboxRow, type Mandate as MandateClient } from '../../src/client.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
+import { SHORT_LIVED } from '../support/node-options.ts';
 import { until } from '../support/until.ts';
 import { built } from '../cli/support/built.ts';
 
@@ -41,7 +42,7 @@ function script(name: string, ...args: string[]): ResultPromise {
     TEMPORAL_NAMESPACE: mandate.namespace,
     REFUNDS_FILE: path.join(folder, 'refunds.txt'),
   };
-  return execa(process.execPath, [path.join(EXAMPLE, name), ...args], { env });
+  return execa(process.execPath, [...SHORT_LIVED, path.join(EXAMPLE, name), ...args], { env });
 }
 
 async function outcomeOf(run: ResultPromise): Promise<unknown> {

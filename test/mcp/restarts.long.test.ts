@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { getCacheFolder } from '../../src/config/cache-folder.ts';
+import { temporalSettings } from '../cli/support/built.ts';
 import { describeOnEachDatabase } from '../support/databases.ts';
 import { until } from '../support/until.ts';
 import { FOR_BANK, McpWorld } from './support/mcp-world.ts';
@@ -115,7 +115,7 @@ it('starts Mandate for the example, but not after people have stopped it', async
   const world = await McpWorld.open();
   onTestFinished(() => world.remove());
   const script = fileURLToPath(new URL('../../examples/mcp/agent.mjs', import.meta.url));
-  const env = { PATH: process.env['PATH'], MANDATE_DATA: world.cli.folder, MANDATE_CACHE: getCacheFolder(process.env) };
+  const env = { PATH: process.env['PATH'], MANDATE_DATA: world.cli.folder, ...temporalSettings() };
   const example = execa(process.execPath, [script], { env, extendEnv: false });
   let printed = '';
   example.stdout.on('data', (part: Buffer) => (printed += part.toString()));

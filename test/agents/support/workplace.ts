@@ -12,11 +12,10 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { isGone } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
-import { built } from '../../cli/support/built.ts';
+import { built, temporalSettings } from '../../cli/support/built.ts';
 import { writeHome, type CodingAgent } from './coding-agents.ts';
 import { startModel } from './model.ts';
 
@@ -100,7 +99,7 @@ export async function openWorkplace(
     HOME: home,
     LANG: 'C.UTF-8',
     MANDATE_DATA: data,
-    MANDATE_CACHE: getCacheFolder(process.env),
+    ...temporalSettings(),
   };
   const options = { cwd: project, extendEnv: false, env: clean } as const;
   const mandate: Workplace['mandate'] = async (...args) =>
