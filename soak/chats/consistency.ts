@@ -114,7 +114,11 @@ function checkNews({ chat, answers, news, refunds, votes }: CallFacts): Found[] 
   const isStuck = chat.isToolMissing && votes.at(-1)?.verdict === 'approve';
   if (end === undefined) return isStuck ? [] : [{ book: 'undelivered', why: 'had to wait, and no end was delivered' }];
 
-  if (ends.length > 1) return [{ book: 'disagrees', why: `has ended as ${ends.join(' and as ')}` }];
+  if (ends.length > 1) {
+    const told = news.map(({ actionId, status }) => `${actionId} ${status}`).join(', ');
+    const voted = votes.map(({ requestId, verdict }) => `${requestId} ${verdict}`).join(', ');
+    return [{ book: 'disagrees', why: `has ended as ${ends.join(' and as ')} (news: ${told}; votes: ${voted})` }];
+  }
   if ((end === 'done') !== refunds.length > 0)
     return [{ book: 'disagrees', why: `has ended as ${end}, and was paid ${refunds.length} times` }];
   if (end === 'rejected' && !votes.some(({ verdict }) => verdict === 'reject'))
