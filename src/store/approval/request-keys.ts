@@ -30,7 +30,7 @@ export async function saveRequestKeys(
 ): Promise<void> {
   const old = before === undefined ? [] : listKeyRows(before);
   if (JSON.stringify(listKeyRows(state)) === JSON.stringify(old)) return;
-  if (old.length > 0) await send(tx, tx.deleteFrom('request_keys').where('requestId', '=', state.requestId));
+  await send(tx, tx.deleteFrom('request_keys').where('requestId', '=', state.requestId));
   const rows = listKeyRows(state, findGrant(state, await readGrants(tx, [state])));
   if (rows.length > 0) await send(tx, tx.insertInto('request_keys').values(rows));
 }
