@@ -2,14 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import Sqlite from 'libsql';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findCall } from '../../../src/calls/report.ts';
 import { startWorkflow } from '../../../src/calls/workflow.ts';
-import { NO_WORKFLOW } from '../../../src/store/call/tool-calls.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
+import { adoptRequests } from './adopt-requests.ts';
 
 // Written by version 0.2.0 under these rules: a refund of 200 waits for ana, she has approved 30 in place of 300, and no
 // worker has opened the request for 400.
@@ -25,19 +24,6 @@ beforeAll(async () => {
   await world.mandate.work(['worker']);
 });
 afterAll(() => world.stop());
-
-/** Temporal was not recorded, and its clock cannot be set back. So the requests get later times, and new workflows. */
-function adoptRequests(file: string, byMs: number): void {
-  const database = new Sqlite(file, { timeout: 10_000 });
-  for (const { id, state } of database.prepare('select id, state from requests').all() as {
-    id: string;
-    state: string;
-  }[]) {
-    const moved = state.replace(/(?<=Ms":)\d{13}/g, (ms) => String(Number(ms) + byMs));
-    database.prepare('update requests set state = ?, execution = ? where id = ?').run(moved, NO_WORKFLOW, id);
-  }
-  database.close();
-}
 
 it.each([
   [200, 'waiting', undefined],
