@@ -25,7 +25,7 @@ export const RequestOutcome = z.enum(['none', 'waiting', 'running', 'done', 'fai
 export type RequestOutcome = z.infer<typeof RequestOutcome>;
 
 /** The ends by which the table can be filtered. `expired` includes approvals that were not used in time. */
-export const REQUEST_RESULTS = ['done', 'failed', 'rejected', 'expired'] as const;
+export const REQUEST_RESULTS = ['done', 'failed', 'unknown', 'rejected', 'expired'] as const;
 export type RequestResult = (typeof REQUEST_RESULTS)[number];
 
 /** A changed argument, in the tool's own units. `before` is missing if the agent had omitted it. */

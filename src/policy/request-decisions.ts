@@ -8,7 +8,6 @@ import type { RowDecision } from '../contract/request-table.ts';
 import type { RequestState } from './approval/request-state.ts';
 import { listValidVotes, TAKEN_BACK, type ApprovalState } from './approval/state.ts';
 import { findChanges } from './call/call-request.ts';
-import { REMOVED } from './retention.ts';
 import { redactSecrets, redactSecretsIn } from './secrets.ts';
 
 type Change = Pick<RowDecision, 'edits' | 'isForSession'>;
@@ -53,14 +52,14 @@ function getDigestAfter({ accepted, digest }: ApprovalState, index: number): str
 /** A take-back is stored as a rejection of what the same person has approved. */
 function isTakeBack(approval: ApprovalState, index: number): boolean {
   const { by, verdict, digest, reason = '' } = approval.accepted[index]?.decision ?? {};
-  if (verdict !== 'reject' || !(reason === REMOVED || reason.startsWith(TAKEN_BACK))) return false;
+  if (verdict !== 'reject' || !reason.startsWith(TAKEN_BACK)) return false;
   return approval.accepted
     .slice(0, index)
     .some(({ decision }, earlier) => decision.by === by && getDigestAfter(approval, earlier) === digest);
 }
 
 function describeTakeBack(reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {
-  return describeVerdict('take_back', reason === REMOVED ? reason : reason.slice(`${TAKEN_BACK}: `.length));
+  return describeVerdict('take_back', reason.slice(`${TAKEN_BACK}: `.length));
 }
 
 function describeVerdict(verdict: RowDecision['verdict'], reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {

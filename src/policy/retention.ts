@@ -7,7 +7,7 @@ import type { RunInput } from '../contract/run/run.ts';
 import type { ProposalAnswer } from './agent/proposal.ts';
 import type { AgentRecord } from './agent/record.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
-import type { Vote } from './approval/state.ts';
+import { TAKEN_BACK, type Vote } from './approval/state.ts';
 import type { CallState } from './call/call-state.ts';
 import { TEMPORAL_AWAY } from './call/temporal-away.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
@@ -79,7 +79,7 @@ function emptyQuestion({
   ...question
 }: ApprovalQuestion): ApprovalQuestion {
   const { risk: _risk, ...about } = subject;
-  const emptyVote = (vote: Vote): Vote => ({ ...vote, ...(vote.reason !== undefined && { reason: REMOVED }) });
+  const emptyVote = (vote: Vote): Vote => ({ ...vote, ...emptyReason(vote) });
   return {
     ...question,
     subject: { ...about, title: REMOVED, context: {} },
@@ -90,11 +90,17 @@ function emptyQuestion({
       approvals: approval.approvals.map(emptyVote),
       rejections: approval.rejections.map(emptyVote),
       accepted: approval.accepted.map(({ decision: { edits: _edits, ...decision }, atMs }) => ({
-        decision: { ...decision, ...(decision.reason !== undefined && { reason: REMOVED }) },
+        decision: { ...decision, ...emptyReason(decision) },
         atMs,
       })),
     },
   };
+}
+
+/** Keeps the words by which a take-back differs from another rejection. */
+function emptyReason({ reason }: Pick<Vote, 'reason'>): Pick<Vote, 'reason'> {
+  if (reason === undefined || reason === TAKEN_BACK) return {};
+  return { reason: reason.startsWith(`${TAKEN_BACK}: `) ? `${TAKEN_BACK}: ${REMOVED}` : REMOVED };
 }
 
 function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState {

@@ -166,6 +166,7 @@ describe.each([
     [{ result: 'expired' }, ['expiry']],
     [{ result: 'rejected' }, ['take-back', 'rejection']],
     [{ result: 'done', person: 'ben' }, ['quorum', 'edit']],
+    [{ result: 'unknown' }, ['unknown']],
     [{ agent: 'sales' }, []],
   ])('finds %j', async (filter, names) => {
     expect(Object.keys(await readCases(getStore(), filter))).toEqual(names);
@@ -248,7 +249,7 @@ describe('"Decided"', () => {
   it('names the approvers and the amount before an edit, and offers each person and tool', async () => {
     const html = await read('/inbox?tab=decided');
 
-    expect(html).toContain('approved by ben, ana · edited from 129.90 EUR · “without shipping”');
+    expect(html).toContain('by ben, ana · edited from 129.90 EUR · “without shipping”');
     expect(html).toContain('standing approval by ana');
     expect([...html.matchAll(/&amp;(?:person|tool)=(\w+)/g)].map(([, name]) => name).join(' ')).toBe(
       'ana ben label mandate_grant payout post refund remind',

@@ -57,7 +57,9 @@ function describeApprovers(row: RequestRow): string {
   if (people === '') return row.answer === 'approved_by_timeout' && row.outcome !== 'none' ? 'approved by timeout' : '';
   if (row.answer === 'standing_approval') return `standing approval by ${people}`;
   if (row.answer === 'earlier_approval') return `approved earlier by ${people}`;
-  return row.answer === 'approved' || row.answer === 'edited' ? `approved by ${people}` : `only ${people} approved`;
+  if (row.answer !== 'approved' && row.answer !== 'edited') return `only ${people} approved`;
+  // In these cases, the result already says "Approved".
+  return row.outcome === 'none' || row.outcome === 'waiting' ? `by ${people}` : `approved by ${people}`;
 }
 
 function describeEdit({ requestedAmount, currency }: RequestRow): string {

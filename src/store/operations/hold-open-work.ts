@@ -4,6 +4,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { holdDraft } from '../../policy/dispatch/draft-state.ts';
 import { warnApprovers } from '../../policy/dispatch/gap.ts';
 import { limitRememberedDevices } from '../approval/login-sessions.ts';
+import { saveRequestKeys } from '../approval/request-keys.ts';
 import { toRequestColumns } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import { saveRestoredLoss } from '../gaps.ts';
@@ -53,6 +54,7 @@ export async function holdOpenWork(
           .set({ state: JSON.stringify(state), ...toRequestColumns(state) })
           .where('id', '=', id)
           .execute();
+        await saveRequestKeys(tx, state, before);
         actions += 1;
       }
     }

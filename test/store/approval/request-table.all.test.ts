@@ -85,6 +85,15 @@ describeOnEachDatabase('the table of requests', (fresh) => {
     expect(JSON.stringify(row)).not.toMatch(/abc123def|words/);
   });
 
+  it('forgets the name of an agent that only the erased context had', async () => {
+    await decide({}, { context: { agent: 'clerk' } });
+    expect(await store.requestTable.listNames('agent', 10)).toEqual(['clerk']);
+
+    await store.pruning.pruneRequests({ from: '', before: '9999' }, { isDryRun: false, nowMs: Date.now() });
+
+    expect(await store.requestTable.listNames('agent', 10)).toEqual([]);
+  });
+
   it('gets the requests from before its migration', async () => {
     const id = await decide({}, about('pay'));
     await database.execute(`drop table request_keys;

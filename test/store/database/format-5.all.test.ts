@@ -20,7 +20,7 @@ it('gives a stand-in a request that version 0.3.0 has left open, and keeps its v
   const { client, store, folder } = world.mandate;
   adoptRequests(join(folder, 'mandate.db'), Date.now() - Date.parse(RECORDED_AT));
   await world.mandate.work(['worker']);
-  const [{ requestId = '' } = {}] = await store.requests.listInbox({ who: 'ana', limit: 1 });
+  const { requestId } = (await store.requests.listInbox({ who: 'ana', limit: 1 }))[0]!;
   await startWorkflow(client, (await findCall('support', requestId, store))!.state);
 
   world.writeRules(WEEK_RULES.replace('[ana, ben]', '[ana, ben, carla]'));
