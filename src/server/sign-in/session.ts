@@ -156,6 +156,9 @@ export async function replaceLoginSession(
     usedAt: new Date(now).toISOString(),
     rememberedSeconds: rememberedSeconds > 0 ? rememberedSeconds : null,
   });
+  // A revocation since the token was checked could not find this session yet.
+  const opener = openedWith && (await store.tokens.get(openedWith.tokenId));
+  if (opener !== undefined && opener.revokedAt !== null) await revokeLoginSession(id, person, store);
   setCookie(context, getCookieName(context, COOKIE), token, {
     ...getCookieOptions(context),
     // With `Strict`, a link in webmail would lead to the sign-in. Forms of other sites fail without their token.

@@ -51,6 +51,7 @@ export function SignInPage({ fault, next, provider, rememberLimit, person, sends
               type="password"
               name="token"
               required
+              autofocus={provider === undefined}
               autocomplete="current-password"
               aria-describedby="token-hint"
               data-from-link={sendsLink ? 'send' : ''}

@@ -58,6 +58,17 @@ async function restart(store: Store, rememberDevice: string): Promise<PageWorld>
 }
 
 describeOnSqlite('a remembered device', (fresh) => {
+  it('is not signed in if its token is revoked during the sign-in', async () => {
+    const { store, token, tokenId } = await rememberDevice(await openFresh(fresh));
+    const saveLoginSession: Store['sessions']['saveLoginSession'] = async (session) => {
+      await store.tokens.revokeWithSessions(tokenId, byOlga());
+      return store.sessions.saveLoginSession(session);
+    };
+    const world = new PageWorld({ ...store, sessions: { ...store.sessions, saveLoginSession } });
+
+    expect(await isIn(world, cookieOf(await world.send('/sign-in', { token, remember: 'yes' })))).toBe(false);
+  });
+
   it('stays signed in and can decide after a weekend and a restart, for 30 days', async () => {
     const device = await rememberDevice(await openFresh(fresh));
     const other = cookieOf(await device.world.send('/sign-in', { token: device.token }));
