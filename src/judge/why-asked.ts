@@ -79,6 +79,8 @@ function explainOnlyLimit(asked: AskingCall): string | undefined {
   if (!doLinesSuffice || path === undefined || typeof value !== 'number') return undefined;
   const limits = all.flatMap(listParts).filter((part): part is Limit => part?.path === path);
   if (parts.some((part) => part?.path !== path) || limits.length > MAX_LIMITS) return undefined;
+  // Only positive values are tried, so the sentence could be false below a negative bound.
+  if (limits.some(({ bound }) => bound < 0)) return undefined;
 
   const bounds = [...new Set([0, ...limits.map(({ bound }) => bound)])].toSorted((a, b) => a - b);
   // A line may also require an amount above zero, which is not worth a word.

@@ -1,5 +1,6 @@
 import type { InboxItem } from '../contract/approval/request.ts';
 import { mayBeIrreversible } from '../policy/approval/request-undo.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
 import { sha256Hex } from '../contract/canonical.ts';
 import {
   isForApprovers,
@@ -17,6 +18,7 @@ import {
   type MailText,
 } from '../policy/notification/mail-text.ts';
 import { filesText, hiddenText, type Hidden } from '../policy/notification/shown.ts';
+import { describeByRules } from '../rules/judging-rules.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
@@ -26,7 +28,7 @@ import { hashReplyToken } from './mail-secret.ts';
 import { readShownFiles } from './shown-files.ts';
 
 export interface ComposeDeps {
-  readonly store: Pick<Store, 'addresses' | 'mails' | 'notifications' | 'principals'>;
+  readonly store: Pick<Store, 'addresses' | 'mails' | 'notifications' | 'principals' | 'requests' | 'rules'>;
   readonly channels: MessageSettings;
   readonly artifacts: ArtifactStore;
 }
@@ -43,7 +45,9 @@ export async function prepareDeliveryMessage(
   const { notification, to: person = '', time } = delivery;
   const { class: type, message: summary } = notification;
   // Notifications about requests contain the whole request.
-  const request = isForApprovers(type) ? (notification.details as unknown as InboxItem) : undefined;
+  const request = isForApprovers(type)
+    ? await explainRequest(notification.details as unknown as InboxItem, deps)
+    : undefined;
   const { subject: title, text } = createMessageText(notification, request);
   const { codes, page } = deps.channels;
   const link = request && page && `${page}/requests/${encodeURIComponent(request.requestId)}`;
@@ -82,6 +86,13 @@ export async function prepareDeliveryMessage(
     });
   }
   return answerable;
+}
+
+/** Adds what the stored rules say about a call: why it asks, and which arguments count cents. */
+async function explainRequest(item: InboxItem, { store }: ComposeDeps): Promise<InboxItem> {
+  const stored = item.kind === TOOL_CALL ? await store.requests.get(item.requestId) : undefined;
+  if (stored === undefined) return item;
+  return { ...item, ...(await describeByRules(item, stored.state, store)) };
 }
 
 /** Adds the files of a request to its message. If the channel cannot show everything, the message says so instead. */

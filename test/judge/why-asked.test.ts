@@ -59,6 +59,7 @@ it.each<[string, string[], string | undefined]>([
     [`allow: [{ tool: quote, when: "input.amount <= 20000 && input.country == 'AT'" }]`, ASK],
     PLAIN,
   ],
+  ['a negative bound', ['allow: [{ tool: quote, when: input.amount >= -10000 && input.amount <= 10000 }]', ASK], OVER],
   ['two ranges', ['allow: [{ tool: quote, when: input.amount <= 10000 || input.amount > 50000 }]', ASK], PLAIN],
   [
     'an ask line that also reads a fact',

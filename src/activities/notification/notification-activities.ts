@@ -47,6 +47,7 @@ export interface NotificationDeps extends RecipientDeps {
     | 'principals'
     | 'requests'
     | 'routes'
+    | 'rules'
     | 'runs'
   >;
   readonly artifacts: ArtifactStore;

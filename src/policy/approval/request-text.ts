@@ -71,11 +71,13 @@ export function requestText(
 type Rows = readonly (readonly [string, string | undefined])[];
 
 function codingAgentCallRequestRows(
-  { requestId, requester, facts, context, explanation }: InboxItem,
+  { requestId, requester, title, facts, context, explanation }: InboxItem,
   call: CodingAgentCallRequest,
 ): Rows {
   const elsewhere: Rows = context['hasFacts'] === true ? [['facts', "see the request on Mandate's page"]] : [];
   return [
+    // A line's title has amounts as money, where the arguments may count cents.
+    ['title', context['isTitled'] === true ? escapeControls(title) : undefined],
     ...codingAgentCallRows({ ...call, why: explanation === undefined ? call.why : citeRule(explanation, context) }),
     ...(facts === undefined ? elsewhere : factRows(facts)),
     ['request', escapeControls(requestId)],

@@ -1,5 +1,5 @@
 import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
-import { readJudgingRules } from '../../activities/approval/call-rules.ts';
+import { readJudgingRules } from '../../rules/judging-rules.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findSeriesExpression } from '../../judge/series.ts';
 import type { ShowField } from '../../judge/rule-line.ts';

@@ -3,17 +3,24 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { viewCodingAgentSession } from '../../../src/agent-runtime/view-agent-session.ts';
 import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { createReader } from '../../../src/client/reader.ts';
+import type { InboxItem } from '../../../src/contract/approval/request.ts';
 import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
+import type { Notification } from '../../../src/contract/notification.ts';
 import { readDirectly } from '../../../src/contract/read-activities.ts';
+import type { Channel } from '../../../src/notifications/channel.ts';
+import { prepareDeliveryMessage } from '../../../src/notifications/compose-message.ts';
+import { toInboxItem } from '../../../src/policy/approval/inbox-item.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
 import { readEarlierCalls } from '../../../src/server/approval/earlier-calls.tsx';
 import { readRequestRules } from '../../../src/server/approval/rule-line.ts';
 import { loadEntryNames } from '../../../src/server/record/ledger-rows.ts';
 import type { StoredRequest } from '../../../src/store/approval/requests.ts';
+import { createArtifactStore } from '../../../src/store/artifact-store.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { findColumns, pruneContent } from '../../support/erasure.ts';
+import { until } from '../../support/until.ts';
 
 const RULES = `
 approvers: [ana, ben]
@@ -31,7 +38,10 @@ ask:
       Amount: { money: input.amount, currency: EUR, cents: true }
       Customer: context.customer.name
   - { tool: tip, title: Tip, editable: [amount], show: { Tip: { money: input.amount, currency: EUR, cents: true } } }
+  - { tool: gift, when: input.amount > 50 }
+  - { tool: send_gift }
 allow:
+  - { tool: gift, when: input.amount <= 50 }
   - { tool: payout, when: input.amount < 50, budget: { max: 9, per: 1d, by: context.customer.id } }
 `;
 
@@ -64,6 +74,41 @@ it('names the edited value in each entry of the ledger from the edit on', async 
   expect(await viewCodingAgentSession(`support/${call.session}`, store)).toMatchObject({
     calls: [{ call: 'Refund $60 (edited)', approvedBy: ['ana'] }],
   });
+});
+
+/** Returns a request as its notifications store it. */
+async function readItem(id: string): Promise<InboxItem> {
+  return until('the request', async () => {
+    const state = (await world.mandate.store.requests.get(id))?.state;
+    return state?.question && toInboxItem(state, state.question);
+  });
+}
+
+it('says in a notification why a call asks, and about how much money', async () => {
+  const { store, folder } = world.mandate;
+  const { id = '' } = await world.call(
+    aCall('payout', { input: { amount: 12_990 }, context: { customer: { id: 'zoe' } } }),
+  );
+  const details = await readItem(id);
+  const notification = { id, class: 'approval_required', subject: id, message: '', details } as unknown as Notification;
+  const delivery = { notification, channel: 'board', time: new Date().toISOString() };
+  const deps = { store, channels: {}, artifacts: createArtifactStore(folder) };
+
+  const { text } = await prepareDeliveryMessage(delivery, { name: 'board', shared: true } as Channel, deps);
+
+  expect(text).toMatch(/title +Pay out 129.90 EUR.*why +The amount is 129.90 EUR, which is not less than/s);
+});
+
+it('promises nothing about smaller amounts if a line restricts the call by its alias', async () => {
+  const explain = async (alias?: string): Promise<string | undefined> => {
+    const { id = '' } = await world.call(aCall('gift', { input: { amount: 90 }, ...(alias && { alias }) }));
+    const { store } = world.mandate;
+    const item = await readItem(id);
+    return (await readRequestRules(item, (await store.requests.get(id))!.state, store, {})).explanation;
+  };
+
+  expect(await explain()).toContain('up to 50 needs no approval');
+  expect((await explain('send_gift')) ?? '').not.toContain('needs no approval');
 });
 
 it("shows the edited amount as money, with the other calls for the customer, and keeps the customer's name on the page", async () => {

@@ -1,15 +1,15 @@
-import type { InboxItem } from '../../contract/approval/request.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
-import type { ShowField } from '../../judge/rule-line.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
-import { findShow } from '../../judge/tool-rules.ts';
-import { explainAsking } from '../../judge/why-asked.ts';
-import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { minimumRuleForCall, type MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
-import { findEdits } from '../../policy/call/call-request.ts';
-import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import type { Store } from '../../store/open.ts';
+import type { InboxItem } from '../contract/approval/request.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import type { ShowField } from '../judge/rule-line.ts';
+import type { RuleSet } from '../judge/rule-set.ts';
+import { findShow, listToolLines } from '../judge/tool-rules.ts';
+import { explainAsking } from '../judge/why-asked.ts';
+import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
+import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
+import type { RequestState } from '../policy/approval/request-state.ts';
+import { findEdits } from '../policy/call/call-request.ts';
+import { loadRulesText, RULES_FILE } from './file.ts';
+import type { Store } from '../store/open.ts';
 
 /** The stored rules that have judged a call, and what they say about its request. */
 export interface JudgingRules {
@@ -47,6 +47,9 @@ export async function readJudgingRules(
 
   // The built-in rules also judge the tools of MCP servers.
   const isOwnTool = !asked.tool.includes('/');
+  const ownLines = listToolLines(asked.tool, rules);
+  const alias = draft?.call?.alias;
+  const hasAliasLines = alias !== undefined && listToolLines(alias, rules).some((each) => !ownLines.includes(each));
   const explanation = explainAsking({
     call,
     rules,
@@ -55,12 +58,15 @@ export async function readJudgingRules(
     values: { input, ...omitUndefined({ context: seesFacts ? context : undefined }) },
     isEdited: draft !== undefined && findEdits(draft) !== undefined,
     doLinesSuffice:
-      isOwnTool && approvalRules !== undefined && minimumRuleForCall(approvalRules, item.action).allowNone,
+      isOwnTool &&
+      !hasAliasLines &&
+      approvalRules !== undefined &&
+      minimumRuleForCall(approvalRules, item.action).allowNone,
   });
   return { text, rules, show, explanation };
 }
 
-/** Returns what the terminal and the API say about a call. That may pass through Temporal, so it has no facts. */
+/** Returns what the terminal, notifications and the API say about a call. That may pass through Temporal, so it has no facts. */
 export async function describeByRules(
   item: InboxItem,
   state: RequestState,
