@@ -76,6 +76,10 @@ export function readDateWords(typed: string): Typed<DateWords> {
   if (clock !== null && time === undefined)
     return { problem: `${quoteInvalidValue(given)} has no valid time. Type it like 14:05 or 2:05 pm.` };
 
+  // In `10:00-11:00`, the second time is no offset from UTC.
+  if (time?.zone?.startsWith('-') === true && !/^\d{4}-\d\d-\d\d[t ]\d\d:\d\d:|^\d{4}-\d\d-\d\dt/.test(text))
+    return { problem: `${quoteInvalidValue(given)} looks like a period. Type one time, such as 14:05 or 14:05 UTC-5.` };
+
   const words = text
     .slice(0, clock?.index)
     .split(/[ ,]+/)

@@ -37,14 +37,17 @@ export function parseTypedMoney(typed: string, before: number | string, unit: Ty
     return { problem: `${expected}. Type the number without ${quoteInvalidValue(foreign)}.` };
   }
 
-  const decimals = Math.max(countDecimals(currency), isInCents ? 0 : countOwnDecimals(before));
-  const parsed = parseTypedDigits(sign + number, decimals);
+  const limit = unit.isGuessed === true ? Infinity : limitDecimals(before, unit);
+  const parsed = parseTypedDigits(sign + number, limit);
   if ('problem' in parsed) return parsed;
   const digits = parsed.value;
   if (digits.isNegative && Number(before) >= 0) return { problem: 'The amount is negative. Type 0 or more.' };
-  const limit = unit.isGuessed === true ? Infinity : limitDecimals(before, unit);
   if (digits.fraction.length > limit) return { problem: explainDecimals(text, limit, currency) };
-  return writeLike(before, isInCents ? toCents(digits, decimals) : digits, isInCents ? 0 : countDecimals(currency));
+  return writeLike(
+    before,
+    isInCents ? toCents(digits, countDecimals(currency)) : digits,
+    isInCents ? 0 : countDecimals(currency),
+  );
 }
 
 /** Returns why an amount in the tool's own unit cannot replace the one of the agent, or undefined. */

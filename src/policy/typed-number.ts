@@ -18,10 +18,10 @@ const AMBIGUOUS = /^([1-9]\d{0,2})([.,])(\d{3})$/;
 const MAX_LENGTH = 60;
 
 /**
- * Reads a number in English or German notation, such as `1,234.56`, `1.234,56` or `99,-`. `decimals` is how many the
- * page shows. It settles what `1.500` means: thousands for yen, which have none, and decimals for dinars, which have three.
+ * Reads a number in English or German notation, such as `1,234.56`, `1.234,56` or `99,-`. `1.500` is ambiguous, unless
+ * the number can have no decimals, as in yen.
  */
-export function parseTypedDigits(typed: string, decimals?: number): Typed<Digits> {
+export function parseTypedDigits(typed: string, maxDecimals = Infinity): Typed<Digits> {
   const text = normalizeTyped(typed);
   if (text === '') return { problem: 'The field is empty. Type a number.' };
   const unreadable = { problem: `${quoteInvalidValue(text)} is not a number. Type it like 1234.56 or 1234,56.` };
@@ -31,9 +31,8 @@ export function parseTypedDigits(typed: string, decimals?: number): Typed<Digits
 
   const [, before = '', mark, after = ''] = AMBIGUOUS.exec(unsigned) ?? [];
   if (mark !== undefined) {
-    if (decimals === 0) return { value: toDigits(isNegative, before + after, '') };
-    if (decimals === 3 && mark === '.') return { value: toDigits(isNegative, before, after) };
-    return { problem: explainAmbiguity(text, isNegative ? `-${before}` : before, after, decimals) };
+    if (maxDecimals === 0) return { value: toDigits(isNegative, before + after, '') };
+    return { problem: explainAmbiguity(text, isNegative ? `-${before}` : before, after, maxDecimals) };
   }
   if (/^\d+$/.test(unsigned) || GROUPED.test(unsigned)) return { value: toDigits(isNegative, unsigned, '') };
   const [, whole = '', point, fraction = ''] = /^(.*)([.,])(\d+)$/.exec(unsigned) ?? [];
@@ -46,7 +45,9 @@ export function parseTypedNumber(typed: string, before: number): Typed<number> {
   const text = typed.trim();
   // The page shows very small and very large numbers like this.
   if (/^-?\d+(?:\.\d+)?e[+-]?\d{1,2}$/i.test(text)) return { value: Number(text) };
-  const digits = parseTypedDigits(text, /\.\d{3}$/.test(String(before)) ? 3 : undefined);
+  // In place of 1.125, 1.375 has three decimals too.
+  const hasSameForm = [text, String(before)].every((each) => /^-?\d{1,3}\.\d{3}$/.test(each));
+  const digits = parseTypedDigits(hasSameForm ? `${text}0` : text);
   return 'problem' in digits ? digits : toExactNumber(digits.value);
 }
 
@@ -75,18 +76,23 @@ export function toDigits(isNegative: boolean, whole: string, fraction: string): 
 
 /** Replaces the spaces, dashes and apostrophes that phones and spreadsheets write with plain ones. */
 export function normalizeTyped(text: string): string {
-  return text
-    .replaceAll(/[’‘`´]/g, "'")
-    .normalize('NFKC')
-    .replaceAll(/\p{Cf}/gu, '')
-    .replaceAll(/[\p{Pd}−]/gu, '-')
-    .replaceAll(/\s+/g, ' ')
-    .trim();
+  return (
+    text
+      .replaceAll(/[’‘`´]/g, "'")
+      // The raised digits of 99⁹⁰ would otherwise become 9990.
+      .replaceAll(/\P{No}+/gu, (part) => part.normalize('NFKC'))
+      .replaceAll(/\p{Cf}/gu, '')
+      .replaceAll(/[\p{Pd}−]/gu, '-')
+      .replaceAll(/\s+/g, ' ')
+      .trim()
+  );
 }
 
-function explainAmbiguity(text: string, before: string, after: string, decimals = 0): string {
-  const fraction = after.replace(/0+$/, '').padEnd(decimals, '0');
-  const needsFourth = fraction.length === 3 && decimals !== 3;
-  const small = fraction === '' ? before : `${before}.${fraction}${needsFourth ? '0' : ''}`;
-  return `${text} is ambiguous. Type ${before}${after} or ${small}.`;
+/** Offers only what is accepted, and is not ambiguous again. */
+function explainAmbiguity(text: string, before: string, after: string, maxDecimals: number): string {
+  const thousands = `${text} is ambiguous. Type ${before}${after}`;
+  const fraction = after.replace(/0+$/, '');
+  if (fraction.length > maxDecimals) return `${thousands}, or an amount with at most ${maxDecimals} decimals.`;
+  const padded = fraction.padEnd(fraction.length === 3 ? 4 : maxDecimals === 2 ? 2 : 0, '0');
+  return `${thousands} or ${before}${padded === '' ? '' : `.${padded}`}.`;
 }

@@ -11,7 +11,7 @@ import { formatMoney, isAmountName, readCurrency } from '../../policy/money.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { parseTypedDate, type TypingPlace } from '../../policy/typed-date.ts';
 import { explainCents, parseTypedMoney } from '../../policy/typed-money.ts';
-import { parseTypedNumber, type Typed } from '../../policy/typed-number.ts';
+import { parseTypedDigits, parseTypedNumber, writeDigits, type Typed } from '../../policy/typed-number.ts';
 
 /** What the fields of a request depend on. */
 export interface EditSetting extends TypingPlace {
@@ -61,7 +61,7 @@ export function listEditFields(setting: EditSetting): EditField[] {
       return part === undefined ? [] : [{ ...part, name, argument, label }];
     });
     const inCents = [named, ...parts.map(({ shown }) => shown)].find((field) => field?.isInCents);
-    const hint = inCents && editor.kind !== 'money' ? explainCents(findCurrency(inCents, values)) : undefined;
+    const hint = inCents && editor.kind !== 'money' ? explainCents(findCurrency(inCents, values)) : editor.hint;
     return [{ ...editor, name: argument, argument, label: named?.label ?? toLabel(argument), hint }, ...parts];
   });
 }
@@ -125,10 +125,11 @@ function toPlainEditor(
   setting: EditSetting,
 ): Editor {
   const plain = { before: formatExact(value), format: formatExact };
-  if (named === undefined && (typeof value === 'number' || typeof value === 'string')) {
+  const isFormatted = named !== undefined && named.format !== 'text';
+  if (!isFormatted && (typeof value === 'number' || typeof value === 'string')) {
+    const amount = isAmountName(name) ? formatMoney(value) : undefined;
     // A whole number may count cents, so it is a plain number.
-    const amount = isAmountName(name) && String(value).includes('.') ? formatMoney(value) : undefined;
-    if (amount !== undefined)
+    if (amount !== undefined && String(value).includes('.'))
       return {
         kind: 'money',
         before: typeof value === 'string' ? value : amount,
@@ -136,14 +137,18 @@ function toPlainEditor(
           parseTypedMoney(text, value, { currency: readCurrency(input['currency']), isGuessed: true }),
         format: (each) => formatMoney(each) ?? formatExact(each),
       };
-    if (typeof value === 'string' && readDateValue(value) !== undefined)
-      return { ...toDateEditor(value, setting), unit: undefined };
+    if (typeof value === 'string' && amount !== undefined) return { ...plain, kind: 'word', parse: parseNumberAsText };
+    if (typeof value === 'string' && readDateValue(value) !== undefined) return toDateEditor(value, setting);
   }
   if (typeof value === 'number') return { ...plain, kind: 'word', parse: (text) => parseTypedNumber(text, value) };
   if (typeof value === 'boolean') return { ...plain, kind: 'word', parse: parseBoolean };
   if (typeof value !== 'string') return { ...plain, kind: 'json', parse: parseJson };
   if (setting.show.some(({ currency }) => currency === INPUT + name) && readCurrency(value) !== undefined)
     return { ...plain, kind: 'word', parse: (text) => parseCurrency(text, value) };
+  if (isFormatted && /^[^\n]*\d[^\n]*$/.test(value)) {
+    const hint = `The tool gets this as you type it. The agent wrote ${quoteInvalidValue(value)}.`;
+    return { ...plain, kind: 'word', hint, parse: (text) => parseLikeOriginal(text.trim(), value, named) };
+  }
   // Browsers send the same line breaks for all texts, but programs on Windows may need theirs.
   const isWindowsText = value.includes('\r\n') && !/(?<!\r)\n/.test(value);
   return { ...plain, kind: 'text', parse: (text) => ({ value: isWindowsText ? text.replaceAll('\n', '\r\n') : text }) };
@@ -151,6 +156,18 @@ function toPlainEditor(
 
 function formatExact(value: Json | undefined): string {
   return typeof value === 'string' ? value : JSON.stringify(value ?? null, null, 2);
+}
+
+function parseNumberAsText(text: string): Typed<string> {
+  const digits = parseTypedDigits(text);
+  return 'problem' in digits ? digits : { value: writeDigits(digits.value) };
+}
+
+/** Mandate cannot tell whether `01/05/2027` is in January, so it only checks that a date of digits keeps its pattern. */
+function parseLikeOriginal(text: string, before: string, { format }: ShowField): Typed<string> {
+  const toPattern = (each: string): string => each.replaceAll(/\d/g, '0');
+  if (format !== 'date' || /\p{L}/u.test(before) || toPattern(text) === toPattern(before)) return { value: text };
+  return { problem: `${quoteInvalidValue(text)} has another format than the tool takes. Type it like ${before}.` };
 }
 
 function parseBoolean(text: string): Typed<boolean> {

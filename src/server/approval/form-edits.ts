@@ -45,12 +45,12 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
   for (const field of fields.toSorted((a, b) => rankField(a) - rankField(b))) {
     const text = typed.get(field.name);
     if (text === undefined || !needsReading(field, text, before, after)) continue;
-    const parsed = field.parse(text, after);
+    const parsed = field.parse(isTouched(field, text) ? text : toPlainAmount(text), after);
     if ('problem' in parsed) notes.set(field.name, { text: parsed.problem, isProblem: true });
     else after = { ...after, input: writePath(after.input, toPath(field), parsed.value) as JsonObject };
   }
   for (const field of fields) {
-    const note = notes.get(field.name) ?? describeResult(field, before, after, setting);
+    const note = notes.get(field.name) ?? describeResult(field, { before, after, typed, notes }, setting);
     if (note !== undefined) notes.set(field.name, note);
   }
   const wrong = fields.find(({ name }) => notes.get(name)?.isProblem);
@@ -63,9 +63,18 @@ function rankField({ name, argument, kind }: EditField): number {
   return name !== argument || kind === 'money' ? 1 : 0;
 }
 
+function isTouched({ before }: EditField, text: string | undefined): boolean {
+  return text !== undefined && text !== normalizeLineBreaks(before);
+}
+
+/** The page's own `12,000` and `12.500` are not ambiguous, although they would be if a person typed them. */
+function toPlainAmount(shown: string): string {
+  return shown.replaceAll(',', '').replace(/\.\d{3}$/, '$&0');
+}
+
 /** An untouched field is no edit. But if euros become yen, the 120.00 in it are 120 yen, and not 12,000. */
 function needsReading(field: EditField, text: string, before: CallValues, after: CallValues): boolean {
-  if (text !== normalizeLineBreaks(field.before)) return true;
+  if (isTouched(field, text)) return true;
   const { shown } = field;
   if (shown?.format !== 'money' || findCurrency(shown, before) === findCurrency(shown, after)) return false;
   return readField(field, before) === readField(field, after);
@@ -73,15 +82,15 @@ function needsReading(field: EditField, text: string, before: CallValues, after:
 
 function describeResult(
   field: EditField,
-  before: CallValues,
-  after: CallValues,
+  { before, after, typed, notes }: Pick<FormEdits, 'typed' | 'notes'> & Record<'before' | 'after', CallValues>,
   setting: EditSetting,
 ): FieldNote | undefined {
   const [was, is] = [readField(field, before), readField(field, after)];
   if (field.kind === 'money' || field.kind === 'date') {
     if (was === undefined || is === undefined) return undefined;
     const [old, now] = [field.format(was, before), field.format(is, after)];
-    return old === now && was === is ? undefined : { text: `Will be ${now} instead of ${old}`, isProblem: false };
+    if (old !== now || was !== is) return { text: `Will be ${now} instead of ${old}`, isProblem: false };
+    return isTouched(field, typed.get(field.name)) ? { text: `Stays ${old}`, isProblem: false } : undefined;
   }
   if (JSON.stringify(was) === JSON.stringify(is)) return undefined;
   const isWithin = (path = ''): boolean => `${path}.`.startsWith(`input.${field.name}.`);
@@ -97,6 +106,7 @@ function describeResult(
     );
   if (problem !== undefined) return { text: problem, isProblem: true };
   const results = affected.flatMap((each) => {
+    if (notes.get(each.path?.slice('input.'.length) ?? '')?.isProblem === true) return [];
     const now = formatField(each, after, setting.zone);
     return now === undefined || now === formatField(each, before, setting.zone) ? [] : `${each.label} will be ${now}`;
   });

@@ -41,13 +41,23 @@ for (const field of edited) {
     schedulePreview(field);
   });
   // An amount or a date has one line.
-  if (!['text', 'json'].includes(field.dataset.kind))
-    field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
+  const isShort = !['text', 'json'].includes(field.dataset.kind);
+  if (isShort) field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
   const details = field.closest('details');
-  details.addEventListener(
-    'toggle',
-    () => details.open && !document.activeElement.matches('[data-before]') && field.focus(),
-  );
+  details.addEventListener('toggle', () => {
+    if (!details.open || document.activeElement.matches('[data-before]')) return;
+    field.focus();
+    // Otherwise, typing 200 in front of 249.00 would pay 200,249.00.
+    if (isShort) field.select();
+  });
+  details.querySelector('[type=reset]').addEventListener('click', (event) => {
+    // The browser would also undo the other fields.
+    event.preventDefault();
+    field.value = field.dataset.before;
+    details.open = false;
+    showEdits();
+    schedulePreview(field);
+  });
 }
 
 const PREVIEW_DELAY_MS = 150;
@@ -61,10 +71,12 @@ function schedulePreview(changed) {
   noteOf(changed).classList.add('is-outdated');
   const number = (latestPreview += 1);
   clearTimeout(previewTimer);
-  previewTimer = setTimeout(async () => {
-    const notes = await fetchNotes().catch(() => undefined);
-    if (number === latestPreview) showNotes(notes);
-  }, PREVIEW_DELAY_MS);
+  previewTimer = setTimeout(() => void showPreview(number), PREVIEW_DELAY_MS);
+}
+
+async function showPreview(number) {
+  const notes = await fetchNotes().catch(() => undefined);
+  if (number === latestPreview) showNotes(notes);
 }
 
 async function fetchNotes() {
@@ -121,18 +133,6 @@ function restore(draft) {
     if (isChanged) schedulePreview(field);
   }
 }
-
-decide?.addEventListener('reset', (event) => {
-  event.preventDefault();
-  for (const field of edited) {
-    field.value = field.dataset.before;
-    field.closest('details').open = false;
-  }
-  clearTimeout(previewTimer);
-  latestPreview += 1;
-  showNotes(new Map());
-  showEdits();
-});
 
 function showEdits() {
   let count = 0;

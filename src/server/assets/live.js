@@ -47,17 +47,23 @@ function lockDecided(fresh) {
   const [shown, now] = [document, fresh].map((page) => page.querySelector('[data-version]')?.dataset.version);
   if (shown === undefined || shown === now) {
     for (const button of locked.splice(0)) button.disabled = false;
+    document.querySelector('.request')?.classList.remove('is-locked');
     asShown = line()?.textContent;
     if (edited.length > 0) showEdits();
     return;
   }
   locked.push(...document.querySelectorAll(':is(#decide, #reject, #changes) button:enabled'));
   for (const button of locked) button.disabled = true;
-  if (!fresh.querySelector('#decide')) return;
+  document.querySelector('.request').classList.add('is-locked');
+  const isOpen = fresh.querySelector('#decide') !== null;
+  const isEdited = shown.split(' ')[0] !== now?.split(' ')[0];
+  if (!isOpen && !isEdited) return;
   const link = document.createElement('a');
   link.href = location.pathname;
   link.textContent = 'Show the new version';
-  document.querySelector('[data-live=bar-line]')?.replaceChildren('This request has changed. ', link);
+  const bar = document.querySelector('[data-live=bar-line]');
+  if (isOpen) bar?.replaceChildren('This request has changed. ', link);
+  else bar?.append(' It was changed first. ', link);
 }
 
 function showNew(rows, fresh) {

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import { refuseEditedValues } from '../../../src/judge/edited-values.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { digestUnits, listEditFields, type EditSetting } from '../../../src/server/approval/edit-fields.ts';
 import { readFormEdits, type FormEdits } from '../../../src/server/approval/form-edits.ts';
@@ -11,6 +12,9 @@ ask:
       Amount: { money: input.amount, currency: input.currency, cents: true }
       Price: { money: input.items.0.price, currency: context.currency, cents: true }
       Due: { date: input.due }
+      Until: input.until
+      Total: input.total
+      Pay on: { date: input.on }
 `;
 const show = parseCodingAgentRules('rules.yaml', RULES).lines[0]?.show ?? [];
 const payload = {
@@ -21,6 +25,8 @@ const payload = {
   fee: 1.5,
   total: '9.90',
   until: '2021-02-01',
+  on: '05.01.2021',
+  balance: '130',
   count: 3,
   isUrgent: false,
 };
@@ -57,6 +63,10 @@ it.each<[Record<string, string>, JsonObject]>([
     { currency: 'jpy', amount: 19_500 },
   ],
   [{ currency: 'usd' }, { currency: 'usd' }],
+  [
+    { on: '12.01.2021', balance: '99,90' },
+    { on: '12.01.2021', balance: '99.9' },
+  ],
   [{ 'items.0.price': '2.25' }, { items: [{ price: 2_250 }] }],
   [{ items: '[{"price": 900}]' }, { items: [{ price: 900 }] }],
   [{ items: '[{"price": 1500, "n": 2}]', 'items.0.price': '2' }, { items: [{ price: 2_000, n: 2 }] }],
@@ -82,6 +92,7 @@ it.each<[Record<string, string>, RegExp]>([
   [{ currency: 'XYZ' }, /not a known currency/],
   [{ items: '[{"price": 1.25}]' }, /items.0.price: 1.25 is a fraction of a cent/],
   [{ items: '[{price: 1}]' }, /not valid JSON/],
+  [{ on: '12 Jan' }, /Type it like 05.01.2021/],
   [{ isUrgent: 'maybe' }, /neither true nor false/],
 ])('refuses %j', (typed, problem) => {
   expect(send(typed).problem).toMatch(problem);
@@ -89,6 +100,27 @@ it.each<[Record<string, string>, RegExp]>([
 
 it('says what an amount in a list will be, if the list is edited as a whole', () => {
   expect(send({ items: '[{"price": 2}]' }).notes.get('items')?.text).toBe('Price will be 0.002 KWD');
+});
+
+it('says that a value stays, if other words for it were typed', () => {
+  expect(send({ due: '2021-01-05T10:00:30' }).notes.get('due')?.text).toBe('Stays 5 Jan 2021, 10:00 CET');
+});
+
+it('keeps an untouched amount in a new currency, and promises no amount that it refuses', () => {
+  const inDinars = toSetting();
+  const action = { kind: 'tool_call', target: {}, payload: { ...payload, amount: 12_500, currency: 'KWD' } };
+  const setting = { ...inDinars, item: { ...inDinars.item, action } };
+
+  expect(send({ currency: 'EUR' }, setting).edits).toEqual({ currency: 'EUR', amount: 1_250 });
+  expect(send({ currency: 'JPY' }, setting).notes.get('currency')?.text).not.toContain('Amount');
+});
+
+it('keeps a currency that is a fact out of a refusal, which the ledger records', () => {
+  const values = { input: payload, context: { currency: 'KWD' } };
+  const refusal = refuseEditedValues(show, values, { ...values, input: { ...payload, items: [{ price: 1.25 }] } });
+
+  expect(refusal).toContain('fraction of a cent');
+  expect(refusal).not.toContain('KWD');
 });
 
 it('refuses a currency that would multiply an amount that cannot be edited', () => {

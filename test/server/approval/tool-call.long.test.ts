@@ -7,6 +7,7 @@ import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { createOneTimeSignInToken } from '../../../src/server/sign-in/session.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { DESK, PHONE } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { until } from '../../support/until.ts';
@@ -156,6 +157,25 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await read(page);
   });
 
+  it('hides the result of an edit when another decision has changed and approved the request', async () => {
+    const { id = '' } = await world.call({
+      session: randomUUID(),
+      tool: 'payout',
+      input: { amount: 13_000, currency: 'eur' },
+    });
+    const page = await openRequest(id, PHONE);
+    await page.getByText('Edit', { exact: true }).click();
+    await type(page, 'amount', '105');
+    await page.getByText('Will be 105.00 EUR').waitFor();
+
+    await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { amount: 12_000 } });
+
+    await page.getByText('Will be 105.00 EUR').waitFor({ state: 'hidden' });
+    await page.getByRole('link', { name: 'Show the new version' }).click();
+    await page.getByRole('heading', { name: 'Payout 120.00 EUR (edited)' }).waitFor();
+    expect(await read(page)).not.toContain('105.00');
+  });
+
   it('gives a governed tool the amount and the date that the approver has typed, in its own format', async () => {
     const session = randomUUID();
     const options = { url: world.url, agentKey: world.key, session, name: 'quote', waitSeconds: 200 };
@@ -167,9 +187,13 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     expect(await read(page)).toContain('The quote is 129.90 EUR; up to 100.00 EUR needs no approval.');
 
     await page.getByText('Edit', { exact: true }).first().click();
-    await type(page, 'amount', '99,90');
+    await page.locator('textarea:focus').waitFor();
+    await page.keyboard.type('99,90');
     await page.keyboard.press('Enter');
     await page.getByText('Will be 99.90 EUR instead of 129.90 EUR').waitFor();
+    await page.getByText('Edit', { exact: true }).last().click();
+    await type(page, 'validUntil', 'soon');
+    await page.getByRole('button', { name: 'Undo changes' }).last().click();
     await page.getByText('Edit', { exact: true }).last().click();
     await type(page, 'validUntil', '12. März, 14 Uhr');
     await page.getByText('Will be 12 Mar 2021, 14:00 CET').waitFor();
