@@ -117,7 +117,13 @@ function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState
 }
 
 /** The identity stays, so that a repeated call is still answered and not executed. */
-function emptyCall({ concern: _concern, rules: _rules, question, ...others }: CallState): CallState {
+function emptyCall({
+  concern: _concern,
+  rules: _rules,
+  followed: _followed,
+  question,
+  ...others
+}: CallState): CallState {
   const { edits: _edits, contextDigest: _digest, repeatConcern: _repeat, warning: _warning, ...call } = others;
   return { ...call, because: REMOVED, question: { title: REMOVED, requester: question.requester } };
 }

@@ -16,11 +16,11 @@ export function refuseCallEdit(
   facts: JsonObject | undefined,
 ): string | undefined {
   if (draft?.call?.rules === undefined) return undefined;
-  const stored = withConditions(JSON.parse(draft.call.rules) as RuleSet);
+  const stored = withConditions(JSON.parse(draft.call.followed?.rules ?? draft.call.rules) as RuleSet);
   const rules = { ...stored, lines: stored.lines.flatMap(assumeGoodFacts) };
   const [tool, given] = [getTool(draft), draft.request.action.payload];
   const { serverTool, line: cited } = draft.call;
-  const show = findShow({ tool, input: given, context: facts }, stored, cited);
+  const show = findShow({ tool, input: given, context: facts }, JSON.parse(draft.call.rules) as RuleSet, cited);
   const context = facts ?? {};
   const wrongValue = refuseEditedValues(show, { input: given, context }, { input: payload, context });
   if (wrongValue !== undefined) return wrongValue;

@@ -54,8 +54,11 @@ interface CallJudgement {
   readonly lines?: number[] | undefined;
   /** The digest of the rules file that decided. */
   readonly rulesVersion?: string | undefined;
-  /** The line and the version of the rules that have last changed the approvers of the open request. */
-  readonly followed?: Pick<CallJudgement, 'line' | 'rulesVersion'> | undefined;
+  /**
+   * The rules that have last changed the approvers of the open request. They judge its edits, but `show` stays that of
+   * the first rules, so that an amount keeps its unit.
+   */
+  readonly followed?: Pick<CallJudgement, 'line' | 'rulesVersion' | 'rules'> | undefined;
   /** The tool's second name, whose lines restrict the call too. */
   readonly alias?: string | undefined;
   readonly hookTerms?: HookTerms | undefined;
