@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { explainApprovalRuleViolation } from '../activities/approval/approval-rules.ts';
 import { applyApprovalRules } from '../activities/approval/call-path.ts';
 import { findEntitled } from '../activities/approval/current-rights.ts';
+import { prepareApprovers } from '../activities/approval/prepare-request.ts';
 import type { Principal } from '../contract/approval/principal.ts';
 import { ApproverList, type Approver, type ApproverSet } from '../contract/approval/terms.ts';
 import type { JsonObject } from '../contract/json.ts';
@@ -10,6 +11,7 @@ import type { RuleLine } from '../judge/rule-line.ts';
 import { completeTerms } from '../judge/terms.ts';
 import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';
 import { advanceRequest } from '../policy/approval/deadline.ts';
+import { openApproval } from '../policy/approval/opening.ts';
 import { hasQuorum } from '../policy/approval/quorum.ts';
 import { replaceApprovers, type AskedApprovers } from '../policy/approval/replace-approvers.ts';
 import { createEmptyChanges, type ApprovalQuestion } from '../policy/approval/request-state.ts';
@@ -17,7 +19,7 @@ import { listLevels } from '../policy/approval/rights.ts';
 import { isInSet } from '../policy/approval/sets.ts';
 import { isEnded } from '../policy/approval/state.ts';
 import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
-import { followApprovers, type CallApprovers } from '../policy/call/changed-approvers.ts';
+import { followApprovers, keepRequirements, type CallApprovers } from '../policy/call/changed-approvers.ts';
 import { asksEnough } from '../policy/call/terms.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toQuestion, type Call } from './call.ts';
@@ -60,7 +62,7 @@ export async function changeApprovers(
   const { draft, question } = state;
   if (question === undefined || !followsRules(state)) return undefined;
   const edited = rules && followLines(draft, rules);
-  const byLines = edited && (await askAnew(question, readEditedApprovers(edited, question, deps), principals, deps));
+  const byLines = edited && (await askByLines(question, { draft, edited }, principals, deps));
   const next = byLines ?? (await askAnew(question, readApprovers(draft, question, deps), principals, deps));
   if (next === undefined) return undefined;
 
@@ -98,11 +100,13 @@ export async function followTeamHook(
 function followLines(draft: CallDraft, { ruling, needed }: CurrentRules): CallDraft | undefined {
   const { approvers: _approvers, sets: _sets, ...kept } = draft.call.question;
   const lineSets = listNamingLines(ruling).map(({ set }) => set);
-  const next = followApprovers(draft.call.question, needed, lineSets);
+  const hasFewerLines = (ruling.lines?.length ?? 1) < (draft.call.lines?.length ?? 1);
+  const next = followApprovers(draft.call.question, needed, lineSets, hasFewerLines);
   if (next === undefined) return undefined;
   const { approvers, sets, rule } = next;
   const question = { ...kept, ...omitUndefined({ approvers, sets, rule }) };
-  const followed = { line: ruling.line, rulesVersion: ruling.source?.loaded.version };
+  const rules = ruling.rules ?? draft.call.followed?.rules;
+  const followed = { line: ruling.line, rulesVersion: ruling.source?.loaded.version, rules };
   return { ...draft, call: { ...draft.call, question, followed, hookTerms: ruling.hookTerms } };
 }
 
@@ -139,15 +143,46 @@ function readApprovers(draft: CallDraft, { askedAs, approval }: ApprovalQuestion
   };
 }
 
+/** A call before and after a change of its lines. */
+type Drafts = Readonly<Record<'draft' | 'edited', CallDraft>>;
+
 /** Returns whom the changed lines of a draft ask under the operator's approval rules. Escalation levels stay. */
-function readEditedApprovers(draft: CallDraft, question: ApprovalQuestion, deps: CallDeps): AskedApprovers {
-  const { approvers, sets, rule } = applyApprovalRules(draft, deps);
-  const [, ...levels] = readApprovers(draft, question, deps).askedAs;
-  const askedAs = [ApproverList.safeParse(approvers).data ?? [], ...levels];
-  return { askedAs, quorum: rule?.quorum ?? 1, ...omitUndefined({ sets }) };
+function readEditedApprovers(
+  question: ApprovalQuestion,
+  { draft, edited }: Drafts,
+  deps: CallDeps,
+): AskedApprovers | undefined {
+  const { askedAs, sets, quorum } = readApprovers(draft, question, deps);
+  const [approvers, ...levels] = askedAs;
+  const next = keepRequirements(
+    { byLines: draft.call.question, asked: { ...omitUndefined({ approvers, sets }), rule: { quorum } } },
+    { byLines: edited.call.question, asked: applyApprovalRules(edited, deps) },
+  );
+  if (next === undefined) return undefined;
+  const first = ApproverList.safeParse(next.approvers).data ?? [];
+  return { askedAs: [first, ...levels], quorum: next.rule?.quorum ?? 1, ...omitUndefined({ sets: next.sets }) };
 }
 
-/** Returns undefined if a new request with these approvers would be refused. */
+/**
+ * Returns undefined if a new request would be refused, or if its people could not fill the quorum. The request then
+ * keeps its approvers and votes, and the gate compares them with the rules.
+ */
+async function askByLines(
+  question: ApprovalQuestion,
+  drafts: Drafts,
+  principals: readonly Principal[],
+  deps: CallDeps,
+): Promise<ApprovalQuestion | undefined> {
+  const asked = readEditedApprovers(question, drafts, deps);
+  const next = asked && (await askAnew(question, asked, principals, deps));
+  if (asked === undefined || next === undefined) return undefined;
+  const { terms } = next.approval;
+  const prepared = await prepareApprovers({ ...terms, approvers: asked.askedAs[0] ?? [] }, deps);
+  const [entitled] = await findEntitled(next, deps);
+  return prepared.ok && openApproval({ ...terms, approvers: entitled }, 0).ok ? next : undefined;
+}
+
+/** Returns undefined if these approvers are too few, or if the approval rules refuse them. */
 async function askAnew(
   question: ApprovalQuestion,
   approvers: AskedApprovers,

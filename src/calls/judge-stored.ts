@@ -65,11 +65,12 @@ export async function judgeStoredCall(
   if (loaded === undefined) return undefined;
   const { rulesVersion } = stored.followed ?? stored;
   const hasSecondRules = stored.followsApplied === true || stored.hookTerms !== undefined;
-  const isChanged = loaded.version !== rulesVersion || hasSecondRules;
+  const isEdited = loaded.version !== rulesVersion;
+  const isChanged = isEdited || hasSecondRules;
   // Without rules, the default approvers would take the place of those whom a lost file has named.
   if (loaded.version === undefined && rulesVersion !== undefined && !stored.followsApplied) return undefined;
-  const defaults = listDefaultApprovers(deps);
-  if (!isChanged && !hasNewDefaults(request, defaults)) return undefined;
+  const invited = listNewlyInvited(request, deps);
+  if (!isChanged && invited.length === 0) return undefined;
 
   const ruling = call.isFromHook
     ? judgeHookCall(request, call, loaded)
@@ -79,6 +80,9 @@ export async function judgeStoredCall(
     return undefined;
   const { approvers, quorum = 1, sets } = toPeople(ruling.terms);
   if (!isChanged && approvers !== undefined) return undefined;
+  // Each server has its own local user, who must not take the place of another server's.
+  const { approvers: asked } = stored.question;
+  const defaults = isEdited || asked === undefined ? listDefaultApprovers(deps) : [...asked, ...invited];
   const named = approvers ?? (defaults.length === 0 ? undefined : defaults);
   return {
     ruling,
@@ -86,10 +90,12 @@ export async function judgeStoredCall(
   };
 }
 
-/** Returns whether a request may have asked the default approvers, to whom an invitation has since added a person. */
-function hasNewDefaults({ draft }: CallRequest, defaults: readonly { readonly id: string }[]): boolean {
+/** Returns the invited people whom a request does not ask. They join it if it has asked the default approvers. */
+function listNewlyInvited({ draft }: CallRequest, { listInvited }: CallDeps): { id: string }[] {
   const { approvers = [] } = draft.call.question;
-  return defaults.some(({ id }) => !approvers.some((each) => 'id' in each && each.id === id));
+  return listDefaultApprovers({ listInvited }).filter(
+    ({ id }) => !approvers.some((each) => 'id' in each && each.id === id),
+  );
 }
 
 function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loaded: LoadedRules): Ruling | undefined {
@@ -125,14 +131,15 @@ async function judgeToolCall(
   loaded: LoadedRules,
   deps: CallDeps,
 ): Promise<Ruling | undefined> {
-  const { draft } = request;
+  const { draft, question } = request;
   const judge = async (input: JsonObject): Promise<Ruling> =>
     (await createEntrance(request, { ...call, input }, loaded, deps)).judge(input);
   const asked = await judge(call.input);
   // The line is gone, or it names the tool by an alias that earlier versions did not store.
   if (asked.rule === '' && draft.call.rule !== '') return undefined;
-  if (draft.edited === undefined) return asked;
-  const edited = await judge(getArguments(draft));
+  // The draft gets an edit only when its request ends.
+  if (question === undefined || question.approval.digests.length === 1) return asked;
+  const edited = await judge(getArguments({ ...draft, edited: question.approval.action }));
   if (edited.verdict === 'deny') return undefined;
   return permitsAnyEdit(edited) ? asked : { ...asked, terms: combineTerms([asked.terms, edited.terms]) };
 }

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { errorMessage } from '../contract/text.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
@@ -28,32 +29,46 @@ export function createRecheck(deps: CallDeps): () => Promise<void> {
   const checkApprovers = createApproverCheck(deps);
   return async () => {
     const controls = await deps.store.toolCalls.readControls();
-    await withdrawDenied(controls);
-    await checkApprovers(controls);
+    const failures = [...(await withdrawDenied(controls)), ...(await checkApprovers(controls))];
+    if (failures[0] !== undefined) throw failures[0];
   };
 }
 
-function createWithdrawal(deps: CallDeps): (controls: string) => Promise<void> {
+/** Looks at the open requests, and returns the errors of single ones, which must not hold up the others. */
+type Check = (controls: string) => Promise<readonly Error[]>;
+
+function toFailure({ state }: StoredCall, cause: unknown): Error {
+  return new Error(`request ${state.requestId}: ${errorMessage(cause)}`, { cause });
+}
+
+function createWithdrawal(deps: CallDeps): Check {
   let checked: string | undefined;
+  const check = async (action: StoredCall): Promise<Changed | undefined> => {
+    const judgement = await judgeAgain(action.state, deps);
+    return judgement?.verdict === 'deny' ? withdrawAction(action, judgement, deps) : undefined;
+  };
   return async (controls) => {
-    if (controls === checked) return;
+    if (controls === checked) return [];
+    const failures: Error[] = [];
     for (const action of await deps.store.toolCalls.listUnclaimed()) {
-      const judgement = await judgeAgain(action.state, deps);
+      const changed = await check(action).catch((error: unknown) => void failures.push(toFailure(action, error)));
       // Another process has changed the action, so the next round looks again.
-      if (judgement?.verdict === 'deny' && (await withdrawAction(action, judgement, deps)) === 'changed') return;
+      if (changed === 'changed') return failures;
     }
-    checked = controls;
+    if (failures.length === 0) checked = controls;
+    return failures;
   };
 }
 
-function createApproverCheck(deps: CallDeps): (controls: string) => Promise<void> {
+function createApproverCheck(deps: CallDeps): Check {
   const { store } = deps;
-  let last = { inputs: '', atMs: 0, checked: new Set<string>() };
+  let last = { inputs: '', atMs: 0, checked: new Set<string>(), failures: [] as Error[] };
   return async (controls) => {
     const principals = await store.principals.list();
     const inputs = JSON.stringify([controls, principals, listDefaultApprovers(deps)]);
     const isSame = inputs === last.inputs;
-    if (isSame && performance.now() < last.atMs + LOOK_EVERY_MS) return;
+    // A failure lasts until the next look, so that it is logged once.
+    if (isSame && performance.now() < last.atMs + LOOK_EVERY_MS) return last.failures;
     const open = (await store.toolCalls.listUnclaimed()).filter(({ state }) => followsRules(state));
     // A change would hide that a restored request is older than its workflow.
     if (open.length > 0) await deps.checkRestore?.();
@@ -72,16 +87,15 @@ function createApproverCheck(deps: CallDeps): (controls: string) => Promise<void
         void signalWorkflow(deps.client, state).catch(() => checked.delete(key));
       return changed;
     };
-    const errors: unknown[] = [];
+    const failures: Error[] = [];
     let isComplete = true;
     for (const action of open) {
-      // A request that fails must not keep the others from their approvers. It is tried again with the next look.
-      const changed = await check(action).catch((error: unknown) => void errors.push(error));
+      const changed = await check(action).catch((error: unknown) => void failures.push(toFailure(action, error)));
       // A decision or another process was faster, so the next round looks again.
       if (changed === 'changed') isComplete = false;
     }
-    last = { inputs, checked, atMs: isComplete ? performance.now() : -Infinity };
-    if (errors.length > 0) throw errors[0];
+    last = { inputs, checked, failures, atMs: isComplete ? performance.now() : -Infinity };
+    return failures;
   };
 }
 

@@ -7,6 +7,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { GlobalStop } from '../../contract/global-stop.ts';
 import { createFailure } from '../../failures.ts';
+import { minimumRuleForCall, type MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import { preventDueAutoApproval } from '../../policy/approval/deadline.ts';
 import type { DecisionResult } from '../../policy/approval/decide.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
@@ -97,7 +98,8 @@ export async function judgeMessages(
       if (current.version < seen) return endRestoredRequest(current, seen, nowMs);
       if (current.version > seen) return buildRequestUpdate(current.state, undefined, nowMs);
       const circumstances = { refusedBefore, globalStop, rejected, entitled, facts, heedObjections };
-      const applied = applyMessages(current.state, ready, approvalPath, circumstances, untilMs, nowMs);
+      const guarded = requireMinimumQuorum(current.state, deps.approvalRules);
+      const applied = applyMessages(guarded, ready, approvalPath, circumstances, untilMs, nowMs);
       const { state, changes, answers, ...refused } = applied;
       const update = buildRequestUpdate(state, changes, nowMs);
       // The workflow expects answers only to its own messages.
@@ -203,6 +205,20 @@ function applyMessages(
 function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {
   const { question } = state;
   return question === undefined ? state : { ...state, question: { ...question, approval: change(question.approval) } };
+}
+
+/**
+ * Raises the quorum of a call whose approvers a server has changed, because that server may lack this worker's approval
+ * rules. `findEntitled` leaves only the people whom they name.
+ */
+function requireMinimumQuorum(state: RequestState, approvalRules: MinimumApprovalRules): RequestState {
+  if (state.draft?.call?.followed === undefined) return state;
+  return changeApproval(state, (approval) => {
+    const { terms } = approval;
+    const { quorum } = minimumRuleForCall(approvalRules, terms.action);
+    if (isEnded(approval) || typeof terms.rule.quorum !== 'number' || terms.rule.quorum >= quorum) return approval;
+    return { ...approval, terms: { ...terms, rule: { ...terms.rule, quorum } } };
+  });
 }
 
 /** Returns the verified author of a signalled rejection that did not count, unless the request is rejected anyway. */

@@ -4,6 +4,7 @@ import { findClosestName } from '../../contract/closest-name.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { PossibleApproval } from '../../policy/run/approvals.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
+import { expandGroups } from '../../policy/approval/replace-approvers.ts';
 import { mergeApprovers } from '../../policy/approval/state.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
 import { countIndependentChannels } from '../../notifications/channels.ts';
@@ -11,7 +12,8 @@ import { findRoute } from '../../notifications/route.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 type ReachDeps = Pick<RequestDeps, 'store' | 'channels'>;
-type PrepareDeps = ReachDeps & Pick<RequestDeps, 'trustNamespace'>;
+type PeopleDeps = Pick<RequestDeps, 'store' | 'trustNamespace'>;
+type PrepareDeps = ReachDeps & PeopleDeps;
 
 /**
  * Resolves the approvers of a request and checks it before anyone is asked: groups must have members, channels must
@@ -23,8 +25,14 @@ export async function prepareRequest(request: ApprovalRequest, deps: PrepareDeps
     validateRequestSize(request) ??
     validateChannelsExist(request, deps) ??
     (await validateChannels(request, deps));
-  if (fault !== undefined) return { ok: false, message: fault };
+  return fault === undefined ? prepareApprovers(request, deps) : { ok: false, message: fault };
+}
 
+/** Resolves the groups of a request, and checks that enough of its people can decide. */
+export async function prepareApprovers(
+  request: Parameters<typeof validateApprovalRequest>[0],
+  deps: PeopleDeps,
+): Promise<PreparedRequest> {
   const people = await expandApprovers(request, deps);
   if (!people.ok) return people;
   const { approvers, escalation } = people;
@@ -129,7 +137,7 @@ async function validateChannels(
 }
 
 /** Replaces groups by their members, and refuses an empty group. */
-async function expandApprovers(request: Whom, { store }: PrepareDeps): Promise<PreparedRequest> {
+async function expandApprovers(request: Whom, { store }: PeopleDeps): Promise<PreparedRequest> {
   const lists = [request.approvers, ...request.escalation.map(({ to }) => to)];
   const groups = [...new Set(lists.flat().flatMap((each) => ('group' in each ? [each.group] : [])))];
   const members =
@@ -145,16 +153,11 @@ async function expandApprovers(request: Whom, { store }: PrepareDeps): Promise<P
       `approvers: the group ${empty.join(', ')} has no members${similar}; add a person to the group with: mandate people change ID --group ${empty[0]}`,
     );
   }
-  const expandGroups = (list: ApproverList): Approver[] =>
-    mergeApprovers(
-      list.flatMap((each) =>
-        'group' in each ? (members.get(each.group) ?? []).map((id) => ({ id, groups: [each.group] })) : [each],
-      ),
-    );
+  const expand = (list: ApproverList): Approver[] => expandGroups(list, (group) => members.get(group) ?? []);
   return {
     ok: true,
-    approvers: expandGroups(request.approvers),
-    escalation: request.escalation.map((level) => ({ ...level, to: expandGroups(level.to) })),
+    approvers: expand(request.approvers),
+    escalation: request.escalation.map((level) => ({ ...level, to: expand(level.to) })),
   };
 }
 
@@ -163,7 +166,7 @@ async function validateQuorum(
   request: Parameters<typeof validateApprovalRequest>[0],
   approvers: readonly Approver[],
   all: readonly Approver[],
-  { store, trustNamespace }: PrepareDeps,
+  { store, trustNamespace }: PeopleDeps,
 ): Promise<Refused | undefined> {
   const known = new Map(await Promise.all(all.map(async ({ id }) => [id, await store.principals.get(id)] as const)));
   const agents = all.filter(({ id }) => known.get(id)?.kind === 'agent').map(({ id }) => id);

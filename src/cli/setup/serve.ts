@@ -152,14 +152,18 @@ export async function startApproverPage(
     });
     const log = createPageLog(config.log);
     const { runInBackground } = await import('../../worker/role-worker.ts');
-    // Calls and readiness report an unavailable database.
     const recheck = async (): Promise<void> => {
       invited = await readInvited(store);
       // With PostgreSQL, other machines change stops too.
       await store.hookCopy.refresh();
       await calls.recheck();
     };
-    const rechecking = runInBackground(recheck, () => undefined, RECHECK_EVERY_MS);
+    const logTrouble = (trouble: unknown): void =>
+      log({
+        level: 'WARN',
+        message: `changes of rules and people have not reached all open requests, and are tried again: ${errorMessage(trouble)}`,
+      });
+    const rechecking = runInBackground(recheck, logTrouble, RECHECK_EVERY_MS);
     cleanUps.push(() => rechecking.stop());
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');
     const { isBehindGateway } = await import('../../config/mcp/gateways.ts');

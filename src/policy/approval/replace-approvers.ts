@@ -22,8 +22,11 @@ export function replaceApprovers(
   { askedAs, sets, quorum }: AskedApprovers,
   principals: readonly Principal[],
 ): ApprovalState | undefined {
+  const active = principals.filter(({ kind, disabledAt }) => kind === 'person' && disabledAt === null);
+  const listMembers = (group: string): string[] =>
+    active.filter(({ groups }) => groups.includes(group)).map(({ id }) => id);
   const levels = listLevels(state.terms).map((asked, level) => {
-    const people = resolveGroups(askedAs[level] ?? [], principals);
+    const people = expandGroups(askedAs[level] ?? [], listMembers);
     // An escalation level cannot be empty. `listEntitled` takes the rights of its former members away.
     return level > 0 && people.length === 0 ? asked : people;
   });
@@ -62,12 +65,11 @@ function countOtherSets(person: Approver, sets: ApprovalTerms['sets'] = []): num
   return sets.filter((set) => !isInSet(person, set)).length;
 }
 
-function resolveGroups(list: ApproverList, principals: readonly Principal[]): Approver[] {
-  const isAgent = (id: string): boolean => principals.some((each) => each.id === id && each.kind === 'agent');
-  const listMembers = (group: string): Approver[] =>
-    principals
-      .filter(({ groups, disabledAt }) => disabledAt === null && groups.includes(group))
-      .map(({ id }) => ({ id, groups: [group] }));
-  const people = mergeApprovers(list.flatMap((each) => ('group' in each ? listMembers(each.group) : [each])));
-  return people.filter(({ id }) => !isAgent(id));
+/** Replaces the groups of a list by their members. */
+export function expandGroups(list: ApproverList, listMembers: (group: string) => readonly string[]): Approver[] {
+  return mergeApprovers(
+    list.flatMap((each) =>
+      'group' in each ? listMembers(each.group).map((id) => ({ id, groups: [each.group] })) : [each],
+    ),
+  );
 }

@@ -11,8 +11,59 @@ export function followApprovers(
   asked: CallApprovers,
   needed: CallApprovers,
   lineSets: readonly ApproverSet[],
+  hasFewerLines: boolean,
 ): CallApprovers | undefined {
-  return asksEnough(asked, needed) ? addApprovers(asked, needed, lineSets) : adoptApprovers(asked, needed);
+  const hasLost = !asksEnough(asked, needed) || (!hasFewerLines && hasReplacedSet(asked, needed, lineSets));
+  return hasLost ? adoptApprovers(asked, needed) : addApprovers(asked, needed, lineSets);
+}
+
+/** Returns whether a line has other people than it had. If lea replaces fin, lea's own line hides that in `needed`. */
+function hasReplacedSet(asked: CallApprovers, needed: CallApprovers, lineSets: readonly ApproverSet[]): boolean {
+  const before = listSets(asked);
+  const isAmong = (set: Names, sets: readonly Names[]): boolean => sets.some((each) => includesNames(each, set));
+  const hasSpareLine = lineSets.length > before.filter((set) => isAmong(set, lineSets)).length;
+  return hasSpareLine && before.some((set) => !isAmong(set, [...listSets(needed), ...lineSets]));
+}
+
+/** Whom the lines ask, and what approval rules have made of that. */
+interface Tightened {
+  readonly byLines: CallApprovers;
+  readonly asked: CallApprovers;
+}
+
+/**
+ * Returns the `next` terms of a request with all that approval rules have added to its `current` ones, because the
+ * server may not know the rules of the worker that opened it. Returns undefined if only a worker can combine the two.
+ */
+export function keepRequirements(current: Tightened, next: Tightened): CallApprovers | undefined {
+  const [had, hadByLines] = [getQuorum(current.asked), getQuorum(current.byLines)];
+  const isLowered = had === hadByLines && getQuorum(next.byLines) < hadByLines;
+  const quorum = Math.max(getQuorum(next.asked), isLowered ? 1 : had);
+  const kept = { ...next.asked, rule: { ...next.asked.rule, quorum } };
+  const required = listRequiredSets(current);
+  if (required.length === 0) return kept;
+
+  const hadSets = current.asked.sets !== undefined;
+  if (kept.sets === undefined) {
+    // The people of an approval rule stand in the place of those of the line, and a stand-in takes nobody's place.
+    if (!hadSets && asksEnough(current.byLines, next.byLines)) return { ...kept, approvers: toNames(current.asked) };
+    return required.every((set) => includesNames(set, { approvers: toNames(kept) })) ? kept : undefined;
+  }
+  const known = listRequiredSets(next);
+  if (!hadSets) return known.length > 0 ? kept : undefined;
+  const missing = required.filter((set) => !known.some((each) => each.quorum >= set.quorum && hasSameNames(each, set)));
+  // The set of an approval rule also has the people who are asked later.
+  const first = toNames(current.asked).filter((name) =>
+    missing.some((set) => includesNames(set, { approvers: [name] })),
+  );
+  const approvers = uniteSets([{ approvers: [...toNames(kept), ...first], quorum }]);
+  return { ...kept, approvers, sets: [...kept.sets, ...missing] };
+}
+
+/** Returns the sets that approval rules have put behind those of the lines, or in the place of the only one. */
+function listRequiredSets({ byLines, asked }: Tightened): ApproverSet[] {
+  if (asked.sets !== undefined) return asked.sets.slice(byLines.sets?.length);
+  return listSets(asked).filter((set) => !hasSameNames(set, { approvers: toNames(byLines) }));
 }
 
 /**
@@ -37,7 +88,8 @@ function addApprovers(
 /** Returns the terms that a new request would have, but with the asked quorum if the new approvers can reach it. */
 function adoptApprovers(asked: CallApprovers, needed: CallApprovers): CallApprovers | undefined {
   const approvers = toNames(needed);
-  if (hasSameNames({ approvers }, { approvers: toNames(asked) })) return undefined;
+  const hasAllSets = listSets(asked).every((set) => listSets(needed).some((each) => hasSameNames(each, set)));
+  if (hasAllSets && hasSameNames({ approvers }, { approvers: toNames(asked) })) return undefined;
   const quorum = Math.max(getQuorum(asked), getQuorum(needed));
   const isReachable = approvers.length >= quorum || approvers.some((each) => 'group' in each);
   const hasSets = asked.sets !== undefined || needed.sets !== undefined;

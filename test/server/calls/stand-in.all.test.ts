@@ -4,7 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@temporalio/client';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { createCall } from '../../../src/calls/call.ts';
+import { followTeamHook } from '../../../src/calls/change-approvers.ts';
 import type { CallDeps } from '../../../src/calls/deps.ts';
+import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
 import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
 import { createCalls } from '../../../src/calls/gate.ts';
 import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';
@@ -24,6 +27,8 @@ import { until } from '../../support/until.ts';
 const HOOK_SECRET = randomUUID();
 const approvalRules = MinimumApprovalRules.parse({
   'tool:wire': { approvers: [{ id: 'lea' }] },
+  'tool:send': { quorum: 2 },
+  'tool:sign': { quorum: 2, approvers: [{ id: 'lea' }, { id: 'ben' }, { id: 'max' }] },
   'tool:wipe': { approvers: [{ id: 'lea' }, { id: 'max' }], maxSeconds: 3_600, atHalfTime: [{ group: 'heads' }] },
 });
 
@@ -58,6 +63,7 @@ const approve = (id: string, by: string): Promise<unknown> => castVote(world.cli
 const tryApproval = async (id: string, by: string): Promise<string> =>
   (await world.client.decide(id, { by, verdict: 'approve' })).outcome;
 const listApprovers = async (id: string): Promise<string[]> => (await world.client.request(id)).approvers.toSorted();
+const listVoters = async (id: string): Promise<string[]> => (await world.client.request(id)).votes.map(({ by }) => by);
 const toRules = (...lines: string[]): string =>
   `version: 2\nask:\n${lines.map((line) => `  - { ${line} }\n`).join('')}`;
 
@@ -72,16 +78,16 @@ async function ask(rules: string, more: Partial<ToolCallInput> = {}): Promise<As
   return { id, call };
 }
 
-async function edit(rules: string): Promise<void> {
+async function edit(rules: string, deps: Partial<CallDeps> = {}): Promise<void> {
   world.writeRules(rules);
-  await recheck();
+  await recheck(deps);
 }
 
 const createDeps = (): CallDeps => createCallDeps(world.mandate, join(world.mandate.folder, 'mandate.rules.yaml'));
 
 /** Checks the open requests as a server does after its start. */
-async function recheck(): Promise<void> {
-  await createCalls(createDeps()).recheck();
+async function recheck(deps: Partial<CallDeps> = {}): Promise<void> {
+  await createCalls({ ...createDeps(), ...deps }).recheck();
 }
 
 async function listEntries(id: string, type: 'approval.joined' | 'approval.left'): Promise<JsonObject[]> {
@@ -145,14 +151,25 @@ describe('a stand-in', () => {
     expect(await world.call(call)).toMatchObject({ status: 'run', id, edits: { amount: 9 } });
   });
 
-  it('completes the request with the approval that she has given for another line', async () => {
+  it('completes the request with the approval that she has given for another line, but not during a global stop', async () => {
     const finance = 'tool: refund, when: input.amount > 5, approvers: [fin]';
     const { id } = await ask(toRules(LEA, finance));
     await approve(id, 'fin');
-    await edit(toRules('tool: refund, approvers: [lea, fin]', finance));
+    const { globalStops } = world.mandate.store;
+    const createOrder = () => ({ ...changer(), reason: 'drill', orderId: randomUUID() });
+    await globalStops.stopEverything(createOrder());
+    try {
+      await edit(toRules('tool: refund, approvers: [lea, fin, max]', finance));
+      // The worker has then seen the change.
+      await listNotified(id);
+      expect(await world.client.request(id)).toMatchObject({ status: 'pending' });
+    } finally {
+      while ((await globalStops.getGlobalStop()) !== undefined) await globalStops.resumeNextStep(createOrder());
+    }
+    await recheck();
 
     await until('the approval', async () => (await world.client.request(id)).status === 'approved');
-    expect(await listEntries(id, 'approval.joined')).toMatchObject([{ person: 'fin', line: 3 }]);
+    expect(await listEntries(id, 'approval.joined')).toMatchObject([{ person: 'fin', line: 3 }, { person: 'max' }]);
   });
 
   it('loses her vote when she is removed again, and her approval if it has ended the request', async () => {
@@ -211,7 +228,157 @@ describe('a stand-in', () => {
   });
 });
 
+describe('a change of the lines', () => {
+  it('replaces an approver by the one of another line, and keeps the set of a deleted line', async () => {
+    const finance = 'tool: refund, when: input.amount > 5, approvers: [fin]';
+    const { id } = await ask(toRules(LEA, 'tool: refund, approvers: [lea, ben]', finance));
+    await edit(toRules(LEA, 'tool: refund, approvers: [lea, ben]'));
+    expect(await listApprovers(id)).toEqual(['fin', 'lea']);
+
+    await edit(toRules(LEA, 'tool: refund, approvers: [lea, ben]', finance.replace('fin', 'lea')));
+    expect(await listApprovers(id)).toEqual(['lea']);
+  });
+
+  it('keeps approvers and votes if the new people cannot decide, and the gate refuses the call', async () => {
+    await addPerson('dis');
+    await changePerson('dis', { active: false });
+    const rules = toRules('tool: refund, approvers: [lea, ben], quorum: 2');
+    const { id, call } = await ask(rules);
+    await approve(id, 'lea');
+    await edit(rules.replace('lea', 'aud'), { auditors: [{ id: 'aud' }] });
+    await edit(rules.replace('lea', 'lae'), { trustNamespace: false });
+    await edit(rules.replace('lea', 'dis'));
+    expect([await listApprovers(id), await listVoters(id)]).toEqual([['ben', 'lea'], ['lea']]);
+
+    await approve(id, 'ben');
+    expect(JSON.stringify(await world.call({ ...call, waitSeconds: 10 }))).toContain('deactivated approvers (dis)');
+  });
+
+  it('gives a request no default approvers when its line is gone', async () => {
+    const { id } = await ask(toRules(LEA));
+    await edit(toRules('tool: mail'));
+
+    expect(await listApprovers(id)).toEqual(['lea']);
+  });
+
+  it("lets a stand-in edit only within her line, and in the page's unit", async () => {
+    const show = 'show: { Amount: { money: input.amount, currency: EUR, cents: true } }';
+    const rules = toRules(
+      `${LEA}, when: input.amount <= 100, editable: [amount], ${show}`,
+      `${LEA}, when: input.amount > 100`,
+    );
+    const { id } = await ask(rules);
+    await edit(rules.replace('[lea]', '[lea, max]').replace(', cents: true', ''));
+    const tryEdit = (amount: number): Promise<unknown> =>
+      world.client.decide(id, { by: 'max', verdict: 'approve', edits: { amount } });
+
+    expect(await tryEdit(5_000)).toMatchObject({
+      status: 'pending',
+      message: expect.stringContaining('other approvers'),
+    });
+    expect(await tryEdit(9.5)).toMatchObject({ status: 'pending', message: expect.stringContaining('amount:') });
+    expect(await tryEdit(9)).toMatchObject({ status: 'approved' });
+  });
+
+  it('adds no stand-in whom the edited arguments do not permit', async () => {
+    const both = 'tool: refund, approvers: [lea, ben], quorum: 2';
+    const rules = toRules(
+      `${both}, when: input.amount <= 100, editable: [amount]`,
+      `${both}, when: input.amount > 100`,
+    );
+    const { id } = await ask(rules);
+    await castVote(world.client, id, { by: 'ben', verdict: 'approve', edits: { amount: 5_000 } });
+    await edit(rules.replace('ben', 'ben, max'));
+
+    expect(await listApprovers(id)).toEqual(['ben', 'lea']);
+  });
+
+  it('waits for the check for a restore', async () => {
+    const { id } = await ask(toRules(LEA));
+    const checkRestore = (): Promise<void> => Promise.reject(new Error('Temporal is away'));
+
+    await expect(edit(toRules(LEA_OR_MAX), { checkRestore })).rejects.toThrow('Temporal is away');
+    expect(await listApprovers(id)).toEqual(['lea']);
+  });
+
+  it('reaches the other requests if one fails, and reports that one until the next look', async () => {
+    await ask(toRules(LEA));
+    await ask(toRules(LEA));
+    const [failing, other] = (await world.mandate.store.toolCalls.listUnclaimed()).map(({ state }) => state.requestId);
+    world.writeRules(toRules(LEA_OR_MAX));
+    const deps = createDeps();
+    await deps.loadRules!('support');
+    // A round loads the rules for each request, first to withdraw it, and then for its approvers.
+    let loads = 0;
+    const loadRules = async (agent: string): Promise<LoadedRules> => {
+      loads += 1;
+      if (loads === 1 || loads === 3) throw new Error('disk failure');
+      return deps.loadRules!(agent);
+    };
+    const calls = createCalls({ ...deps, loadRules });
+
+    await expect(calls.recheck()).rejects.toThrow(`request ${failing}: disk failure`);
+    expect(await listApprovers(other!)).toEqual(['lea', 'max']);
+    await expect(calls.recheck()).rejects.toThrow(`request ${failing}: disk failure`);
+  });
+});
+
+describe('an approval rule', () => {
+  it('keeps its quorum if only the worker knows it', async () => {
+    const { id } = await ask(toRules('tool: send, approvers: [lea, ben]'), { tool: 'send' });
+    await approve(id, 'ben');
+    await edit(toRules('tool: send, approvers: [lea, ben, max]'), { approvalRules: {} });
+    await listNotified(id);
+
+    expect(await world.client.request(id)).toMatchObject({ status: 'pending', needs: { approvals: 1 } });
+  });
+
+  it('is applied by the worker if the server has lowered the quorum', async () => {
+    const { id } = await ask(toRules('tool: send, approvers: [lea, ben], quorum: 2'), { tool: 'send' });
+    await approve(id, 'ben');
+    await edit(toRules('tool: send, approvers: [ben]'), { approvalRules: {} });
+
+    await until('the quorum', async () => (await world.client.request(id)).needs.approvals === 1);
+    expect(await world.client.request(id)).toMatchObject({ status: 'pending' });
+  });
+
+  it('keeps its people and their votes when the line gains a stand-in', async () => {
+    const { id } = await ask(toRules('tool: sign, approvers: [lea]'), { tool: 'sign' });
+    await approve(id, 'ben');
+    await edit(toRules('tool: sign, approvers: [lea, max]'));
+    await edit(toRules('tool: sign, approvers: [lea, max, zoe]'), { approvalRules: {} });
+
+    expect([await listApprovers(id), await listVoters(id)]).toEqual([['ben', 'lea', 'max'], ['ben']]);
+  });
+
+  it('keeps its set if only the worker knows it', async () => {
+    const rules = toRules('tool: wire, approvers: [fin]', 'tool: wire, approvers: [ben]');
+    const { id } = await ask(rules, { tool: 'wire' });
+    await edit(rules.replace('fin', 'fin, flo'), { approvalRules: {} });
+
+    expect(await listApprovers(id)).toEqual(['ben', 'fin', 'flo', 'lea']);
+    expect((await world.client.request(id)).needs.approvals).toBe(3);
+  });
+
+  it('lets no stand-in join a request that it would refuse', async () => {
+    const { id } = await ask(toRules(LEA));
+    await edit(toRules(LEA_OR_MAX), {
+      approvalRules: MinimumApprovalRules.parse({ 'tool:refund': { maxSeconds: 60 } }),
+    });
+
+    expect(await listApprovers(id)).toEqual(['lea']);
+  });
+});
+
 describe('a person', () => {
+  it('stays the default approver when a server with another user checks the request', async () => {
+    const { id } = await ask(toRules('tool: refund'));
+    await recheck({ user: 'bob' });
+    await recheck({ user: 'bob', listInvited: () => ['jo'] });
+
+    expect(await listApprovers(id)).toEqual(['ana', 'jo']);
+  });
+
   it('joins with her group, also at an escalation level', async () => {
     await addPerson('gil', 'sales', 'heads');
     const rules = toRules('tool: refund|wipe, approvers: [lea]');
@@ -297,6 +464,17 @@ describe("a stand-in in a project's rules", () => {
     await approve(id, 'max');
 
     expect(await world.client.request(id)).toMatchObject({ status: 'pending', needs: { sets: [{ from: ['fin'] }] } });
+  });
+
+  it("does not take an approver's place because a second laptop with other rules waits for the request", async () => {
+    const { call: given } = await ask(toRules(LEA));
+    const [action] = await world.mandate.store.toolCalls.listUnclaimed();
+    const entrance = createFrameworkEntrance(given, () => world.calls.loadRules('support'));
+    const call = createCall({ agent: 'support', given: ToolCall.parse(given), connection: {}, entrance }, []);
+    const terms = { approvers: [{ id: 'max' }] };
+    const ruling = { verdict: 'ask', rule: 'refund', because: '', terms, hookTerms: { terms: [terms] } } as const;
+
+    expect(await followTeamHook(call, action!, ruling, createDeps())).toBeUndefined();
   });
 
   it("joins a laptop's request by the server's rules at once, and by its own with its next call", async () => {
