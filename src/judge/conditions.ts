@@ -26,5 +26,5 @@ function omitNulls(value: Json): Json {
 
 /** Enables the expressions of rules. Rules that were stored as JSON need this again. */
 export function withConditions(rules: RuleSet): RuleSet {
-  return { ...rules, evaluate: evaluateCondition, implies: impliesCondition };
+  return Object.assign({}, rules, { evaluate: evaluateCondition, implies: impliesCondition });
 }

@@ -71,7 +71,9 @@ export function listDescribingLines({ deciding, asking }: Weighing): RuleLine[] 
 export function findShow(call: ClientToolCall, rules: RuleSet, cited?: number): readonly ShowField[] {
   if (rules.lines.every(({ show }) => show === undefined)) return [];
   const own = rules.lines.filter(({ line }) => cited !== undefined && line === cited);
-  return [...own, ...listDescribingLines(weighTool(call, rules))].find(({ show }) => show !== undefined)?.show ?? [];
+  const findFirst = (lines: readonly RuleLine[]): RuleLine['show'] =>
+    lines.find(({ show }) => show !== undefined)?.show;
+  return findFirst(own) ?? findFirst(listDescribingLines(weighTool(call, rules))) ?? [];
 }
 
 /** Returns the facts that the request of a call names under `show`, such as `order.total`. */

@@ -41,7 +41,7 @@ export function weighLines(matching: Matching, rules: LineSet): Weighing {
     rules,
   );
   const request = rules.version === 2 ? gatherAll(matching, counting) : gatherByOrder(matching, rules);
-  return { ...request, matching, yields, counting, deciding, isIrreversible: findMark(counting, deciding, request) };
+  return { matching, yields, counting, deciding, isIrreversible: findMark(counting, deciding, request), ...request };
 }
 
 function gatherAll({ matches }: Matching, counting: readonly LineMatch[]): Request {

@@ -56,8 +56,8 @@ export function isEnded(state: ApprovalState): boolean {
 export function listValidVotes(state: ApprovalState): (Vote & { readonly verdict: Verdict })[] {
   const order = new Map(state.accepted.map(({ decision }, index) => [decision.decisionId, index]));
   return [
-    ...state.approvals.map((vote) => ({ ...vote, verdict: 'approve' as const })),
-    ...state.rejections.map((vote) => ({ ...vote, verdict: 'reject' as const })),
+    ...state.approvals.map((vote) => ({ verdict: 'approve' as const, ...vote })),
+    ...state.rejections.map((vote) => ({ verdict: 'reject' as const, ...vote })),
   ].sort((a, b) => (order.get(a.decisionId) ?? 0) - (order.get(b.decisionId) ?? 0));
 }
 

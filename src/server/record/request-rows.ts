@@ -34,7 +34,7 @@ export async function completeRows(
     const text = texts[row.rulesVersion ?? ''];
     const amounts =
       isCall(state) && text !== undefined ? findAmounts(state.draft, loadRulesText(RULES_FILE, text).rules) : {};
-    return { state, row: { ...row, title: row.title || redactSecrets(actionTitle(state)), ...amounts } };
+    return { state, row: Object.assign({}, row, { title: row.title || redactSecrets(actionTitle(state)) }, amounts) };
   });
 }
 

@@ -6,7 +6,7 @@ import { toRequestRow } from '../../policy/request-row.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { readPages } from '../operations/pages.ts';
+import { PAGE, readPages } from '../operations/pages.ts';
 import { findGrant, readGrants, toKey } from './request-keys.ts';
 import { listSummaryTexts, type SummaryFilter } from './request-lists.ts';
 
@@ -38,9 +38,6 @@ export interface ListedRequest {
   readonly row: RequestRow;
   readonly state: RequestState;
 }
-
-// With larger pages, requests outlive the quick garbage collections, and a long export piles up memory.
-const STREAMED_PAGE = 20;
 
 // Counting this many entries of an index takes less than a millisecond.
 const MAX_PROBED = 5_000;
@@ -75,7 +72,7 @@ export function createRequestTable(database: Database) {
    * moves forward in this order, so it may appear twice, but is never missed.
    */
   const streamPages = (filter: RequestTableFilter): AsyncGenerator<ListedRequest[], void> =>
-    readPages<ListedRequest>((last) => readPage({ ...filter, after: last?.row, limit: STREAMED_PAGE }, 'asc'));
+    readPages<ListedRequest>((last) => readPage({ ...filter, after: last?.row, limit: PAGE }, 'asc'));
 
   return {
     /** Returns a page of the table, the latest first. */
@@ -116,9 +113,11 @@ async function listConditions(db: Kysely<Tables>, filter: RequestTableFilter): P
   return [
     sql`key = ${first}`,
     // With a subquery for each row, PostgreSQL stops when the page is full. With `exists`, it would sort all rows.
+    // `|| ''` makes the database use the index of times, in which one look-up is next to the last.
     ...others.map(
       (key) =>
-        sql`(select 1 from request_keys as also where also.request_id = listed.request_id and also.key = ${key}) = 1`,
+        sql`(select 1 from request_keys as also 
+          where also.key = ${key} and also.time = listed.time and also.request_id || '' = listed.request_id) = 1`,
     ),
     ...listSummaryTexts({ search, project }).map(
       (text) => sql`(select ${sqlContainsIgnoringCase(sql`summary`, text)} from requests where id = listed.request_id)`,
