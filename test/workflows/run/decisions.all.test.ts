@@ -289,8 +289,8 @@ describe('in a trusted namespace', () => {
 
       await (receiver === 'the run' ? run : ownWorkflow(left)).signal('reject', payload());
 
-      const listRejecting = async () => (await run.listOpen()).filter(({ text }) => text.includes('is rejected'));
-      await until('two changes', async () => (await listRejecting()).length >= 2);
+      const listExpiring = async () => (await run.listOpen()).filter(({ text }) => text.includes('expires'));
+      await until('two changes', async () => (await listExpiring()).length >= 2);
       const inbox = await createMandate(mandate.client).inbox({ run: run.id });
       const outcomes = Object.fromEntries(inbox.map(({ stage, onTimeout }) => [stage, onTimeout]));
       expect(outcomes).toEqual({ left: 'reject', right: 'reject', his: 'approve' });
