@@ -3,9 +3,14 @@
 export const MINUTE_MS = 60_000;
 export const DAY_MS = 86_400_000;
 
+// Creating a formatter is slow, and the overview needs two offsets for each day. Most readers share one zone.
+let offsets: { readonly timeZone: string | undefined; readonly format: Intl.DateTimeFormat } | undefined;
+
 /** Returns how many milliseconds the clocks of a zone are ahead of UTC at a moment. */
 export function findZoneOffset(ms: number, timeZone: string | undefined): number {
-  return parseOffset(nameZone(ms, timeZone, 'en', 'longOffset')) ?? 0;
+  if (offsets === undefined || offsets.timeZone !== timeZone)
+    offsets = { timeZone, format: new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }) };
+  return parseOffset(formatZone(offsets.format, ms)) ?? 0;
 }
 
 /** Reads `Z`, `UTC`, `+02:00`, `-0430` or `GMT+2`. */
@@ -25,12 +30,10 @@ export function listMoments(wallMs: number, timeZone: string | undefined): numbe
 }
 
 /** Returns the name of a zone at a moment, such as CEST. */
-export function nameZone(
-  ms: number,
-  timeZone: string | undefined,
-  locale = 'en-GB',
-  timeZoneName: 'short' | 'longOffset' = 'short',
-): string {
-  const parts = new Intl.DateTimeFormat(locale, { timeZone, timeZoneName }).formatToParts(ms);
-  return parts.find(({ type }) => type === 'timeZoneName')?.value ?? '';
+export function nameZone(ms: number, timeZone: string | undefined, locale = 'en-GB'): string {
+  return formatZone(new Intl.DateTimeFormat(locale, { timeZone, timeZoneName: 'short' }), ms);
+}
+
+function formatZone(format: Intl.DateTimeFormat, ms: number): string {
+  return format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
 }

@@ -1,5 +1,6 @@
 import { isCalendarDay } from '../../contract/date.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { DAY_MS, findZoneOffset } from '../../policy/wall-time.ts';
 import type { Period } from '../../store/agent/actions.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
@@ -18,10 +19,7 @@ export interface ShownPeriod {
   readonly problem?: string | undefined;
 }
 
-const HOUR = 3_600_000;
-const DAY = 24 * HOUR;
-
-const LENGTHS = { '24h': DAY, '7d': 7 * DAY, '30d': 30 * DAY } as const;
+const LENGTHS = { '24h': DAY_MS, '7d': 7 * DAY_MS, '30d': 30 * DAY_MS } as const;
 type Length = keyof typeof LENGTHS;
 
 export const PERIOD_LABELS: Readonly<Record<Length, string>> = { '24h': '24 hours', '7d': '7 days', '30d': '30 days' };
@@ -120,7 +118,7 @@ export function DateFields({ shown: { query } }: Pick<PickerProps, 'shown'>): Ht
 }
 
 function nextDay(date: string): string {
-  return isCalendarDay(date) ? new Date(Date.parse(`${date}T00:00:00Z`) + DAY).toISOString().slice(0, 10) : '';
+  return isCalendarDay(date) ? new Date(Date.parse(`${date}T00:00:00Z`) + DAY_MS).toISOString().slice(0, 10) : '';
 }
 
 /** Returns the start of a day such as `2026-12-24` in a time zone, or undefined for other text. */
@@ -128,20 +126,6 @@ export function getDayStart(date: string, zone: string | undefined): string | un
   if (!isCalendarDay(date)) return undefined;
   const utcMs = Date.parse(`${date}T00:00:00Z`);
   // The offset may change between midnight in UTC and midnight in the zone.
-  const guess = utcMs - getUtcOffsetMs(utcMs, zone);
-  return new Date(utcMs - getUtcOffsetMs(guess, zone)).toISOString();
-}
-
-// Creating a formatter is slow, and the overview needs two offsets for each day. Most readers share one zone.
-let offsets: { readonly zone: string | undefined; readonly format: Intl.DateTimeFormat } | undefined;
-
-/** Returns how far a zone is ahead of UTC, in milliseconds. */
-function getUtcOffsetMs(ms: number, zone: string | undefined): number {
-  if (offsets === undefined || offsets.zone !== zone) {
-    const place = zone === undefined ? {} : { timeZone: zone };
-    offsets = { zone, format: new Intl.DateTimeFormat('en-US', { timeZoneName: 'longOffset', ...place }) };
-  }
-  const name = offsets.format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
-  const [, sign, hours = '0', minutes = '0'] = /GMT([+-])(\d\d):(\d\d)/.exec(name) ?? [];
-  return (sign === '-' ? -1 : 1) * (Number(hours) * HOUR + Number(minutes) * 60_000);
+  const guess = utcMs - findZoneOffset(utcMs, zone);
+  return new Date(utcMs - findZoneOffset(guess, zone)).toISOString();
 }
