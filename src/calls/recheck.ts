@@ -79,11 +79,13 @@ function createApproverCheck(deps: CallDeps): Check {
       const { folder, hookTerms } = state.draft.call;
       const ofProject = folder === '' || hookTerms !== undefined ? undefined : reader.ofFolder(folder);
       const key = `${state.requestId} ${version} ${ofProject?.version}`;
-      const isKnown = isSame && last.checked.has(key);
-      const rules = isKnown ? undefined : await judgeStoredCall(state, reader, deps);
-      const changed = isKnown ? undefined : await changeApprovers(action, rules, principals, deps);
+      if (isSame && last.checked.has(key)) {
+        checked.add(key);
+        return undefined;
+      }
+      const changed = await changeApprovers(action, await judgeStoredCall(state, reader, deps), principals, deps);
       checked.add(key);
-      if (!isKnown && changed === undefined && awaitsWorker(state))
+      if (changed === undefined && awaitsWorker(state))
         void signalWorkflow(deps.client, state).catch(() => checked.delete(key));
       return changed;
     };

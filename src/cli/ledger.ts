@@ -9,7 +9,7 @@ import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plai
 import { parseLedgerLines, verifyLedger, type Verification } from '../policy/verify-ledger.ts';
 import { withReader } from './access/reader.ts';
 import { CommandError, EXIT, invalidInput, usageError } from './errors.ts';
-import { printAnswer, colors } from './output.ts';
+import { printAnswer, printParts, colors } from './output.ts';
 import { resolveId } from './ids.ts';
 
 interface VerifyOptions {
@@ -67,19 +67,16 @@ async function printVerification(file: string | undefined, { head, run, json = f
 }
 
 async function printLedgerEntries(run: string | undefined): Promise<void> {
-  await withReader(
-    async (reader) => {
-      let entries = 0;
-      for await (const entry of readEntries(reader, run)) {
-        entries += 1;
-        // Waits for a slow reader.
-        if (!process.stdout.write(`${toEscapedJson(toExportedEntry(entry))}\n`))
-          await new Promise((resolve) => process.stdout.once('drain', resolve));
-      }
-      if (run !== undefined && entries === 0) throw createUnknownRunError(run);
-    },
-    { prefersStore: true },
-  );
+  await withReader((reader) => printParts(formatEntries(reader, run)), { prefersStore: true });
+}
+
+async function* formatEntries(reader: Reader, run: string | undefined): AsyncGenerator<string, void> {
+  let isEmpty = true;
+  for await (const entry of readEntries(reader, run)) {
+    isEmpty = false;
+    yield `${toEscapedJson(toExportedEntry(entry))}\n`;
+  }
+  if (run !== undefined && isEmpty) throw createUnknownRunError(run);
 }
 
 /** The ledger also has sections that are not runs, so `run` is a prefix only if no entry has exactly this name. */

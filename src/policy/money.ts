@@ -24,8 +24,11 @@ export function readCurrency(value: unknown): string | undefined {
   return typeof value === 'string' && /^[a-z]{3}$/i.test(value) ? value.toUpperCase() : undefined;
 }
 
+let knownCurrencies: ReadonlySet<string> | undefined;
+
 export function isKnownCurrency(currency: string | undefined): boolean {
-  return Intl.supportedValuesOf('currency').includes(currency ?? '');
+  knownCurrencies ??= new Set(Intl.supportedValuesOf('currency'));
+  return knownCurrencies.has(currency ?? '');
 }
 
 /** Returns 2 for euros, 0 for yen and 3 for Kuwaiti dinars. */

@@ -25,8 +25,8 @@ export function parseOffset(text: string): number | undefined {
 
 /** Returns the moments at which a zone's clocks show a time: none if they skip it in spring, and two in autumn. */
 export function listMoments(wallMs: number, timeZone: string | undefined): number[] {
-  const offsets = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((ms) => findZoneOffset(ms, timeZone)));
-  return [...offsets].map((offset) => wallMs - offset).filter((ms) => ms + findZoneOffset(ms, timeZone) === wallMs);
+  const nearby = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((ms) => findZoneOffset(ms, timeZone)));
+  return [...nearby].map((offset) => wallMs - offset).filter((ms) => ms + findZoneOffset(ms, timeZone) === wallMs);
 }
 
 /** Returns the name of a zone at a moment, such as CEST. */

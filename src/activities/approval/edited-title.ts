@@ -67,7 +67,7 @@ export function followTitle(before: RequestState, after: RequestState): RequestS
   return { ...after, draft: { ...draft, call: { ...draft.call, question: { ...question, title } } } };
 }
 
-/** Returns the title as it is, unless one of the describers has made it. A warning may stand before what it made. */
+/** Describes the edited action if one of the describers has made the title. A warning before that text is kept. */
 function remakeTitle(title: string, describers: readonly Describe[], before: Action, after: Action): string {
   for (const describe of describers) {
     const made = describe(before);

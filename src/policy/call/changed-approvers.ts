@@ -45,7 +45,7 @@ export function keepRequirements(current: Tightened, next: Tightened): CallAppro
 
   const hadSets = current.asked.sets !== undefined;
   if (kept.sets === undefined) {
-    // The people of an approval rule stand in the place of those of the line, and a stand-in takes nobody's place.
+    // The people of an approval rule replace those of the line, so a stand-in on the line does not change them.
     if (!hadSets && asksEnough(current.byLines, next.byLines)) return { ...kept, approvers: toNames(current.asked) };
     return required.every((set) => includesNames(set, { approvers: toNames(kept) })) ? kept : undefined;
   }

@@ -1,4 +1,5 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { ownValue } from '../../contract/own-value.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
@@ -140,8 +141,7 @@ function toPath({ name, argument }: EditField): string[] {
 }
 
 export function readField(field: EditField, { input }: CallValues): Json | undefined {
-  if (field.name !== field.argument) return readPath(input, field.name);
-  return Object.hasOwn(input, field.name) ? input[field.name] : undefined;
+  return field.name === field.argument ? ownValue(input, field.name) : readPath(input, field.name);
 }
 
 /** Normalizes text like a browser does in a form: line breaks and NUL characters. */

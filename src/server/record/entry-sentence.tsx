@@ -15,7 +15,7 @@ export interface EntryNames {
   readonly runs: ReadonlyMap<string, RunName>;
   /** By the id of a request or an action. */
   readonly titles: ReadonlyMap<string, string>;
-  /** The requests as they stand now, by id. Entries never change, so they lack what happened later. */
+  /** The current state of the requests, by id. Entries never change, so they lack what happened later. */
   readonly requests?: ReadonlyMap<string, ListedRequest>;
 }
 
