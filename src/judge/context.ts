@@ -1,3 +1,5 @@
+import type { Platform } from '../contract/platform.ts';
+
 /** A checkout of a git repository. */
 export interface Repository {
   readonly root: string;
@@ -24,6 +26,8 @@ export interface FileTimes {
 
 /** The machine and the project that a call would run in. */
 export interface Context {
+  /** Decides how paths and commands are read. Default: `linux`. */
+  readonly platform?: Platform;
   /** The folder of the project, which the agent may change. */
   readonly project: string;
   readonly home: string;

@@ -1,5 +1,7 @@
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
+import { release } from 'node:os';
 import { basename, dirname, isAbsolute, join } from 'node:path';
+import type { Platform } from '../contract/platform.ts';
 import { getHomeFolder } from '../files/home.ts';
 import type { AskGit, Context, FileTimes, Repository } from './context.ts';
 import { findProjectFolder, findRepository, readSmallFile } from './project.ts';
@@ -19,6 +21,7 @@ const QUIET_GIT = ['--no-optional-locks', '-c', 'core.fsmonitor=false'] as const
 export function createLocalContext(folder: string, isDirty?: boolean): Context {
   const project = findProjectFolder(folder);
   return {
+    platform: getLocalPlatform(),
     project: toPosixPath(project),
     home: toPosixPath(getHomeFolder()),
     folder: toPosixPath(folder),
@@ -33,6 +36,12 @@ export function createLocalContext(folder: string, isDirty?: boolean): Context {
     exists: existsSync,
     readTimes,
   };
+}
+
+export function getLocalPlatform(): Platform {
+  if (process.platform === 'win32') return 'windows';
+  if (process.platform === 'darwin') return 'macos';
+  return /microsoft/i.test(release()) ? 'wsl' : 'linux';
 }
 
 /** Returns a path with slashes and a lowercase drive: `c:/folder` for `C:\folder`. */
