@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
-import { decideCall, explainDenial, type RuleDecision } from '../../judge/hook/decide.ts';
+import { explainDenial, type RuleDecision } from '../../judge/hook/decide.ts';
 import { explainFaults } from '../../judge/hook/faults.ts';
+import { decideJointly, type FurtherRules } from '../../judge/hook/further-rules.ts';
 import {
   canModelReceiveContext,
   formatKeepWorkingAnswer,
@@ -21,25 +22,36 @@ interface JudgedHere {
   readonly project: string;
   readonly rules: RuleSet;
   readonly decision: RuleDecision;
+  /** The further rules whose line the decision cites, if those of the session have not decided. */
+  readonly decidedBy: FurtherRules | undefined;
   /** What the model reads if the call is denied. */
   readonly denial: string;
   /** Returns the answer for a call that may run. It tells each session once about mistakes in the rules file. */
   readonly answerAllowed: () => string;
 }
 
-/** Judges a call by the rules of its project, without a server. With `isTeam`, the server chooses the approvers. */
-export async function judgeHere(call: HookCall, hookFolder: string, isTeam = false): Promise<JudgedHere> {
+interface JudgeOptions {
+  /** Set if the server of a team chooses the approvers. */
+  readonly isTeam?: boolean;
+  /** Rules whose restrictions hold too, such as those of the team's operator. */
+  readonly further?: readonly FurtherRules[];
+}
+
+/** Judges a call by the rules of its project, without a server. */
+export async function judgeHere(call: HookCall, hookFolder: string, options: JudgeOptions = {}): Promise<JudgedHere> {
+  const { isTeam = false, further = [] } = options;
   const local = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
   const session = await findSessionStart(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS));
   const context = { ...local, session };
   const loaded = await loadRulesThroughCache(context.project, hookFolder);
   const { approvers: _approvers, ...withoutApprovers } = loaded.rules;
-  const decision = decideCall(call, context, isTeam ? withoutApprovers : loaded.rules);
+  const { decision, decidedBy } = decideJointly(call, context, isTeam ? withoutApprovers : loaded.rules, further);
   const faults = explainFaults(loaded);
   return {
     project: context.project,
     rules: loaded.rules,
     decision,
+    decidedBy,
     denial: explainDenial(decision, call, faults),
     answerAllowed() {
       if (faults === undefined || call.session === '') return NO_OBJECTION;

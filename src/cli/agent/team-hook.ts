@@ -45,7 +45,7 @@ const MAX_TEXT = 2_000;
 
 /** Returns what the hook prints for a call. Only a call that needs a person is sent with its arguments. */
 export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<string> {
-  const { project, rules, decision, denial, answerAllowed } = await judgeHere(call, hook.hookFolder, true);
+  const { project, rules, decision, denial, answerAllowed } = await judgeHere(call, hook.hookFolder, { isTeam: true });
   const { approvers } = rules;
   const { tool, folder } = call;
   const about = { tool, folder, repository: basename(project), decision: shorten(decision), input: {} };
