@@ -2,7 +2,6 @@ import { closeSync, fstatSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
-import type { Judgement } from '../../judge/rule-set.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
 import { importInBackground } from './start-in-background.ts';
 
@@ -22,10 +21,10 @@ export type LocalCall =
 export function saveLocalCall(
   hookFolder: string,
   call: HookCall,
-  denial?: Pick<Judgement, 'rule' | 'because' | 'line' | 'lines'>,
+  denial?: Parameters<typeof toRecordedCall>[1],
+  id = `local-${Date.now()}-${process.pid}`,
 ): void {
   if (denial !== undefined) {
-    const id = `local-${Date.now()}-${process.pid}`;
     append(hookFolder, { ...toRecordedCall(call, denial), result: 'denied', id });
   } else if (call.session !== '')
     append(hookFolder, { sessionId: toSessionId(call), folder: call.folder, time: new Date().toISOString() });

@@ -89,7 +89,8 @@ export function createHookCopy(database: Database, { hookFolder, url }: HookPlac
   };
 }
 
-async function readForHooks(db: Kysely<Tables>): Promise<Omit<DatabaseCopy, 'database'>> {
+/** Returns all stops, pauses and revocations in the form in which hooks keep them. */
+export async function readForHooks(db: Kysely<Tables>): Promise<Omit<DatabaseCopy, 'database'>> {
   const pauses = await db.selectFrom('pauses').selectAll().orderBy('what').execute();
   const revoked = await db
     .selectFrom('trust')
