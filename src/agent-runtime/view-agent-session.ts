@@ -1,5 +1,6 @@
 import { AgentSessionCall, type AgentSessionView } from '../contract/agent/session.ts';
-import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
+import { isHookCall } from '../contract/dispatch/subject.ts';
+import { codingAgentSessionLedgerRun, toAnswerId } from '../contract/ids.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { truncate } from '../contract/text.ts';
@@ -26,13 +27,17 @@ export async function viewCodingAgentSession(
     // The session also has the entries of each call's action.
     limit: maxCalls * 10,
   });
-  const entries = all.filter(({ type }) => type.startsWith('call.')).slice(0, maxCalls);
+  const entries = all.filter(({ type }) => type.startsWith('call.') && type !== 'call.answered').slice(0, maxCalls);
+  const entriesById = new Map(all.map((entry) => [entry.entryId, entry]));
   const ids = entries.flatMap(({ body }) => (typeof body['request'] === 'string' ? [body['request']] : []));
   const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: maxCalls });
   const statesById = new Map<unknown, RequestState>(states.map((state) => [state.requestId, state]));
-  const calls = entries.flatMap((entry) => toSessionCall(entry, statesById.get(entry.body['request'])) ?? []);
-  const used = new Set(
-    calls.flatMap(({ result, requestId }) => (result === 'approved' || result === 'allowed' ? [requestId] : [])),
+  const calls = entries.flatMap((entry) => {
+    const answer = entriesById.get(toAnswerId(entry.entryId));
+    return toSessionCall(entry, statesById.get(entry.body['request']), answer) ?? [];
+  });
+  const used = new Set<string | undefined>(
+    calls.flatMap(({ result, requestId = [] }) => (result === 'approved' || result === 'allowed' ? requestId : [])),
   );
   // An approved call replaces the earlier entry of its request.
   return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
@@ -55,20 +60,28 @@ function describeState(state: RequestState): object {
     status: question?.approval.status,
     approvedBy: question?.approval.status === 'approved' ? question.approval.approvals.map(({ by }) => by) : undefined,
     draftStatus: draft?.status,
+    isFromHook: draft === undefined || isHookCall(draft.request.action) ? true : undefined,
     output: output && truncate(redactSecrets(output), MAX_OUTPUT_LENGTH),
   });
 }
 
-/** Returns the call in a ledger entry of a session. `state` is that of the entry's request. */
-export function toSessionCall({ type, time, body }: LedgerEntry, state?: RequestState): AgentSessionCall | undefined {
-  const { request: requestId, call, rule, because } = body;
+/**
+ * Returns the call in a ledger entry of a session. `state` is that of the entry's request, and `answer` the entry that
+ * follows a question in the terminal.
+ */
+export function toSessionCall(
+  { type, time, body }: LedgerEntry,
+  state?: RequestState,
+  answer?: LedgerEntry,
+): AgentSessionCall | undefined {
+  const { request: requestId, call, rule, because, askedIn } = body;
   return AgentSessionCall.safeParse({
     result: type.replace('call.', ''),
     time,
     call,
     rule,
     because,
-    ...omitUndefined({ requestId }),
+    ...omitUndefined({ requestId, askedIn, hasRun: answer?.body['hasRun'] }),
     ...(state && describeState(state)),
   }).data;
 }

@@ -149,3 +149,8 @@ export const SEARCH_ATTRIBUTES = { ...REQUIRED_SEARCH_ATTRIBUTES, ...STATUS_SEAR
 function stripPrefix(id: string, prefix: string): string {
   return id.startsWith(prefix) ? id.slice(prefix.length) : id;
 }
+
+/** Returns the id of the ledger entry that says whether a call ran after its question in the terminal. */
+export function toAnswerId(questionEntryId: string): string {
+  return `${questionEntryId}/answered`;
+}

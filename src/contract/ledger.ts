@@ -88,6 +88,7 @@ export const LedgerEntryType = z.enum([
   'call.allowed',
   'call.denied',
   'call.asked',
+  'call.answered',
   'call.approved',
   'rules.stored',
   'rules.removed',

@@ -20,8 +20,11 @@ export const RequestAnswer = z.enum([
 ]);
 export type RequestAnswer = z.infer<typeof RequestAnswer>;
 
-/** What became of the action. `none`: the program that asked has not left an action to Mandate. */
-export const RequestOutcome = z.enum(['none', 'waiting', 'running', 'done', 'failed', 'unknown', 'not_run']);
+/**
+ * What became of the action. `none`: the program that asked has not left an action to Mandate. `allowed`: a hook has let
+ * the call pass, and does not learn whether the client ran it.
+ */
+export const RequestOutcome = z.enum(['none', 'waiting', 'running', 'done', 'allowed', 'failed', 'unknown', 'not_run']);
 export type RequestOutcome = z.infer<typeof RequestOutcome>;
 
 /** The ends by which the table can be filtered. `expired` includes approvals that were not used in time. */

@@ -4,6 +4,7 @@ import { parsePromotion } from '../contract/agent/trust.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import type { DraftStatus } from '../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { isHookCall } from '../contract/dispatch/subject.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { RequestAnswer, RequestOutcome, RequestRow, RowDecision } from '../contract/request-table.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
@@ -131,6 +132,7 @@ function findOutcome(draft: DraftState | undefined): RequestOutcome {
   if (draft.call?.isInterrupted) return 'not_run';
   // It may have run after the backup that was restored.
   if (draft.status === 'approved' && draft.restoredFrom !== undefined) return 'unknown';
+  if (draft.status === 'completed' && isHookCall(draft.request.action)) return 'allowed';
   return OUTCOMES[draft.status];
 }
 

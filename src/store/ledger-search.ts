@@ -1,6 +1,6 @@
 import { sql, type RawBuilder } from 'kysely';
 import type { LedgerEntry, LedgerEntryType } from '../contract/ledger.ts';
-import { sqlAgentOfSession } from './agent/agent-sessions.ts';
+import { sqlAgentOfSession } from './agent/timeline.ts';
 import { toKey } from './approval/request-keys.ts';
 import type { Database, DatabaseKind } from './database/database.ts';
 import { readStateField } from './database/state-field.ts';
@@ -143,8 +143,8 @@ function sqlHas(text: string): Condition {
 
 function sqlIsEcho({ text }: LedgerSearchQuery): Condition {
   const echoes = [
-    // Its request has an entry.
-    sql`type = 'call.asked'`,
+    // Its request has an entry, unless the terminal has asked.
+    sql`type = 'call.asked' and not (${sqlHas('"askedIn":')})`,
     // The claim of the call has an entry.
     sql`type = 'effect.settled' and ${sqlHas('"kind":"tool_call"')} and ${sqlHas('"status":"completed"')}`,
     sql`type = 'draft.ended' and ${sqlHasNeighbour(['approval.ended'])}`,

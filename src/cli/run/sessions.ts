@@ -42,7 +42,7 @@ export function sessionText(session: AgentSessionView): string {
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['last call', formatLocalTime(lastCallAt)],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
-    ['calls', `${allowed} allowed, ${denied} denied, ${asked} sent to approvers, ${approved} approved`],
+    ['calls', `${allowed} allowed, ${denied} denied, ${asked} asked about, ${approved} approved`],
     ['revoke', endedAt === undefined ? `mandate agents revoke ${quoteSession(sessionId)} --reason ...` : undefined],
   ]);
   return `${summary}\n\n${callsTable(calls)}`;

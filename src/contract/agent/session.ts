@@ -36,6 +36,12 @@ export const AgentSessionCall = z.object({
   approvedBy: z.array(z.string()).readonly().exactOptional(),
   /** The status of the call's action. */
   draftStatus: DraftStatus.exactOptional(),
+  /** Set if the client has asked the person at its terminal. Such a question has no request and no signed decision. */
+  askedIn: z.literal('terminal').exactOptional(),
+  /** Whether the call ran after that question. Missing while the client has not said so. */
+  hasRun: z.boolean().exactOptional(),
+  /** Set if a hook has let the call pass. Mandate does not learn whether the client then ran it. */
+  isFromHook: z.literal(true).exactOptional(),
   /** The start of the call's result or error. */
   output: z.string().exactOptional(),
 });

@@ -48,12 +48,16 @@ export function quoteSession(session: string): string {
 }
 
 /** Returns how a call of a session stands, in a few words. */
-export function callResultText({ result, status, draftStatus }: AgentSessionCall): string {
+export function callResultText(call: AgentSessionCall): string {
+  const { result, status, draftStatus, askedIn, hasRun, isFromHook } = call;
   if (result === 'denied') return 'Denied';
+  if (askedIn !== undefined && hasRun === undefined) return 'Asked in the terminal';
+  if (askedIn !== undefined) return `Asked in the terminal, ${hasRun ? 'ran' : 'did not run'}`;
   if (draftStatus === 'approved') return STATUS_LABELS.waits_for_agent;
   if (draftStatus !== undefined && draftStatus !== 'pending' && draftStatus !== 'completed')
     return STATUS_LABELS[draftStatus];
-  if (result === 'allowed') return 'Executed';
-  if (result === 'approved' || draftStatus === 'completed') return 'Executed after approval';
+  const passed = isFromHook ? 'Allowed' : 'Executed';
+  if (result === 'allowed') return passed;
+  if (result === 'approved' || draftStatus === 'completed') return `${passed} after approval`;
   return status === undefined ? 'Approval requested' : STATUS_LABELS[status];
 }

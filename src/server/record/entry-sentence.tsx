@@ -102,6 +102,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'call.allowed': ['{agent} was allowed to call {call}', 'done'],
   'call.denied': ['{agent} was not allowed to call {call}', 'rejected'],
   'call.asked': ['{agent} needed approval to call {call}', 'open'],
+  'call.answered': ['{call} did not run after the question in the terminal', 'rejected'],
   'call.approved': ['{agent} called {call} with approval', 'done'],
   'mail.refused': ['An incoming mail was refused', 'rejected'],
   'message.refused': ['An incoming message was refused', 'rejected'],
@@ -116,6 +117,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
 };
 
 const PERMITTED_CALL = ['{agent} called {call}', 'done'] as const;
+const TERMINAL_QUESTION = ['{agent} asked in its terminal about {call}', 'idle'] as const;
+const TERMINAL_RUN = ['{call} ran after the question in the terminal', 'done'] as const;
 
 // By the status of a run, stage, agent, request or action, or by a verdict.
 const VERBS: Readonly<Record<string, readonly [string, ResultKind]>> = {
@@ -167,7 +170,7 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
   const status = texts.get('status') ?? '';
   const isUnapprovedRun = entry.type === 'run.ended' && status === 'rejected';
   const [verb = 'ended', result] = isUnapprovedRun ? NOT_APPROVED : (ownValue(VERBS, status) ?? []);
-  const [template = entryTitle(entry.type), fixed] = permission ? PERMITTED_CALL : (SENTENCES[entry.type] ?? []);
+  const [template = entryTitle(entry.type), fixed] = permission ? PERMITTED_CALL : findSentence(entry);
   const isTask = names.runs.get(entry.run)?.isTask === true;
   const filled = (isTask ? template.replace('run {run}', 'task {run}') : template)
     .split(/\{(\w+)\}/)
@@ -191,6 +194,11 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
     agent: findAgent(entry) ?? '',
     people: permission?.approvers ?? (typeof by === 'string' ? [by] : []),
   };
+}
+
+function findSentence({ type, body }: LedgerEntry): readonly [template?: string, kind?: ResultKind] {
+  if (body['hasRun'] === true) return TERMINAL_RUN;
+  return type === 'call.asked' && body['askedIn'] !== undefined ? TERMINAL_QUESTION : (SENTENCES[type] ?? []);
 }
 
 function formatPart({ text = '', isName }: { text: string | undefined; isName?: boolean }): Html | string {

@@ -1,5 +1,6 @@
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
@@ -90,6 +91,9 @@ export function getRequestOutcome({ question, draft }: RequestState): ShownOutco
     return withReason({ group: 'open', text: STATUS_LABELS.waits_for_agent }, draft.deferred?.reason);
   if (draft?.call?.isInterrupted)
     return withReason({ group: GROUPS[draft.status], text: STATUS_LABELS.interrupted }, draft.error);
+  // A hook only lets a call pass. The client may still refuse it.
+  if (draft?.status === 'completed' && isHookCall(draft.request.action))
+    return { group: 'done', text: STATUS_LABELS.allowed };
   if (draft !== undefined) {
     // While approvers are asked, the state of the approval is more exact.
     return draft.status === 'pending' && asked !== undefined ? asked : getDraftOutcome(draft);

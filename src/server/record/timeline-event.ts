@@ -34,9 +34,9 @@ export interface TimelineEvent {
 }
 
 export function toTimelineEvents(items: readonly TimelineItem[]): TimelineEvent[] {
-  return items.flatMap(({ at, entry, state }) => {
+  return items.flatMap(({ at, entry, state, answer }) => {
     if (entry?.type === 'agent.event') return describeStageCall(entry) ?? [];
-    const call = entry === undefined ? state && describeCallAction(state, at) : toSessionCall(entry, state);
+    const call = entry === undefined ? state && describeCallAction(state, at) : toSessionCall(entry, state, answer);
     if (call === undefined) return entry === undefined && state !== undefined ? describeAction(at, state) : [];
     const sessionId = entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run);
     const notes = [call.output, ruleText(call), state && hasRow(state) ? decidedByText(state) : undefined];
@@ -62,8 +62,9 @@ export function describeSessionCall(call: AgentSessionCall): TimelineEvent {
   return { at, title, isCall: true, kind: getCallKind(call), result: callResultText(call), notes: [], href };
 }
 
-function getCallKind({ result, status, draftStatus }: AgentSessionCall): ResultKind {
-  if (result === 'denied') return 'rejected';
+function getCallKind({ result, status, draftStatus, askedIn, hasRun }: AgentSessionCall): ResultKind {
+  if (result === 'denied' || hasRun === false) return 'rejected';
+  if (askedIn !== undefined) return hasRun ? 'done' : 'idle';
   if (draftStatus === 'executing') return 'running';
   if (draftStatus !== undefined) return getDraftOutcome({ status: draftStatus }).group;
   return result === 'asked' ? getApprovalOutcome({ status: status ?? 'pending' }).group : 'done';

@@ -1,7 +1,7 @@
 import { sql, type Kysely, type RawBuilder, type Transaction } from 'kysely';
 import type { AgentSession, AgentSessionCall } from '../../contract/agent/session.ts';
 import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
-import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
+import { codingAgentSessionLedgerRun, toAnswerId } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -13,7 +13,7 @@ import type { Tables } from '../database/tables.ts';
 import { IS_TOOL_PAUSE } from '../run/stops.ts';
 import { appendFacts, isRecorded } from '../ledger.ts';
 import type { Period } from './actions.ts';
-import { RUN_OF_SESSION } from './timeline.ts';
+import { RUN_OF_SESSION, sqlAgentOfSession } from './timeline.ts';
 import { addToTally } from '../overview/tallies.ts';
 
 /** A session and the number of its calls that ran without an approval. */
@@ -176,11 +176,6 @@ function selectSessions(db: Kysely<Tables>) {
     .select(sql<string | null>`coalesce((${endOfRun}), agent_sessions.ended_at)`.as('endedAt'));
 }
 
-/** Returns SQL for the agent of a row of `agent_sessions`, exactly as its index has it. */
-export function sqlAgentOfSession({ kind }: Database): RawBuilder<string> {
-  return kind === 'sqlite' ? sql`substr(id, 1, instr(id, '/') - 1)` : sql`split_part(id, '/', 1)`;
-}
-
 export function sqlCountCalls(database: Database, agent: string, { from, to }: Period): RawBuilder<SessionTotals> {
   const sums = ['allowed', 'asked', 'denied'].map(
     (name) => sql`cast(coalesce(sum(${sql.ref(name)}), 0) as bigint) as ${sql.ref(name)}`,
@@ -194,14 +189,18 @@ async function recordCallOnce(database: Database, tx: Transaction<Tables>, recor
   const [, isKnown] = await Promise.all([database.lockLedger(tx), isRecorded(tx, fact.entryId)]);
   if (isKnown) return;
   await appendFacts(database, tx, [fact]);
-  await countCall(tx, recorded);
+  // The question was counted before its answer.
+  if (recorded.hasRun === undefined) await countCall(tx, recorded);
 }
 
 export function toCallFact(recorded: RecordedCall): LedgerFact {
   const { sessionId, id, result, time, folder, call, rule, because, requestId: request, line, rulesVersion } = recorded;
   const run = codingAgentSessionLedgerRun(sessionId);
-  const { lines, contextDigest } = recorded;
-  const body = { call, folder, rule, because, ...omitUndefined({ request, line, lines, rulesVersion, contextDigest }) };
+  const { lines, contextDigest, askedIn, hasRun } = recorded;
+  const details = omitUndefined({ request, line, lines, rulesVersion, contextDigest, askedIn, hasRun });
+  const body = { call, folder, rule, because, ...details };
+  if (hasRun !== undefined)
+    return { entryId: toAnswerId(`${run}/${id}`), run, agent: null, type: 'call.answered', time, body };
   return { entryId: `${run}/${id}`, run, agent: null, type: `call.${result}`, time, body };
 }
 

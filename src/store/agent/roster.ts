@@ -7,8 +7,8 @@ import { isCodingClient } from '../../policy/approval/agent-call-request.ts';
 import { countWatched } from '../call/watched-calls.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { sqlAgentOfSession, sqlCountCalls } from './agent-sessions.ts';
-import { RUN_OF_SESSION } from './timeline.ts';
+import { sqlCountCalls } from './agent-sessions.ts';
+import { RUN_OF_SESSION, sqlAgentOfSession } from './timeline.ts';
 import { toAgentTrust } from './trust.ts';
 
 export interface RosterRow extends AgentTrust {

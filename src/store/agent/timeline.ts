@@ -1,6 +1,6 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { AgentSession } from '../../contract/agent/session.ts';
-import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
+import { codingAgentSessionLedgerRun, toAnswerId } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -19,6 +19,8 @@ export interface TimelineItem {
   readonly id: string;
   readonly entry?: LedgerEntry | undefined;
   readonly state?: RequestState | undefined;
+  /** The entry that says whether the call ran after a question in the terminal. */
+  readonly answer?: LedgerEntry | undefined;
 }
 
 export interface PageQuery {
@@ -61,6 +63,7 @@ const AGENT_OF_CALL = {
 
 // A stage's call for which people are asked is listed through its request.
 const UNASKED = sql`body not like '%"verdict":"ask"%'`;
+const IS_ASKED_IN_TERMINAL = sql`body like '%"askedIn":"terminal"%'`;
 const ENTRIES = sql`select time as at, entry_id as id, position from ledger`;
 
 /**
@@ -74,6 +77,11 @@ export const RUN_OF_SESSION = sql`(select run from requests where run not like '
 // A relay serves one server, and has a random id of 12 digits. Other MCP sessions have a date, and many servers.
 const CALL_OF_RELAY = sql`case when id like '%/mcp-%' and id not like '%/mcp-____-%'
   then (select state from requests where run = 'session/' || agent_sessions.id limit 1) end`;
+
+/** Returns SQL for the agent of a row of `agent_sessions`, exactly as its index has it. */
+export function sqlAgentOfSession({ kind }: Database): RawBuilder<string> {
+  return kind === 'sqlite' ? sql`substr(id, 1, instr(id, '/') - 1)` : sql`split_part(id, '/', 1)`;
+}
 
 /** Lists what an agent or a session has done, the latest first. Each call appears once. */
 export function createTimelines(database: Database) {
@@ -98,6 +106,8 @@ export function createTimelines(database: Database) {
           sql`select at, id, cast(null as bigint) as position from (${actions}) as acted`,
           sql`${ENTRIES} where ${UNCLAIMED_CALLS} and ${AGENT_OF_CALL[database.kind]} = ${agent} and time >= ${from}`,
           sql`${ENTRIES} where ${STAGE_CALLS} and agent = ${agent} and time >= ${from} and ${UNASKED}`,
+          // Only Claude Code asks in its terminal.
+          ...(agent === 'claude' ? [sqlTerminalQuestions(database, agent, from)] : []),
         ];
         return readItems(db, sources, { ...page, after });
       });
@@ -162,6 +172,12 @@ function findServer(state: RequestState): string | undefined {
   return isCall(state) ? /^[^/]+(?=\/)/.exec(getTool(state.draft))?.[0] : undefined;
 }
 
+function sqlTerminalQuestions(database: Database, agent: string, from: string): RawBuilder<unknown> {
+  const runs = sql`select 'session/' || id from agent_sessions
+    where ${sqlAgentOfSession(database)} = ${agent} and last_call_at >= ${from} and asked > 0`;
+  return sql`${ENTRIES} where ${SESSION_CALLS} and run in (${runs}) and time >= ${from} and ${IS_ASKED_IN_TERMINAL}`;
+}
+
 function sqlFromStageCalls({ run, stage }: SessionStage): RawBuilder<unknown> {
   // `|| ''` turns off the indexes of all calls, because a run has far fewer entries.
   return sql`from ledger where run = ${run} and type || '' = 'agent.event' and body like '%"event":"call"%'
@@ -200,5 +216,16 @@ async function loadItems(db: Kysely<Tables>, places: readonly Place[]): Promise<
   const states = new Map<unknown, RequestState>(
     requests.map(({ id, state }) => [id, JSON.parse(state) as RequestState]),
   );
-  return items.map(({ requestId, ...item }) => ({ ...item, state: states.get(requestId) }));
+  const answers = await readAnswers(db, [...entries.values()]);
+  return items.map(({ requestId, ...item }) => ({
+    ...item,
+    state: states.get(requestId),
+    answer: answers.get(toAnswerId(item.id)),
+  }));
+}
+
+async function readAnswers(db: Kysely<Tables>, entries: readonly LedgerEntry[]): Promise<Map<string, LedgerEntry>> {
+  const ids = entries.flatMap(({ entryId, body }) => (body['askedIn'] === undefined ? [] : toAnswerId(entryId)));
+  const rows = ids.length === 0 ? [] : await db.selectFrom('ledger').selectAll().where('entryId', 'in', ids).execute();
+  return new Map(rows.map((row) => [row.entryId, toLedgerEntry(row)]));
 }

@@ -61,9 +61,12 @@ export function createApprovalReader(database: Database) {
     const period = [approvedSince, endedSince, countedUntil].join();
     const known = earlierByPerson.get(person);
     if (known?.period === period) return known;
+    // Mandate does not learn whether the call of a hook has run.
+    const client = readStateField(database.kind, ['draft', 'request', 'action', 'target', 'client']);
+    const hasRun = sql`case when status = 'completed' and not ${HAS_REJECTION} then ${client} is null end`;
     const [counted] = await readRows(sql<{ count: number }>`
       select count(*) as count from (${selectDecided(person, endedSince, countedUntil)}) as decided
-      where (select status = 'completed' and not ${HAS_REJECTION} from requests where id = decided.request_id)`);
+      where (select ${hasRun} from requests where id = decided.request_id)`);
     const ids = await listCandidates(person, approvedSince, countedUntil, endedSince);
     const earlier = { period, run: counted?.count ?? 0, ids };
     earlierByPerson.set(person, earlier);

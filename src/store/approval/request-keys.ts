@@ -57,7 +57,7 @@ function findResult({ answer, outcome }: RequestRow, { draft }: RequestState): R
   if (answer === 'rejected' || answer === 'taken_back' || answer === 'earlier_rejection') return 'rejected';
   if (answer === 'expired' || draft?.status === 'expired') return 'expired';
   if (answer === 'open' || answer === 'withdrawn') return undefined;
-  if (outcome === 'done' || outcome === 'none') return 'done';
+  if (outcome === 'done' || outcome === 'allowed' || outcome === 'none') return 'done';
   if (outcome === 'unknown') return 'unknown';
   const isRefused = draft?.status === 'verify_failed' || draft?.status === 'terminal_unrecoverable';
   return outcome === 'failed' || isRefused ? 'failed' : undefined;
