@@ -348,3 +348,8 @@ function addSecretsFromFiles(env: Environment): Record<string, string | undefine
   }
   return given;
 }
+
+/** Returns whether decisions count without proof. */
+export function isTrustedNamespace({ trustNamespace }: Config): boolean {
+  return trustNamespace ?? !isTemporalConfigured(process.env);
+}

@@ -27,15 +27,21 @@ export function toStreamablePath(file: string): string {
   return expandHome(file);
 }
 
-/** Yields the lines of a regular file of any size. A line that is too long for the memory loses its beginning. */
-export function* readLines(file: string): Generator<string> {
+/**
+ * Yields the lines of a regular file of any size, from the byte `start`. A line that is too long for the memory loses
+ * its beginning.
+ */
+export function* readLines(file: string, start = 0): Generator<string> {
   requireRegularFile(file);
   const descriptor = openSync(file, 'r');
   try {
     const decoder = new TextDecoder();
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     let rest = '';
-    for (let count = readSync(descriptor, chunk); count > 0; count = readSync(descriptor, chunk)) {
+    for (let position = start; ;) {
+      const count = readSync(descriptor, chunk, { position });
+      if (count === 0) break;
+      position += count;
       const [first = '', ...others] = decoder.decode(chunk.subarray(0, count), { stream: true }).split('\n');
       const lines = [(rest.length > MAX_BYTES ? '' : rest) + first, ...others];
       rest = lines.pop() ?? '';

@@ -198,6 +198,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
         client: session.client,
         sessionFolder: undefined,
         isAttended,
+        takesApproval: call?.takesApproval,
         mayWait: call !== undefined,
         totalWaitSeconds: call?.totalWaitSeconds,
         ...connection,

@@ -1,16 +1,14 @@
-import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
+import { ALLOWED_FOR, DECISION_VALID_MS, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { ApprovalResult } from '../../contract/approval/request.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-
-const VALID_MS = 24 * 3600 * 1_000;
 
 /**
  * Returns whether the decision about a request still applies: for 24 hours, or until the end of the approved session.
  */
 export function hasUnexpiredDecision({ status, action, endedAt }: ApprovalResult): boolean {
   if (status === 'approved' && action.payload[ALLOWED_FOR] !== ONE_CALL) return true;
-  return (status === 'approved' || status === 'rejected') && Date.now() - Date.parse(endedAt) < VALID_MS;
+  return (status === 'approved' || status === 'rejected') && Date.now() - Date.parse(endedAt) < DECISION_VALID_MS;
 }
 
 /** Returns whether an approval covers a call of this session. People approve one call or one session. */

@@ -1,6 +1,7 @@
 import { truncate } from '../../contract/truncate.ts';
 import type { HookCall, HookSession } from '../../judge/hook/message.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
+import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
@@ -37,6 +38,12 @@ function describeFile(file: string, folder: string): string {
 
 function findText(input: HookCall['input'], ...fields: readonly string[]): string | undefined {
   return fields.map((field) => input[field]).find((value) => typeof value === 'string');
+}
+
+/** Returns the arguments that an approval covers. Models describe the same command differently each time. */
+export function selectInputCoveredByApproval({ tool, input }: HookCall): HookCall['input'] {
+  if (!isShellTool(tool)) return input;
+  return Object.fromEntries(Object.entries(input).filter(([name]) => !INCIDENTAL_FIELDS.includes(name)));
 }
 
 /** The line that has decided about a call, and the rules that contain it. */

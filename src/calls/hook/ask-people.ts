@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { readDecision } from '../../agent-runtime/calls/decision-validity.ts';
-import { toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
+import { selectInputCoveredByApproval, toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { explainEnd, explainPause, explainStop } from '../../agent-runtime/calls/explain.ts';
 import type { AskedCallAnswer, QuestionTerms, TaskGate } from '../../agent-runtime/calls/task-gate.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
@@ -9,7 +9,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { isMcpTool } from '../../judge/mcp.ts';
-import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
+import { isShellTool } from '../../judge/tools.ts';
 import { listTexts } from '../../policy/run/template.ts';
 import { hidesCommands, redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
 import type { Store } from '../../store/open.ts';
@@ -21,6 +21,8 @@ import { findEarlierRequest } from './earlier-requests.ts';
 export interface AskingTerms extends QuestionTerms, Pick<CallerLink, 'checkKey'> {
   /** How long a hook on another machine will go on asking. */
   readonly totalWaitSeconds?: number | undefined;
+  /** Called if the call may run because people have approved it. */
+  readonly onApproved?: () => void;
   /** Returns the decision by the current rules. Default: the rules do not change. */
   readonly judgeAgain?: () => Promise<HookDecision>;
 }
@@ -89,11 +91,16 @@ export async function askAboutCall(
   await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
   if (status === 'covered') {
     await checkKey?.();
-    return allowCovered({ requestId, agent }, call, decision, deps);
+    const covered = await allowCovered({ requestId, agent }, call, decision, deps);
+    if (covered.verdict === 'allow') terms.onApproved?.();
+    return covered;
   }
   if (status !== 'run') return deny(await explainRefusal(answer, deps));
   // A hook never learns the outcome, so the action ends when the client gets its permission.
   await calls.report(agent, requestId, { attempt: given.attempt, outcome: 'happened' });
+  // People were not asked about a call that a budget or a standing approval covers.
+  const isApproved = (await store.requests.get(requestId))?.state.question?.approval.status === 'approved';
+  if (isApproved) terms.onApproved?.();
   return { verdict: 'allow' };
 }
 
@@ -163,10 +170,4 @@ async function explainRefusal(answer: CallAnswer, { store }: AskingDeps): Promis
   const result = stored && readDecision(stored.state);
   if (result !== undefined && result.status !== 'approved') return explainEnd(result);
   return ('message' in answer ? answer.message : undefined) ?? '';
-}
-
-/** Returns the arguments that an approval covers. Models describe the same command differently each time. */
-function selectInputCoveredByApproval({ tool, input }: HookCall): HookCall['input'] {
-  if (!isShellTool(tool)) return input;
-  return Object.fromEntries(Object.entries(input).filter(([name]) => !INCIDENTAL_FIELDS.includes(name)));
 }

@@ -14,6 +14,9 @@ export interface ServerQuestion {
   readonly message: string;
   readonly sessionFolder: string | undefined;
   readonly isAttended: boolean;
+  readonly takesApproval: boolean;
+  /** If false, a call that needs a person gets the answer `must wait`. */
+  readonly mayWait: boolean;
   /** Whether a suspended server may be continued. */
   readonly mayWake: boolean;
   /** Whether the hook already knows that the call needs a person. */
@@ -22,11 +25,21 @@ export interface ServerQuestion {
 }
 
 /** `busy`: the server is there, but cannot answer. `gone`: the announced address has no server of this data folder. */
-type ServerAnswer = { readonly text: string } | 'busy' | 'gone';
+type ServerAnswer = { readonly text: string } | 'busy' | 'gone' | 'must wait';
 
 /** Sends the message of a hook, and waits for the answer as long as the server gives signs of life. */
 export async function askServer(server: HookServer, question: ServerQuestion): Promise<ServerAnswer> {
-  const { client, message, sessionFolder = '', isAttended, mayWake, isPatient, onWaiting } = question;
+  const {
+    client,
+    message,
+    sessionFolder = '',
+    isAttended,
+    takesApproval,
+    mayWait,
+    mayWake,
+    isPatient,
+    onWaiting,
+  } = question;
   const ended = new AbortController();
   let isWaiting = false;
   const look = async (): Promise<void> => {
@@ -38,7 +51,8 @@ export async function askServer(server: HookServer, question: ServerQuestion): P
   let timer = setTimeout(() => void look(), FIRST_LOOK_MS);
   const answer = await postToServer(server, client, message, {
     headers: {
-      'X-Agent-Wait': 'notice',
+      'X-Agent-Wait': mayWait ? 'notice' : 'no',
+      'X-Agent-Takes-Approval': takesApproval ? '1' : '',
       'X-Agent-Attended': isAttended ? '1' : '',
       'X-Agent-Folder': Buffer.from(sessionFolder.replaceAll(/\p{Cc}/gu, '?')).toString('latin1'),
       [VARIABLES_HEADER]: Buffer.from(formatVariables(process.env)).toString('latin1'),
@@ -56,6 +70,7 @@ export async function askServer(server: HookServer, question: ServerQuestion): P
   clearTimeout(timer);
   const [, text] = /^(?:waiting [^\n]*\n)?mandate (.*)$/s.exec(answer?.text ?? '') ?? [];
   if (text !== undefined) return { text };
+  if (answer?.status === 202) return 'must wait';
   // An older server answers 400 for a client that it does not know.
   return isSilent || answer?.status === 503 || answer?.status === 400 ? 'busy' : 'gone';
 }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { readCallDetails } from '../../adapters/claude/question.ts';
 import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
@@ -8,6 +9,7 @@ import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { getUserHookFile } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
+import { readQuestionPlace } from '../../judge/hook/ask-in.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
 import { findCopiedStop, readDatabaseCopy } from '../../judge/hook/database-copy.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
@@ -24,7 +26,7 @@ import { askServer } from './ask-server.ts';
 import { showDesktopNotice } from './desktop-notice.ts';
 import { findRunningHookServer } from './hook-server.ts';
 import { answerEventHere, judgeHere } from './judge-here.ts';
-import { saveLocalCall, saveSessionEnd } from './local-calls.ts';
+import { isBacklogFull, saveLocalCall, saveSessionEnd } from './local-calls.ts';
 import { readServerSettings, restrictsTool } from './server-settings.ts';
 import {
   startInBackground,
@@ -35,6 +37,8 @@ import {
 } from './start-in-background.ts';
 import { answerTeamCall, answerTeamEvent } from './team-hook.ts';
 import { findTeamServer, type TeamServer } from './team-server.ts';
+import { askInTerminal, type Terminal } from './terminal/ask.ts';
+import { markRun, settleQuestions } from './terminal/open-questions.ts';
 import { noteUnknownTool } from './unknown-tools.ts';
 
 /*
@@ -56,6 +60,9 @@ const RESTRICTED: Cause = {
   because: "an approval rule or a cooldown in Mandate's configuration may apply to this tool",
 };
 
+const BACKLOG_FULL =
+  'Mandate has no room left to record denied calls. Tell the person who runs you to run "mandate runs --sessions".';
+
 const { env } = process;
 // The hook's script has kept these from this process, but a Mandate that it starts needs them.
 if (env['DEFERRED_CA_CERTS']) env['NODE_EXTRA_CA_CERTS'] = env['DEFERRED_CA_CERTS'];
@@ -73,6 +80,7 @@ const sessionFolder = sessionVariable === 'PWD' ? process.cwd() : sessionVariabl
 const isAttended = env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || attended === 'always';
 let gonePid: number | undefined;
 let isServerBusy = false;
+let mustWait = false;
 
 void answerHook().then(printAnswer);
 
@@ -87,10 +95,13 @@ async function answerHook(): Promise<string> {
     if (isInsideRun()) return NO_OBJECTION;
     const message = readHookMessage(client, text);
     if (hasOwnHook(message)) return NO_OBJECTION;
+    if (kind === 'event' && !('event' in message)) return noteEndOfCall(message);
     const team = findTeamServer(hookFolder);
     if (team !== undefined) return await answerWithTeam(message, team);
-    const answer = await fetchAnswer();
+    const answer = await fetchAnswer({ mayWait: 'event' in message || findTerminal() === undefined });
     if (answer !== undefined) return answer;
+    if (mustWait && !('event' in message)) return await askAttended(keepSessionProject(message, sessionFolder));
+    if ('event' in message) settleQuestions(hookFolder);
     if ('event' in message && message.event === 'session ended') saveSessionEnd(hookFolder, message);
     if (kind === 'event') return 'event' in message ? await answerEventHere(message, hookFolder) : NO_OBJECTION;
     if ('event' in message) throw new Error('the hook for calls has received another event');
@@ -106,11 +117,40 @@ async function answerHook(): Promise<string> {
 }
 
 async function answerWithTeam(message: HookCall | HookEvent, team: TeamServer): Promise<string> {
-  const hook = { team, hookFolder, client, isAttended, onWaiting: announceWait };
+  const hook = { team, hookFolder, client, isAttended, takesApproval: takesApproval(), onWaiting: announceWait };
   if ('event' in message) return (await answerTeamEvent(message, hook)) || answerEventHere(message, hookFolder);
   if (isCheckCall(message)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, message);
   return answerTeamCall(keepSessionProject(message, sessionFolder), hook);
+}
+
+/** Records that a call has run. Claude Code reports this after each call. */
+function noteEndOfCall(call: HookCall): string {
+  const { callId } = readCallDetails(text);
+  if (callId !== undefined) markRun(hookFolder, toSessionId(call), callId);
+  return NO_OBJECTION;
+}
+
+/** Returns the terminal of the session, if the hook may ask there. Codex would take a question for a yes. */
+function findTerminal(): Terminal | undefined {
+  if (!isClaudeCode() || !isAttended || readQuestionPlace(hookFolder) !== 'terminal') return undefined;
+  return { ...readCallDetails(text), hookFolder, sessionFolder };
+}
+
+function takesApproval(): boolean {
+  return isClaudeCode() && readQuestionPlace(hookFolder) !== undefined && readCallDetails(text).takesApproval;
+}
+
+/** Cursor runs the hooks of Claude Code too, and only its messages show that. */
+function isClaudeCode(): boolean {
+  return client === 'claude' && readHookMessage(client, text).client === 'claude';
+}
+
+/** Asks about a call that the running Mandate has left to people. */
+async function askAttended(call: HookCall): Promise<string> {
+  const judged = await judgeHere(call, hookFolder);
+  const question = await askInTerminal(call, judged.decision, findTerminal());
+  return question ?? (await fetchAnswer({ isPatient: true })) ?? judgeLocally(call);
 }
 
 /** A run gives its coding agent a hook of its own. */
@@ -127,7 +167,7 @@ function hasOwnHook({ client: sender }: HookCall | HookEvent): boolean {
 }
 
 /** Returns the answer of the running Mandate, or undefined if there is none. */
-async function fetchAnswer(isPatient = false): Promise<string | undefined> {
+async function fetchAnswer({ isPatient = false, mayWait = true }): Promise<string | undefined> {
   const server = findRunningHookServer(hookFolder);
   if (server === undefined) return undefined;
   const answer = await askServer(server, {
@@ -135,11 +175,14 @@ async function fetchAnswer(isPatient = false): Promise<string | undefined> {
     message: text,
     sessionFolder,
     isAttended,
+    takesApproval: takesApproval(),
+    mayWait,
     mayWake: mayStartServer(hookFolder),
     isPatient,
     onWaiting: announceWait,
   });
   isServerBusy = answer === 'busy';
+  mustWait = answer === 'must wait';
   if (answer === 'gone') gonePid = server.pid;
   return typeof answer === 'string' ? undefined : answer.text;
 }
@@ -165,6 +208,8 @@ async function judgeLocally(call: HookCall): Promise<string> {
     return answerAllowed();
   }
   if (isBehindGateway(hookFolder, call)) return NO_OBJECTION;
+  const question = await askInTerminal(call, decision, findTerminal());
+  if (question !== undefined) return question;
   return askAfterStart(call, decision.verdict === 'ask' ? decision : RESTRICTED, rules.waitSeconds);
 }
 
@@ -177,7 +222,7 @@ function deny(call: HookCall, cause: Cause, message: string, isRouted: boolean |
   } catch {
     // The next start sends the notification.
   }
-  return formatRefusalAnswer(client, message);
+  return formatRefusalAnswer(client, isBacklogFull(hookFolder) ? `${message}\n${BACKLOG_FULL}` : message);
 }
 
 /** Returns whether an approval rule or a cooldown may name a call that the rules allow. */
@@ -204,7 +249,7 @@ async function askAfterStart(call: HookCall, decision: Cause, waitSeconds: numbe
   };
   setTimeout(giveUp, LONGEST_HOOK_MS - process.uptime() * 1_000).unref();
   // Also where hooks may not start Mandate, it may only have been slow.
-  const lateAnswer = isServerBusy ? await fetchAnswer(true) : undefined;
+  const lateAnswer = isServerBusy ? await fetchAnswer({ isPatient: true }) : undefined;
   if (lateAnswer !== undefined) return lateAnswer;
   const waitsUntil = Date.now() + waitSeconds * 1_000;
   let giveUpAt = Date.now() + START_TIMEOUT_MS;
@@ -218,7 +263,7 @@ async function askAfterStart(call: HookCall, decision: Cause, waitSeconds: numbe
     failure = findFailedStart(hookFolder) ?? failure;
     // A slow start is worth the wait of the rules, a failing one is not.
     if (pid !== undefined && pid === firstPid && Date.now() < waitsUntil) giveUpAt = Date.now() + START_TIMEOUT_MS;
-    const answer = await fetchAnswer(true);
+    const answer = await fetchAnswer({ isPatient: true });
     if (answer !== undefined) return answer;
     if (Date.now() > giveUpAt) {
       if (failure !== undefined)

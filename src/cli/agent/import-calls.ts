@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { AllowedCalls, CodingAgentSessions } from '../../store/agent/agent-sessions.ts';
 import { BACKLOG_FILE, type LocalCall } from './local-calls.ts';
+import { hasOpenQuestions, settleQuestions } from './terminal/open-questions.ts';
 
 const TAKEN_FILE = 'calls.taken.jsonl';
 const IMPORT_EVERY_MS = 1_000;
@@ -11,11 +12,13 @@ const BATCH = 200;
 
 /** Returns whether hooks have judged calls that are not in the database yet. */
 export function hasLocalCalls(dataFolder: string): boolean {
-  return [BACKLOG_FILE, TAKEN_FILE].some((name) => existsSync(join(dataFolder, HOOK_FOLDER, name)));
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  return [BACKLOG_FILE, TAKEN_FILE].some((name) => existsSync(join(hookFolder, name))) || hasOpenQuestions(hookFolder);
 }
 
 /** Moves the calls that hooks have judged by themselves into the database. After a failure, their file stays. */
 export async function importLocalCalls(dataFolder: string, sessions: CodingAgentSessions): Promise<void> {
+  settleQuestions(join(dataFolder, HOOK_FOLDER));
   if (!hasLocalCalls(dataFolder)) return;
   const file = join(dataFolder, HOOK_FOLDER, BACKLOG_FILE);
   const taken = join(dataFolder, HOOK_FOLDER, TAKEN_FILE);
@@ -77,7 +80,7 @@ async function recordLocalCalls(calls: readonly LocalCall[], sessions: CodingAge
     }
     const { sessionId, folder, time } = call;
     // A client can resume a session that has ended.
-    ends.delete(sessionId);
+    if (!('hasRun' in call)) ends.delete(sessionId);
     if ('id' in call) continue;
     const { startedAt = time, allowed = 0 } = counts.get(sessionId) ?? {};
     counts.set(sessionId, { sessionId, folder, startedAt, lastCallAt: time, allowed: allowed + 1 });

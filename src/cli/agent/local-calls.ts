@@ -11,6 +11,7 @@ export const BACKLOG_FILE = 'calls.jsonl';
 const IMPORT_FROM_BYTES = 500_000;
 // Only reached if nothing imports the file, as after `mandate init --no-start`.
 const MAX_BYTES_FOR_ALLOWED = 5_000_000;
+const MAX_BYTES = 10_000_000;
 
 export type LocalCall =
   | RecordedCall
@@ -30,21 +31,31 @@ export function saveLocalCall(
     append(hookFolder, { sessionId: toSessionId(call), folder: call.folder, time: new Date().toISOString() });
 }
 
+/** Saves a question in the terminal, or its answer. */
+export function saveLocalRecord(hookFolder: string, record: RecordedCall): void {
+  append(hookFolder, record);
+}
+
 export function saveSessionEnd(hookFolder: string, event: HookEvent): void {
   append(hookFolder, { sessionId: toSessionId(event), endedAt: new Date().toISOString() });
 }
 
+/** Returns whether denials and questions no longer find room. */
+export function isBacklogFull(hookFolder: string): boolean {
+  return (statSync(join(hookFolder, BACKLOG_FILE), { throwIfNoEntry: false })?.size ?? 0) > MAX_BYTES;
+}
+
 function append(hookFolder: string, entry: LocalCall): void {
   const file = join(hookFolder, BACKLOG_FILE);
-  const isDenial = 'id' in entry;
+  const isRecord = 'id' in entry;
   try {
     const descriptor = openSync(file, 'a', 0o600);
     const { size, ino } = fstatSync(descriptor);
     // The line break comes first, in case the last line is incomplete.
-    if (isDenial || size <= MAX_BYTES_FOR_ALLOWED) writeSync(descriptor, `\n${JSON.stringify(entry)}`);
-    const isTaken = isDenial && statSync(file, { throwIfNoEntry: false })?.ino !== ino;
+    if (size <= (isRecord ? MAX_BYTES : MAX_BYTES_FOR_ALLOWED)) writeSync(descriptor, `\n${JSON.stringify(entry)}`);
+    const isTaken = isRecord && statSync(file, { throwIfNoEntry: false })?.ino !== ino;
     closeSync(descriptor);
-    // An import may have read the file before this line. It records a repeated denial once.
+    // An import may have read the file before this line. It records a repeated entry once.
     if (isTaken) append(hookFolder, entry);
     else if (size > IMPORT_FROM_BYTES) importInBackground(hookFolder);
   } catch {

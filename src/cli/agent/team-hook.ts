@@ -25,6 +25,7 @@ export interface TeamHook {
   /** The client whose form the answer has. */
   readonly client: AgentClient;
   readonly isAttended: boolean;
+  readonly takesApproval?: boolean;
   readonly onWaiting: (notice: WaitingNotice) => void;
 }
 
@@ -59,7 +60,11 @@ export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<st
     if (told?.needsInput !== true) return told?.output || answerAllowed();
   }
   const whole = { ...about, input: call.input as JsonObject, isWhole: true as const };
-  const asked = { ...whole, ...(approvers && { approvers: [...approvers] }) };
+  const asked = {
+    ...whole,
+    takesApproval: hook.takesApproval === true,
+    ...(approvers && { approvers: [...approvers] }),
+  };
   const answer = await awaitDecision(from, asked, Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), hook);
   return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 import type { Command } from 'commander';
-import { isTemporalConfigured, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
+import { isTrustedNamespace, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
 import { parseAddress } from '../../config/address.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
@@ -215,7 +215,7 @@ export async function startApproverPage(
     // At its own address, this server has answered for one that was killed.
     if (sharedSecret !== undefined && (announced === undefined || announced.page === new URL(url).origin)) {
       await mcp.listen(source === 'embedded' && config.databaseUrl === undefined);
-      saveServerSettings(hookFolder, config);
+      saveServerSettings(hookFolder, config, isTrusted);
       await store.hookCopy.takeOver();
       cleanUps.push(await followLocalCalls(config.dataFolder, store.agentSessions));
       cleanUps.push(announceServerToHooks(config.dataFolder, url, hookSecret));
@@ -258,11 +258,6 @@ async function readInvited({ principals, tokens }: Store): Promise<string[]> {
     if (isInvitationAlive(await tokens.list({ principal: id }), new Date().toISOString())) invited.push(id);
   }
   return invited;
-}
-
-/** Returns whether decisions count without proof. */
-function isTrustedNamespace({ trustNamespace }: Config): boolean {
-  return trustNamespace ?? !isTemporalConfigured(process.env);
 }
 
 /** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */

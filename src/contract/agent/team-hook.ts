@@ -68,6 +68,8 @@ export const HookMessage = z.object({
       decision: HookDecision,
       /** The approvers of the hook's rules file. */
       approvers: z.array(KnownId).min(1).max(MAX_APPROVERS).exactOptional(),
+      /** Set if an approval by people may spare the client's own question. */
+      takesApproval: z.boolean().exactOptional(),
       waitSeconds: z.number().min(0).max(50).default(0),
       /** How long the hook will go on asking. */
       totalWaitSeconds: z.number().min(0).exactOptional(),

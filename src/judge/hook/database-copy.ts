@@ -17,6 +17,22 @@ export interface CopiedStop {
   readonly tool?: string | undefined;
 }
 
+/** A request that is open, or whose decision still answers an equal call. */
+export interface CopiedRequest {
+  readonly key: string;
+  /** Set for an approval that lasts for this session. */
+  readonly sessionId?: string;
+  /** The end of any other decision. */
+  readonly untilMs?: number;
+}
+
+/** What keeps the questions of a hook out of the terminal. */
+export interface InboxCopy {
+  /** Why all questions need the inbox. */
+  readonly cause?: string | undefined;
+  readonly requests: readonly CopiedRequest[];
+}
+
 export interface DatabaseCopy {
   /** Identifies the database that the hooks of this data folder use. */
   readonly database: string;
@@ -24,6 +40,8 @@ export interface DatabaseCopy {
   readonly stops: readonly CopiedStop[];
   /** Whether people have given denied calls a route. Missing if the configuration file decides. */
   readonly notifiesDenials?: boolean | undefined;
+  /** Missing unless hooks may ask in the terminal, and an earlier release drops it. */
+  readonly inbox?: InboxCopy | undefined;
 }
 
 /** Returns undefined if there was never a database. Throws for a damaged file, which may have had a stop. */

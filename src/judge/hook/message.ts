@@ -143,6 +143,15 @@ export function formatRefusalAnswer(client: AgentClient, reason: string): string
 /** The answer for a call that may run: none, so that the client's own rules still apply. */
 export const NO_OBJECTION = '';
 
+/** The answer with which Claude Code runs an approved call without a question, unless its own deny or ask rules match. */
+export const APPROVAL_ANSWER = JSON.stringify({
+  hookSpecificOutput: {
+    hookEventName: 'PreToolUse',
+    permissionDecision: 'allow',
+    permissionDecisionReason: "Approved in Mandate's inbox.",
+  },
+});
+
 /** Returns whether a client can pass a text to the model when it runs a call. */
 export function canModelReceiveContext(client: AgentClient): boolean {
   return CODING_CLIENTS[client].answers.hasContext === true;

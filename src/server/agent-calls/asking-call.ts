@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { askAboutCall, type AskingDeps } from '../../calls/hook/ask-people.ts';
 import { createCallTitle } from '../../agent-runtime/calls/describe-call.ts';
-import { NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
+import { APPROVAL_ANSWER, NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { listDefaultApprovers, type DefaultApprovers } from '../../policy/approval/default-approvers.ts';
@@ -45,16 +45,18 @@ export async function answerAskingCall(
     });
   };
   const waitSeconds = Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS);
+  let isApproved = false;
   const terms = {
     approvers,
     waitSeconds,
     totalWaitSeconds: hook.totalWaitSeconds,
     onWaiting,
+    onApproved: () => void (isApproved = true),
     judgeAgain,
     checkKey: hook.checkKey,
   };
   const answer = await askAboutCall(call, decision, terms, { calls, store }, hook.signal);
-  if (answer.verdict === 'allow') return NO_OBJECTION;
+  if (answer.verdict === 'allow') return isApproved && hook.takesApproval === true ? APPROVAL_ANSWER : NO_OBJECTION;
   if (answer.verdict === 'waiting') hook.onStillWaiting?.();
   const link =
     answer.verdict === 'waiting' ? ` Tell the person who runs you to decide at ${linkTo(answer.requestId)}` : '';

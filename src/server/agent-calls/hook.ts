@@ -14,6 +14,8 @@ export interface Hook {
   readonly variables?: Env;
   /** Whether a person sits at the client's terminal. */
   readonly isAttended: boolean;
+  /** Whether an approval by people may spare the client's own question. */
+  readonly takesApproval?: boolean | undefined;
   /** False for the hook's script, which leaves waiting to its program. */
   readonly mayWait: boolean;
   /** How long a hook on another machine will go on asking. */
@@ -40,6 +42,7 @@ export function readHook({ req }: Context, pageUrl: string | undefined): Omit<Ho
     sessionFolder: folder && Buffer.from(folder, 'latin1').toString(),
     variables: parseVariables(req.header(VARIABLES_HEADER)),
     isAttended: req.header('X-Agent-Attended') === '1',
+    takesApproval: req.header('X-Agent-Takes-Approval') === '1',
     mayWait: req.header('X-Agent-Wait') !== 'no',
     pageUrl: pageUrl ?? `http://${req.header('Host')}`,
     signal: req.raw.signal,

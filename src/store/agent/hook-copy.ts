@@ -6,11 +6,13 @@ import { toSubjectPattern } from '../../contract/dispatch/subject.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
+import { readQuestionPlace } from '../../judge/hook/ask-in.ts';
 import {
   DATABASE_COPY_FILE,
   readDatabaseCopy,
   type CopiedStop,
   type DatabaseCopy,
+  type InboxCopy,
 } from '../../judge/hook/database-copy.ts';
 import {
   EVERYTHING,
@@ -23,8 +25,10 @@ import { parsePauseKey } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readChangedRoutes } from '../notification/routes.ts';
+import { changesInboxCopy, readInboxCopy } from './inbox-copy.ts';
 
 const LOCAL = 'sqlite';
+const SHARED_INBOX: InboxCopy = { cause: 'other machines may use the same database', requests: [] };
 
 const CHANGES: ReadonlySet<string> = new Set<LedgerEntryType>([
   'everything.stopped',
@@ -60,12 +64,21 @@ export function createHookCopy(database: Database, { hookFolder, url }: HookPlac
     }
   };
 
+  const asksInTerminal = (): boolean => hookFolder !== undefined && readQuestionPlace(hookFolder) === 'terminal';
+
+  const copyInbox = async (): Promise<InboxCopy | undefined> => {
+    if (!asksInTerminal()) return undefined;
+    return own === LOCAL ? database.read(readInboxCopy) : SHARED_INBOX;
+  };
+
   const write = async (): Promise<void> => {
     if (hookFolder === undefined || !existsSync(hookFolder)) return;
     const file = join(hookFolder, DATABASE_COPY_FILE);
     // Another process may have written a later state in the meantime, so each write is followed by another look.
     for (;;) {
-      const text = JSON.stringify({ database: own, ...(await database.read(readForHooks)) } satisfies DatabaseCopy);
+      const inbox = await copyInbox();
+      const copy: DatabaseCopy = { database: own, ...(await database.read(readForHooks)), inbox };
+      const text = JSON.stringify(copy);
       if (readOptionalText(file) === text) return;
       // A stop must outlast a power failure.
       replaceFile(file, text, { flush: true });
@@ -78,6 +91,8 @@ export function createHookCopy(database: Database, { hookFolder, url }: HookPlac
     // After a failure, the command and the server try again, and report it.
     if (entries.some(({ type }) => CHANGES.has(type)))
       await (own === LOCAL ? write() : refresh()).catch(() => undefined);
+    else if (own === LOCAL && entries.some(changesInboxCopy) && asksInTerminal())
+      await refresh().catch(() => undefined);
   }, 'hooks');
 
   return {

@@ -18,6 +18,7 @@ import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
 import { START_FILE, type StartFile } from '../start-in-background.ts';
+import { QUESTIONS_FOLDER } from '../terminal/open-questions.ts';
 import { TOLD_FILE } from '../told-faults.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
@@ -67,6 +68,15 @@ allow=
 case "$*" in
 ${listBranches(({ answers }) => answers.allow && `allow=${quoteForShell(answers.allow)}`)}
 esac
+# The end of a call matters only after a question in the terminal.
+is_asked=
+case $2$message in
+  event*'"tool_input"'*)
+    for question in "$folder/${QUESTIONS_FOLDER}"/*.*; do
+      case $message in *"\\"\${question##*.}\\""*) [ ! -f "$question" ] || is_asked=1 ;; esac
+    done
+    [ -n "$is_asked" ] || exit 0 ;;
+esac
 # A run gives its coding agent a hook of its own.
 if [ -S "$MANDATE_RUN_SOCKET" ]; then
   printf %s "$allow"
@@ -114,7 +124,9 @@ fi
 # With a team's server, the program judges each call.
 team=
 [ ! -f "$folder/${TEAM_KEY_FILE}" ] || team=1
-if [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
+if [ -n "$is_asked" ]; then
+  : # A server would take this message for a new call.
+elif [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
   # Only Claude Code says whether a person sits at its terminal.
   case "$*$CLAUDE_CODE_SESSION_ATTENDED" in
     ${atTerminal.map((client) => `'${client} event'`).join(' | ')})

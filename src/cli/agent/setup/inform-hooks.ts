@@ -1,15 +1,14 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { getStoreLocation, type Config } from '../../../config/config.ts';
+import { getStoreLocation, isTrustedNamespace, type Config } from '../../../config/config.ts';
 import { findMissingStorePath } from '../../access/store.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
-import { saveServerSettings, SETTINGS_FILE } from '../server-settings.ts';
+import { mayReplaceSettings, saveServerSettings } from '../server-settings.ts';
 
 /** Gives new hooks the settings and the stops that they need while Mandate is not running. */
 export async function informHooks(config: Config): Promise<void> {
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
   // A server may have run with another configuration than this shell has.
-  if (!existsSync(join(hookFolder, SETTINGS_FILE))) saveServerSettings(hookFolder, config);
+  if (mayReplaceSettings(hookFolder, config)) saveServerSettings(hookFolder, config, isTrustedNamespace(config));
   // In a project's shell, DATABASE_URL often names the database of that project.
   const local = { ...config, databaseUrl: undefined };
   if (findMissingStorePath(local) !== undefined) return;
