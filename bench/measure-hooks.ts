@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { findRunningHookServer, HOOK_FOLDER, postToServer, type HookServer } from '../src/cli/agent/hook-server.ts';
+import { USER_HOOK } from '../src/judge/hook/folder.ts';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';
@@ -42,7 +43,7 @@ export async function measureHooks(
   await mkdir(path.join(project, '.git'), { recursive: true });
   await promisify(execFile)(process.execPath, [PROGRAM, 'init', '--yes', '--no-start'], { cwd: project, env });
   const hookFolder = path.join(data, HOOK_FOLDER);
-  const hook = ['sh', path.join(hookFolder, 'hook.sh'), 'claude'];
+  const hook = ['sh', path.join(hookFolder, 'hook.sh'), 'claude', USER_HOOK];
 
   const timeBoth = async (session: string): Promise<Times> => ({
     bare: await timeEmptyNode(),

@@ -4,12 +4,14 @@
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 const INTRODUCTION = 'I am a scripted agent, not a model.';
 const WAITING = 'This call waits for you. In another terminal, run "mandate inbox", then "mandate approve ID".';
-const SETTINGS = '.claude/settings.local.json';
+const SETTINGS = resolve(process.env.CLAUDE_CONFIG_DIR || resolve(homedir(), '.claude'), 'settings.json');
+const MARK = '.claude/mandate';
 const CART = resolve('cart.js');
 
 const TOOLS = {
@@ -27,10 +29,10 @@ if (process.argv.includes('--version')) {
 }
 
 const session = readOption('--resume') ?? randomUUID();
-// `mandate do` passes the hook as an option, and `mandate init` writes it into the project's settings.
+// `mandate do` passes the hook as an option, and `mandate init` writes it into the user's settings, for marked projects.
 const taskSettings = readOption('--settings');
 const { hooks } = JSON.parse(taskSettings ?? (existsSync(SETTINGS) ? readFileSync(SETTINGS, 'utf8') : '{}'));
-if (hooks?.PreToolUse === undefined) {
+if (hooks?.PreToolUse === undefined || (taskSettings === undefined && !existsSync(MARK))) {
   console.error('This folder has no hook, so the script makes no calls. First run: mandate init --agent claude');
   process.exit(1);
 }
@@ -97,7 +99,9 @@ function askHook(toolCall) {
 
 function runHook(event, fields) {
   const message = { hook_event_name: event, session_id: session, cwd: process.cwd(), ...fields };
-  const [{ command }] = hooks[event][0].hooks;
+  // The user may have other hooks, which are not meant for a script.
+  const all = hooks[event].flatMap((group) => group.hooks);
+  const { command } = all.find((hook) => hook.command?.includes('hook.'));
   return spawnSync('sh', ['-c', command], { input: JSON.stringify(message), encoding: 'utf8' });
 }
 

@@ -78,8 +78,8 @@ export interface CodingClient {
   readonly otherSettings?: readonly Place[];
   /** The folders of a project that have its settings. */
   readonly projectFolders: readonly string[];
-  /** The file in `folder` with Mandate's hook. Missing if the hook is in the project. */
-  readonly hookFile?: string;
+  /** The file in `folder` with Mandate's hook. */
+  readonly hookFile: string;
   /** The variable that tells a hook where the session started, if messages name the folder of each call instead. */
   readonly sessionVariable?: string;
   /** When a person counts as present, unless the client says so itself. */
@@ -110,6 +110,7 @@ const ROWS = {
     oldest: { version: '2.1.295', flaw: 'it runs a call whose hook was killed or took too long' },
     folder: { path: '.claude', variables: { CLAUDE_CONFIG_DIR: '.claude' } },
     projectFolders: ['.claude'],
+    hookFile: 'settings.json',
     sessionVariable: 'CLAUDE_PROJECT_DIR',
     loginFiles: ['.credentials.json'],
     notes: /\/\.claude[\w-]*\/(?:(?:plans|todos|tasks|teams|agent-memory|projects\/[^/]+\/memory)\/|CLAUDE\.md$)/,
@@ -123,7 +124,7 @@ const ROWS = {
         [/\/\.claude(?:\.json)?$/i, 'the settings of Claude Code'],
       ],
       programs: /^claude(?:-code)?$/,
-      args: /^--(?:bare|safe-mode)$|^--setting-sources[ =](?!.*local)|disableAllHooks\W+true/,
+      args: /^--(?:bare|safe-mode)$|^--setting-sources[ =](?:(?!.*local)|(?!.*user))|disableAllHooks\W+true/,
       variables: ['CLAUDE_CODE_SIMPLE', 'CLAUDE_CODE_SAFE_MODE'],
       unrestricted: 'claude --dangerously-skip-permissions',
     },

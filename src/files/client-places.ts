@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { CODING_CLIENTS, type AgentClient, type ClientWith, type Place } from '../contract/coding-clients.ts';
+import { CODING_CLIENTS, type AgentClient, type Place } from '../contract/coding-clients.ts';
 import { getHomeFolder } from './home.ts';
 
 export type Env = Readonly<Record<string, string | undefined>>;
@@ -23,7 +23,7 @@ export function getClientFolder(client: AgentClient, env: Env, home?: string): s
 }
 
 /** Returns the user's file with the hook of a client. It applies in all folders. */
-export function getUserHookFile(client: ClientWith<'hookFile'>, env: Env, home: string): string {
+export function getUserHookFile(client: AgentClient, env: Env, home: string): string {
   return join(getClientFolder(client, env, home), CODING_CLIENTS[client].hookFile);
 }
 

@@ -34,7 +34,7 @@ it('reports no failing hook in a project that has only rules for tools', async (
 it('tells a working hook of another version from one that judges no calls', async () => {
   const home = new HookHome('.claude');
   await home.init();
-  const file = 'shop/.claude/settings.local.json';
+  const file = 'home/.claude/settings.json';
   const settings = JSON.parse(home.read(file) ?? '');
   const script = home.path('data/judge/hook.sh');
 

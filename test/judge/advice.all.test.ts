@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { planExclusion } from '../../src/cli/agent/setup/git-exclude.ts';
 import { STARTS_NOW } from '../../src/judge/hook/session-start.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
@@ -14,7 +13,7 @@ const HOOK = '.claude/settings.local.json';
 const RULES_TEXT = 'version: 2\nextends: built-in\ndeny: [make release]\n';
 const WRAPPED = '{"mcpServers":{"shop":{"command":"mandate","args":["mcp","--for","shop"]}}}';
 
-/** Version 0.2.0 did not exclude the hook from git. */
+/** Version 0.3.0 excluded its hook from git, and 0.2.0 did not. */
 type SetUp = 'excluded' | 'not excluded' | 'wrapped';
 
 /** A person with unsaved work, and Mandate in the repository. Each text with "precious" exists only once. */
@@ -42,8 +41,7 @@ class Machine {
       'mandate.rules.yaml': RULES_TEXT,
       ...(setUp === 'wrapped' && { '.mcp.json': WRAPPED }),
     });
-    if (setUp !== 'not excluded')
-      for (const { file, after } of planExclusion(this.project)) writeFiles('/', { [file]: after });
+    if (setUp !== 'not excluded') writeFiles(this.project, { '.git/info/exclude': `**/${HOOK}\n` });
   }
 
   judge(command: string): Judgement {

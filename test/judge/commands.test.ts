@@ -258,6 +258,8 @@ describe('hooks of clients', () => {
       claude --bare -p hello
       npx @anthropic-ai/claude-code --bare
       claude --setting-sources user -p hello
+      claude --setting-sources project,local -p hello
+      CLAUDE_CONFIG_DIR=/tmp/c claude -p hello
       CLAUDE_CODE_SIMPLE=1 claude -p hello
       MANDATE_RUN_SOCKET=/tmp/s claude -p hello
       export MANDATE_RUN_SOCKET=/tmp/s

@@ -23,7 +23,7 @@ import { runHosted } from '../cli/support/hosts.ts';
 import type { Ended } from '../cli/support/running.ts';
 import { fakeCondaManager } from '../support/fake-programs.ts';
 
-const CLAUDE = '.claude/settings.local.json';
+const CLAUDE = '../home/.claude/settings.json';
 const SETTINGS = '{\n    // mine\n    "permissions": { "allow": ["Bash(ls)"] },\n    "hooks": { "Stop": [] }\n}';
 
 let program: string;
@@ -97,7 +97,12 @@ function hookCommands(file: string): readonly string[] {
 }
 
 function runHook(hook: string, command: string, env: Record<string, string>): string {
-  const { status, stdout } = spawnSync('sh', ['-c', hook], { input: message(command), env, encoding: 'utf8' });
+  const { status, stdout } = spawnSync('sh', ['-c', hook], {
+    input: message(command),
+    cwd: project,
+    env,
+    encoding: 'utf8',
+  });
   expect(status).toBe(0);
   return stdout;
 }
@@ -125,13 +130,14 @@ it('adds a hook for each client, changes nothing the second time, and restores e
   expect(stdout).not.toContain('Do not commit');
   const installed = files();
   expect(Object.keys(installed)).toEqual([
+    'home/.claude/settings.json',
     'home/.codex/hooks.json',
     'home/.config/opencode/plugins/mandate.js',
     'home/.gemini/settings.json',
-    `shop/${CLAUDE}`,
+    'shop/.claude/mandate/.gitignore',
     'shop/mandate.rules.yaml',
   ]);
-  expect(installed[`shop/${CLAUDE}`]).toContain('// mine');
+  expect(installed['home/.claude/settings.json']).toContain('// mine');
 
   expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('Nothing to change');
   expect(files()).toEqual(installed);
@@ -191,7 +197,7 @@ it("writes a hook to the team's settings that works for each member", async () =
   expect(runHook(hook, 'npm test', { PATH, HOME: join(root, 'colleague') })).toContain('install Mandate');
 });
 
-it('writes a personal hook that blocks nobody else', async () => {
+it('writes a hook that blocks nothing in another home folder, as in a container', async () => {
   await mandate('init', '--yes', '--no-start');
   const [hook = '', ...events] = hookCommands(CLAUDE);
   const { PATH = '', HOME = '' } = environment();

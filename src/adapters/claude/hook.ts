@@ -1,12 +1,15 @@
 import { join } from 'node:path';
-import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { containsMandateHook, PERSONAL_HOOK, TEAM_HOOK, USER_HOOK } from '../../judge/hook/folder.ts';
+import { createClaudeUserCommand, createProjectHookCommand, DATA_FOLDER_FILE } from '../shared/hook-command.ts';
 import {
-  createHookCommand,
-  createProjectHookCommand,
-  DATA_FOLDER_FILE,
-  yieldToHookIn,
-} from '../shared/hook-command.ts';
-import { CALL, createJsonFile, createOwnFile, readSettings, type HookAdapter, type JsonHooks } from '../shared/hook.ts';
+  CALL,
+  createJsonFile,
+  createOwnFile,
+  createUserFile,
+  readSettings,
+  type HookAdapter,
+  type JsonHooks,
+} from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
   hooks: [
@@ -17,33 +20,26 @@ const HOOKS: JsonHooks = {
 };
 
 export const hook: HookAdapter = {
-  // Claude Code reads the team's settings only in their own folder, and the personal ones in subfolders too.
   listFiles(folders) {
     const { project, home, dataFolder, isShared } = folders;
-    const personal = createJsonFile(HOOKS, join(project, '.claude', 'settings.local.json'), (kind) => {
-      const command = createProjectHookCommand('claude', kind, folders);
-      if (isShared) return yieldToHookIn('$CLAUDE_PROJECT_DIR/.claude/settings.json', command);
-      // Personal hooks on Windows must work without a POSIX shell.
-      return process.platform === 'win32' ? createHookCommand(dataFolder, 'claude', kind) : command;
-    });
-    if (!isShared) return [personal];
-    const shared = createJsonFile(HOOKS, getTeamSettingsPath(project), (kind) =>
-      createProjectHookCommand('claude', kind),
+    const users = createUserFile('claude', HOOKS, folders, (_folder, _client, kind) =>
+      createClaudeUserCommand(kind, folders),
     );
-    return [personal, shared, createOwnFile(join(home, DATA_FOLDER_FILE), shared.command, `${dataFolder}\n`)];
+    const teamFile = join(project, TEAM_HOOK);
+    if (!isShared || teamFile === users.file) return [users];
+    const shared = createJsonFile(HOOKS, teamFile, (kind) => createProjectHookCommand('claude', kind));
+    return [users, shared, createOwnFile(join(home, DATA_FOLDER_FILE), shared.command, `${dataFolder}\n`)];
   },
 
-  advise: ({ isShared }) =>
-    process.platform === 'win32' && !isShared
-      ? 'Do not commit .claude/settings.local.json: the hook runs a program in your data folder, and would block the agents of others, who do not have it. To share the rules, run: mandate init --shared'
-      : undefined,
+  listEarlierFiles: (folders) => [
+    createJsonFile(HOOKS, join(folders.project, PERSONAL_HOOK), (kind) =>
+      createProjectHookCommand('claude', kind, folders),
+    ),
+  ],
 };
 
-function getTeamSettingsPath(project: string): string {
-  return join(project, '.claude', 'settings.json');
-}
-
-/** Returns whether Claude Code's settings for the whole team contain the hook. */
+/** Returns whether Claude Code's settings for the whole team contain the hook. In the home folder, they are the user's. */
 export function hasTeamHook(project: string): boolean {
-  return containsMandateHook(readSettings(getTeamSettingsPath(project)) ?? '');
+  const text = readSettings(join(project, TEAM_HOOK)) ?? '';
+  return containsMandateHook(text) && !text.includes(`" claude ${USER_HOOK}`);
 }

@@ -19,8 +19,6 @@ export const DISABLE_ALL = { pattern: /"disableAllHooks"\s*:\s*(\w+)/, off: 'tru
 
 export interface Trial {
   readonly version: string;
-  /** Settings with nothing but the hook, for a client that has its hook in the repository. */
-  readonly settings: string;
   /** The address of the scripted model. */
   readonly url: string;
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { AgentClient } from '../../contract/coding-clients.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
+import { HOOK_FOLDER, PROJECT_MARK, USER_HOOK } from '../../judge/hook/folder.ts';
 import { formatRefusalAnswer } from '../../judge/hook/message.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 
@@ -77,18 +77,40 @@ export interface HookOwner {
  * who runs it. For users without Mandate, a hook of the team refuses calls, and a personal one does nothing.
  */
 export function createProjectHookCommand(client: AgentClient, kind: HookKind, owner?: HookOwner): string {
+  if (kind === 'event') return `${startFirstScript(`${client} event`, owner)}; exit 0`;
+  const otherwise =
+    owner === undefined
+      ? `{ [ -n "$named" ] && ${judgeWithoutScript('"$named"', client)}; } || ${printRefusal(client, NOT_SET_UP)}`
+      : judgeForOwner(client, owner);
+  return `${startFirstScript(client, owner)}; [ -S "$MANDATE_RUN_SOCKET" ] || ${otherwise}`;
+}
+
+/**
+ * Returns the command of the hook in the user's settings of Claude Code, which people copy to other machines. Without
+ * its script, it refuses calls only in a project with the mark of `init`.
+ */
+export function createClaudeUserCommand(kind: HookKind, owner: HookOwner, platform = process.platform): string {
+  if (platform === 'win32') return `${createScriptCommand(owner.dataFolder, 'claude', kind, platform)} ${USER_HOOK}`;
+  if (kind === 'event') return `${startFirstScript(`claude event ${USER_HOOK}`, owner)}; exit 0`;
+  const findMark = `at=$(pwd); while [ -n "$at" ] && [ ! -e "$at/${PROJECT_MARK}" ]; do at=\${at%/*}; done`;
+  const otherwise = `[ -z "$at" ] || [ -S "$MANDATE_RUN_SOCKET" ] || ${judgeForOwner('claude', owner)}`;
+  return `${startFirstScript(`claude ${USER_HOOK}`, owner)}; ${findMark}; ${otherwise}`;
+}
+
+/** Returns a loop that passes control to the script in the first data folder that has one. */
+function startFirstScript(args: string, owner: HookOwner | undefined): string {
   const own = owner === undefined ? '' : `${quoteForShell(owner.dataFolder)} `;
   const folders = `${own}"$MANDATE_DATA" "$named" "\${XDG_DATA_HOME:-$HOME/.local/share}/mandate" "$HOME/Library/Application Support/mandate"`;
   // Grok Build skips a hook, and runs the call, if the command reads a variable that is neither set nor assigned in it.
   const variables = 'data=; MANDATE_DATA=${MANDATE_DATA:-}; MANDATE_RUN_SOCKET=${MANDATE_RUN_SOCKET:-};';
   const loop = `${variables} read -r named 2>/dev/null <"$HOME/${DATA_FOLDER_FILE}"; for data in ${folders}; do`;
-  const run = `[ -n "$data" ] && [ -r "$data/${HOOK_FOLDER}/hook.sh" ] && exec sh "$data/${HOOK_FOLDER}/hook.sh" ${client}`;
-  if (kind === 'event') return `${loop} ${run} event; done; exit 0`;
-  const otherwise =
-    owner === undefined
-      ? `{ [ -n "$named" ] && ${judgeWithoutScript('"$named"', client)}; } || ${printRefusal(client, NOT_SET_UP)}`
-      : `[ "$HOME" != ${quoteForShell(owner.home)} ] || ${judgeWithoutScript(quoteForShell(owner.dataFolder), client)} || ${printRefusal(client, NO_DATA)}`;
-  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${otherwise}`;
+  const run = `[ -n "$data" ] && [ -r "$data/${HOOK_FOLDER}/hook.sh" ] && exec sh "$data/${HOOK_FOLDER}/hook.sh" ${args}`;
+  return `${loop} ${run}; done`;
+}
+
+function judgeForOwner(client: AgentClient, { home, dataFolder }: HookOwner): string {
+  const judge = judgeWithoutScript(quoteForShell(dataFolder), client);
+  return `[ "$HOME" != ${quoteForShell(home)} ] || ${judge} || ${printRefusal(client, NO_DATA)}`;
 }
 
 /** Returns a command that does nothing if the client reads another file with the hook. The shell expands `file`. */

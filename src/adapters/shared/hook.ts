@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import type { ClientWith } from '../../contract/coding-clients.ts';
+import type { AgentClient } from '../../contract/coding-clients.ts';
 import { getUserHookFile, type Env } from '../../files/client-places.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { createHookCommand, type HookKind } from './hook-command.ts';
@@ -9,6 +9,8 @@ import { addHooks, removeHooks, type Addition, type JsonHook } from './json-hook
 export interface HookAdapter {
   /** Returns the files to write. The first has the hook that runs wherever the client starts. */
   listFiles(folders: SetupFolders & ClientVariables): readonly [HookFile, ...HookFile[]];
+  /** Returns the files in which earlier versions wrote a hook that the first of `listFiles` replaces. */
+  listEarlierFiles?(folders: SetupFolders): readonly HookFile[];
   /** Returns what people must know after a change of these files. */
   advise?(folders: SetupFolders): string | undefined;
 }
@@ -67,7 +69,7 @@ export function createJsonFile(settings: JsonHooks, file: string, createCommand:
 
 /** Describes the JSON settings in the user's folder of a client. */
 export function createUserFile(
-  client: ClientWith<'hookFile'>,
+  client: AgentClient,
   settings: JsonHooks,
   { home, dataFolder, env }: SetupFolders & ClientVariables,
   createCommand = createHookCommand,

@@ -136,10 +136,7 @@ async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFold
   if (isTrusted === false)
     return warningWithFix(`${name} does not trust the hook, and skips it`, `start ${client} and accept the hook`);
   const version = await readClientVersion(program);
-  const checked =
-    version === undefined
-      ? undefined
-      : { ...check, client, program, version, settings: createSettings(client, folders) };
+  const checked = version === undefined ? undefined : { ...check, client, program, version };
   const isHooked = checked && (await makeRealCall(checked, folders.dataFolder));
   if (isHooked === true) return passedCheck(`${name} ${version} has sent a real call to the hook in ${hook.file}`);
   if (isHooked === false) {
@@ -154,8 +151,4 @@ async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFold
   return isTrusted === true
     ? passedCheck(`${name} trusts the hook; ${detail}`)
     : warningWithFix(detail, `ask ${name} to run "${CHECK_COMMAND}", which the hook must refuse`);
-}
-
-function createSettings(client: AgentClient, folders: SetupFolders): string {
-  return listHookFiles(client, { ...folders, isShared: false })[0].addHook(undefined);
 }

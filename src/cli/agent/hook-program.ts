@@ -13,7 +13,7 @@ import { readQuestionPlace } from '../../judge/hook/ask-in.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
 import { findCopiedStop, readDatabaseCopy } from '../../judge/hook/database-copy.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
-import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { containsMandateHook, USER_HOOK } from '../../judge/hook/folder.ts';
 import {
   NO_OBJECTION,
   readHookMessage,
@@ -40,6 +40,7 @@ import { findTeamServer, type TeamServer } from './team-server.ts';
 import { askInTerminal, type Terminal } from './terminal/ask.ts';
 import { markRun, settleQuestions } from './terminal/open-questions.ts';
 import { noteUnknownTool } from './unknown-tools.ts';
+import { concernsUserHook } from './user-hook.ts';
 
 /*
  * Answers a hook while Mandate is not running, while a call waits, and always with a team's server or without a
@@ -67,6 +68,7 @@ const { env } = process;
 // The hook's script has kept these from this process, but a Mandate that it starts needs them.
 if (env['DEFERRED_CA_CERTS']) env['NODE_EXTRA_CA_CERTS'] = env['DEFERRED_CA_CERTS'];
 const [, script = '', name, kind] = process.argv;
+const isUserHook = process.argv.at(-1) === USER_HOOK;
 const hookFolder = dirname(script);
 const hookClient = CLIENT_IDS.find((each) => each === name) ?? 'claude';
 // Copilot CLI also runs the hooks of Claude Code, with the same messages and answers. Only its hooks get this variable.
@@ -96,6 +98,7 @@ async function answerHook(): Promise<string> {
     const message = readHookMessage(client, text);
     if (hasOwnHook(message)) return NO_OBJECTION;
     if (kind === 'event' && !('event' in message)) return noteEndOfCall(message);
+    if (isUserHook && !concernsUserHook(message, env['CLAUDE_PROJECT_DIR'], hookFolder)) return NO_OBJECTION;
     const team = findTeamServer(hookFolder);
     if (team !== undefined) return await answerWithTeam(message, team);
     const answer = await fetchAnswer({ mayWait: 'event' in message || findTerminal() === undefined });

@@ -8,6 +8,8 @@ import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { getHomeFolder } from '../../files/home.ts';
+import { readOptionalText } from '../../files/read-file.ts';
+import { containsMandateHook, PERSONAL_HOOK } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
@@ -28,14 +30,14 @@ import {
   type SetupFolders,
 } from './setup/client-settings.ts';
 import { createDefaultRulesText } from './setup/default-rules.ts';
-import { planExclusion } from './setup/git-exclude.ts';
 import { forgetGoneRules, planReturnOfRules } from './setup/gone-rules.ts';
+import { hookProjects, listPersonalHookProjects, planMark } from './setup/hook-project.ts';
 import { installHookFiles } from './setup/hook-script.ts';
 import { informHooks } from './setup/inform-hooks.ts';
 import { applyChanges, type PlannedFile } from './setup/installation.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
-import { undoInstallation } from './setup/undo.ts';
+import { removePersonalHook, undoInstallation } from './setup/undo.ts';
 import { findTeamServer } from './team-server.ts';
 
 interface InitOptions {
@@ -112,7 +114,10 @@ async function updateHooks(options: InitOptions): Promise<void> {
   const team = options.team ? ((await verifyNamedTeam(config)) ?? earlierTeam) : undefined;
   const changesByClient = new Map(clients.map((client) => [client, planChanges(client, folders)]));
   const changes = [...changesByClient.values()].flat();
-  if (clients.includes('claude')) changes.push(...planExclusion(project));
+  const hooksClaude = clients.includes('claude') && willHaveUserHook(folders, changes);
+  const replaced = hooksClaude ? listPersonalHookProjects(project) : [];
+  const hooked = hooksClaude ? [...new Set([project, ...replaced])] : [];
+  changes.push(...hooked.flatMap(planMark));
   const returning = planReturnOfRules(project, dataFolder);
   if (returning !== undefined) changes.push(returning);
   else if (findRulesFile(project) === undefined) {
@@ -120,22 +125,26 @@ async function updateHooks(options: InitOptions): Promise<void> {
     changes.push({ file: join(project, RULES_FILE), before: undefined, after });
   }
   printChanges(project, changes);
-  if (changes.length > 0 && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
+  for (const each of replaced) print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} loses its hook`);
+  const hasChanges = changes.length > 0 || replaced.length > 0;
+  if (hasChanges && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".
   const startsServer = options.start && team === undefined && !isTemporalConfigured(process.env);
   installHookFiles(dataFolder, startsServer);
   if (team !== earlierTeam) saveTeam(dataFolder, team);
   applyChanges(dataFolder, project, changes);
+  hookProjects(dataFolder, hooked);
+  for (const each of replaced) removePersonalHook({ ...folders, project: each });
   if (options.notify === false) writeFileSync(join(hookFolder, QUIET_FILE), '');
   if (options.notify === true) rmSync(join(hookFolder, QUIET_FILE), { force: true });
   if (options.notify !== undefined) print(`Desktop notifications are ${options.notify ? 'on' : 'off'}.`);
   if (team !== undefined) print(`The hooks of this user ask through ${team.url}. The key is stored in ${hookFolder}.`);
   else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
   await informHooks(config);
-  if (changes.length === 0) print('Nothing to change: the hooks and the rules file are in place.');
+  if (!hasChanges) print('Nothing to change: the hooks and the rules file are in place.');
   const { rules } = await reviewRules(project, config, options.yes === true);
   const changed = clients.filter((client) => changesByClient.get(client)?.length);
-  if (changes.length > 0) printNextSteps(folders, rules, startsServer, changed);
+  if (hasChanges) printNextSteps(folders, rules, startsServer, changed);
   for (const gap of gaps) print(gap);
 }
 
@@ -160,11 +169,22 @@ function planChanges(client: AgentClient, folders: SetupFolders): readonly Plann
   });
 }
 
+/** Returns false if the user's settings of Claude Code cannot be changed. An earlier hook must then stay. */
+function willHaveUserHook(folders: SetupFolders, changes: readonly PlannedFile[]): boolean {
+  const [{ file }] = listHookFiles('claude', folders);
+  return changes.some((change) => change.file === file) || containsMandateHook(readOptionalText(file));
+}
+
+function nameFile(project: string, file: string): string {
+  const path = relative(project, file);
+  return escapeControls(path.startsWith('..') ? file : path);
+}
+
 function printChanges(project: string, changes: readonly PlannedFile[]): void {
-  for (const { file, before, after, isQuiet } of changes) {
-    const name = escapeControls(relative(project, file).startsWith('..') ? file : relative(project, file));
+  for (const { file, before, after } of changes) {
+    const name = nameFile(project, file);
     print(`  ${name.padEnd(34)} ${before === undefined ? 'created' : 'changed'}`);
-    if (before !== undefined && isQuiet !== true)
+    if (before !== undefined)
       print(createTwoFilesPatch(name, name, before, after, '', '', { context: 2, headerOptions: OMIT_HEADERS }));
   }
 }

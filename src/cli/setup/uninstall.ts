@@ -12,7 +12,7 @@ import { findProjectFolder } from '../../judge/local-context.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { RULES_FILE } from '../../rules/file.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
-import { hasTeamHook, listHookFiles, readSettings, type SetupFolders } from '../agent/setup/client-settings.ts';
+import { hasTeamHook, listAllHookFiles, readSettings, type SetupFolders } from '../agent/setup/client-settings.ts';
 import { readInstallation } from '../agent/setup/installation.ts';
 import { undoInstallation } from '../agent/setup/undo.ts';
 import { findStartingServerPid } from '../agent/start-in-background.ts';
@@ -71,7 +71,7 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
 }
 
 function listFilesWithHooks(projects: readonly SetupFolders[]): string[] {
-  const files = projects.flatMap((folders) => CLIENT_IDS.flatMap((client) => listHookFiles(client, folders)));
+  const files = projects.flatMap((folders) => CLIENT_IDS.flatMap((client) => listAllHookFiles(client, folders)));
   return [...new Set(files.map(({ file }) => file))].filter(hasHook);
 }
 

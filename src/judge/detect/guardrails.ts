@@ -23,8 +23,8 @@ export const STARTS_GATEWAY = /"mcp",\s*"--(?:for|name)"/;
 
 /** Returns a match for a file that limits agents, such as hook settings. */
 export function findGuardrailFile(path: string, context: Context): RuleMatch | undefined {
-  const holds = (name: string | undefined, isGuarded: (text: string) => boolean): boolean =>
-    name !== undefined && path.endsWith(`/${name}`) && isGuarded(context.readFile?.(path) ?? '');
+  const holds = (name: string, isGuarded: (text: string) => boolean): boolean =>
+    path.endsWith(`/${name}`) && isGuarded(context.readFile?.(path) ?? '');
   const paths = listUsualPaths(path, context);
   const [, what] = FILES.find(([pattern]) => paths.some((each) => pattern.test(each))) ?? [];
   if (what !== undefined) return ruleMatch('change-guardrails', `changes ${what}`);
@@ -58,14 +58,12 @@ export function findMandateBypass(
   const changesServers = args[0] === 'mcp' && /^(?:add|remove)/.test(args[1] ?? '');
   if (changesServers && MCP_SETTINGS.some((file) => STARTS_GATEWAY.test(readFile?.(`${project}/${file}`) ?? '')))
     return [ruleMatch('change-guardrails', `${name} changes the MCP servers behind Mandate`)];
-  const { guards, folder, hookFile } = client;
+  const { guards, folder } = client;
   // An option is tried alone, and together with its value.
   const forms = args.flatMap((arg, index) => [arg, `${arg} ${args[index + 1] ?? ''}`]);
   const isSet = (variable: string): boolean => (scope.variables.get(variable) ?? '') !== '';
   const isMoved = Object.keys(folder.variables).some(isSet) || scope.variables.get('HOME') !== home;
   const isOff =
-    forms.some((form) => guards.args.test(form)) ||
-    [RUN_SOCKET, ...(guards.variables ?? [])].some(isSet) ||
-    (hookFile !== undefined && isMoved);
+    forms.some((form) => guards.args.test(form)) || [RUN_SOCKET, ...(guards.variables ?? [])].some(isSet) || isMoved;
   return isOff ? [ruleMatch('change-guardrails', `${name} starts without its hooks`)] : [];
 }

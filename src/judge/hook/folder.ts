@@ -1,8 +1,17 @@
 /** The subfolder of the data folder with the files for hooks. */
 export const HOOK_FOLDER = 'judge';
 
-/** The settings of Claude Code in a project that have the hook of this user alone. */
+/** The settings of Claude Code in a project in which version 0.3 wrote the hook of one user. */
 export const PERSONAL_HOOK = '.claude/settings.local.json';
+
+/** The settings of Claude Code in a project that have the hook of `mandate init --shared`. */
+export const TEAM_HOOK = '.claude/settings.json';
+
+/** The last argument of the hook in the user's settings of Claude Code. */
+export const USER_HOOK = 'user';
+
+/** The file in a project that makes that hook apply there. */
+export const PROJECT_MARK = '.claude/mandate/.gitignore';
 
 /** Returns whether settings start Mandate's hook. */
 export function containsMandateHook(text: string): boolean {

@@ -6,7 +6,7 @@ import { HookHome } from './hook-home.ts';
 
 const FORCED = 'git push --force origin main';
 const RULE = 'rewrite-shared-branch';
-const PERSONAL = 'shop/.claude/settings.local.json';
+const USERS = 'home/.claude/settings.json';
 const SHARED = 'shop/.claude/settings.json';
 const CURSOR = 'home/.cursor/hooks.json';
 const COPILOT = 'home/.copilot/hooks/mandate.json';
@@ -48,7 +48,7 @@ describe('Cursor', () => {
     const home = new HookHome('.claude');
     await home.init();
     const send = (command: string): Promise<string> =>
-      home.runHook(PERSONAL, 'PreToolUse', messageOf(home, 'Shell', { command }));
+      home.runHook(USERS, 'PreToolUse', messageOf(home, 'Shell', { command }));
 
     expect(await send('npm test')).toBe('');
     expect(await send(FORCED)).toContain(RULE);
@@ -71,12 +71,12 @@ it("judges Copilot CLI in Claude Code's hook only while it has no hook of its ow
     tool_input: `*** Begin Patch\n${patch}\n*** End Patch`,
   });
 
-  expect(await home.runHook(PERSONAL, 'PreToolUse', edit('*** Add File: a.md\n+a'), asCopilot)).toBe('');
+  expect(await home.runHook(USERS, 'PreToolUse', edit('*** Add File: a.md\n+a'), asCopilot)).toBe('');
   const deletion = edit('*** Delete File: mandate.rules.yaml');
-  expect(await home.runHook(PERSONAL, 'PreToolUse', deletion, asCopilot)).toContain('change-guardrails');
+  expect(await home.runHook(USERS, 'PreToolUse', deletion, asCopilot)).toContain('change-guardrails');
   home.write('home/.copilot/settings.json', '{}');
   await home.init();
-  expect(await home.runHook(PERSONAL, 'PreToolUse', deletion, asCopilot)).toBe('');
+  expect(await home.runHook(USERS, 'PreToolUse', deletion, asCopilot)).toBe('');
   expect(await home.runHook(COPILOT, 'PreToolUse', deletion, asCopilot)).toContain('change-guardrails');
 });
 
@@ -91,13 +91,14 @@ it('keeps the project of a session whose call runs elsewhere, except in a worktr
 
   expect(await home.runHook('home/.codex/hooks.json', 'PreToolUse', removeIn('/usr'))).toContain('Denied by rule');
   const asClaude = { env: { CLAUDE_PROJECT_DIR: home.project } };
-  expect(await home.runHook(PERSONAL, 'PreToolUse', removeIn('/usr'), asClaude)).toContain('Denied by rule');
-  expect(await home.runHook(PERSONAL, 'PreToolUse', removeIn(home.path('tree')), asClaude)).toBe('');
+  expect(await home.runHook(USERS, 'PreToolUse', removeIn('/usr'), asClaude)).toContain('Denied by rule');
+  expect(await home.runHook(USERS, 'PreToolUse', removeIn(home.path('tree')), asClaude)).toBe('');
 });
 
 it('writes each hook where the variables of its client point', async () => {
   const home = new HookHome();
   const files = {
+    CLAUDE_CONFIG_DIR: 'settings.json',
     CODEX_HOME: 'hooks.json',
     GEMINI_CLI_HOME: '.gemini/settings.json',
     XDG_CONFIG_HOME: 'opencode/plugins/mandate.js',
@@ -159,7 +160,7 @@ it('stands aside for the hook of a run, but only if its socket exists', async ()
   expect(await home.call(FORCED, { env })).toBe('');
   const stranger = { ...env, HOME: home.path('other'), MANDATE_DATA: undefined };
   expect(await home.runHook(SHARED, 'PreToolUse', home.message(FORCED), { env: stranger })).toBe('');
-  for (const name of ['missing', PERSONAL])
+  for (const name of ['missing', USERS])
     expect(await home.call(FORCED, { env: { MANDATE_RUN_SOCKET: home.path(name) } })).toContain(RULE);
 });
 
@@ -168,7 +169,7 @@ it('lets reading tools pass without the judge, until a line restricts them', asy
   home.write('shop/mandate.rules.yaml', 'extends: built-in\n');
   await home.init();
   const read = (): Promise<string> =>
-    home.runHook(PERSONAL, 'PreToolUse', { ...home.message(''), tool_name: 'Read', tool_input: { file_path: '.env' } });
+    home.runHook(USERS, 'PreToolUse', { ...home.message(''), tool_name: 'Read', tool_input: { file_path: '.env' } });
   expect(await read()).toBe('');
   const judged = home.read('data/judge/calls.jsonl');
   expect(await read()).toBe('');
@@ -186,11 +187,11 @@ it('widens the hook of an earlier version, and leaves the other hooks of its gro
     { type: 'command', command: 'sh /old/judge/hook.sh claude' },
     { type: 'command', command: 'lint' },
   ];
-  home.write(PERSONAL, JSON.stringify({ hooks: { PreToolUse: [{ matcher: 'Bash', hooks }] } }));
+  home.write(USERS, JSON.stringify({ hooks: { PreToolUse: [{ matcher: 'Bash', hooks }] } }));
   await home.init();
 
-  const [others, own] = (JSON.parse(home.read(PERSONAL) ?? '') as { hooks: { PreToolUse: { matcher: string }[] } })
-    .hooks.PreToolUse;
+  const [others, own] = (JSON.parse(home.read(USERS) ?? '') as { hooks: { PreToolUse: { matcher: string }[] } }).hooks
+    .PreToolUse;
   expect(others).toEqual({ matcher: 'Bash', hooks: [hooks[1]] });
   expect(['Bash', 'NewTool', 'Read'].filter((tool) => new RegExp(own?.matcher ?? '').test(tool))).toEqual([
     'Bash',
@@ -198,7 +199,7 @@ it('widens the hook of an earlier version, and leaves the other hooks of its gro
     'Read',
   ]);
   await home.mandate(['init', '--undo']);
-  expect(JSON.parse(home.read(PERSONAL) ?? '')).toEqual({ hooks: { PreToolUse: [others] } });
+  expect(JSON.parse(home.read(USERS) ?? '')).toEqual({ hooks: { PreToolUse: [others] } });
 });
 
 describe('mandate doctor', () => {
@@ -206,7 +207,7 @@ describe('mandate doctor', () => {
     const home = new HookHome('.claude');
     await home.init();
     await home.call('ls');
-    await home.runHook(PERSONAL, 'PreToolUse', { ...home.message(''), tool_name: 'Rewrite', tool_input: {} });
+    await home.runHook(USERS, 'PreToolUse', { ...home.message(''), tool_name: 'Rewrite', tool_input: {} });
 
     expect((await home.doctor())['tools claude']).toMatch(/^warn: .*: Rewrite$/);
   });
@@ -246,7 +247,7 @@ describe('mandate init --undo', () => {
     await home.mandate(['init', '--undo']);
 
     expect([home.read(SHARED), home.read('shop/mandate.rules.yaml')]).toEqual(committed);
-    expect(home.read(PERSONAL)).toBeUndefined();
+    expect(home.read(USERS)).toBeUndefined();
   });
 });
 
@@ -254,7 +255,7 @@ it('tells the user of Claude Code where to see a call that waits', async () => {
   const home = new HookHome('.claude');
   await home.init();
 
-  expect(JSON.parse(home.read(PERSONAL) ?? '')).toMatchObject({
+  expect(JSON.parse(home.read(USERS) ?? '')).toMatchObject({
     hooks: { PreToolUse: [{ hooks: [{ statusMessage: expect.stringContaining('mandate status') }] }] },
   });
 });

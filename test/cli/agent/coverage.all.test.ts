@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { built } from '../support/built.ts';
 import { HookHome } from './hook-home.ts';
 
-const PERSONAL = 'shop/.claude/settings.local.json';
+const USERS = 'home/.claude/settings.json';
 const GROK = 'home/.grok/hooks/mandate.json';
 const CODEX = 'home/.codex/hooks.json';
 const DENIED = 'git commit --no-verify -m x';
@@ -34,14 +34,14 @@ it("judges Grok Build in Claude Code's hook only while it has no hook of its own
     return home.runHook(file, 'PreToolUse', { ...message, tool_name: tool, tool_input: input }, { env });
   };
   // Grok Build skips a command with a variable that the environment lacks and the command does not assign.
-  const settings = home.read(PERSONAL) ?? '';
+  const settings = home.read(USERS) ?? '';
   for (const [, name] of settings.matchAll(/\$(?!HOME\b)(\w+)/g))
     expect(settings).toMatch(new RegExp(`(?:"|; )${name}=|read -r ${name} `));
 
-  expect(await send(PERSONAL, 'run_terminal_command', { command: DENIED })).toContain('skip-checks');
+  expect(await send(USERS, 'run_terminal_command', { command: DENIED })).toContain('skip-checks');
   home.write('home/.grok/config.toml', '');
   await home.init();
-  expect(await send(PERSONAL, 'run_terminal_command', { command: DENIED })).toBe('');
+  expect(await send(USERS, 'run_terminal_command', { command: DENIED })).toBe('');
   expect(await send(GROK, 'run_terminal_command', { command: DENIED })).toContain('skip-checks');
   expect(await send(GROK, 'search_replace', { file_path: home.path(GROK) })).toContain('change-guardrails');
   expect(await send(GROK, 'scheduler_delete', { id: 'a' })).toBe('');
@@ -56,7 +56,7 @@ it('applies the rules after the data folder was deleted, as long as Mandate is i
     (command: string): Promise<string> =>
       home.runHook(file, event, { ...home.message(command), hook_event_name: event, tool_name: tool, ...more });
   const clients = {
-    claude: send(PERSONAL, 'PreToolUse', 'Bash'),
+    claude: send(USERS, 'PreToolUse', 'Bash'),
     codex: send(CODEX, 'PreToolUse', 'Bash'),
     gemini: send('home/.gemini/settings.json', 'BeforeTool', 'run_shell_command'),
     copilot: send('home/.copilot/hooks/mandate.json', 'PreToolUse', 'Bash'),

@@ -6,7 +6,7 @@ import { listMovedSettings } from '../../support/moved-settings.ts';
 import { HookHome } from './hook-home.ts';
 
 const RULES = 'shop/mandate.rules.yaml';
-const SETTINGS = 'shop/.claude/settings.local.json';
+const SETTINGS = 'home/.claude/settings.json';
 const KEPT = 'The rules file has mistakes, so the last good version applies';
 
 let team: CallWorld;

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { HookHome } from './hook-home.ts';
 
-const HOOK = 'shop/.claude/settings.local.json';
+const HOOK = 'home/.claude/settings.json';
 const RULES = 'shop/mandate.rules.yaml';
 const TEXT = 'version: 2\nextends: built-in\ndeny: [make release, read: secret.txt]\n';
 
@@ -27,6 +27,8 @@ it('keeps the rules on after git stash and git clean, shows what has gone, and l
   expect(await home.mandate(['status'], { cwd: 'fix' })).toMatch(/^under rules +Claude Code/m);
 
   git('clean', '-fdxq');
+  expect(await home.call('make release')).toContain('Denied by rule make release');
+  rmSync(home.path(HOOK));
   const status = await home.mandate(['status']);
   expect(status).toContain(`the hook in ${home.path(HOOK)} is gone`);
   expect(status).toMatch(/mandate.rules.yaml is gone, so its restrictions stay.*--forget-rules/);

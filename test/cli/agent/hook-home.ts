@@ -70,9 +70,9 @@ export class HookHome {
     return (await execa('sh', ['-c', command], { ...this.place(options), input: JSON.stringify(message) })).stdout;
   }
 
-  /** Sends a shell command to the personal hook of Claude Code. */
+  /** Sends a shell command to the user's hook of Claude Code. */
   call(command: string, options: Options = {}): Promise<string> {
-    return this.runHook('shop/.claude/settings.local.json', 'PreToolUse', this.message(command), options);
+    return this.runHook('home/.claude/settings.json', 'PreToolUse', this.message(command), options);
   }
 
   /** Sends a shell command to the plugin of opencode. Returns the error that refuses it, or an empty text. */

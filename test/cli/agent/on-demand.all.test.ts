@@ -7,7 +7,7 @@ import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { HookHome } from './hook-home.ts';
 
-const HOOK = 'shop/.claude/settings.local.json';
+const HOOK = 'home/.claude/settings.json';
 const DENIED = 'git commit --no-verify -m x';
 
 async function read<Shown>(home: HookHome, ...args: readonly string[]): Promise<Shown> {

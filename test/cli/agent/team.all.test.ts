@@ -9,7 +9,7 @@ import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 import { HookHome } from './hook-home.ts';
 
-const SETTINGS = 'shop/.claude/settings.local.json';
+const SETTINGS = 'home/.claude/settings.json';
 
 let team: CallWorld;
 beforeAll(async () => {

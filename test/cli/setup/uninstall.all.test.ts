@@ -4,14 +4,14 @@ import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { BANK } from '../../mcp/support/mcp-world.ts';
 import { HookHome } from '../agent/hook-home.ts';
 
-const PERSONAL = 'shop/.claude/settings.local.json';
+const USERS = 'home/.claude/settings.json';
 
 it('undoes the hooks and wrapped settings of all projects, stops Mandate, and keeps the data', async () => {
   const home = new HookHome('.claude', '.copilot');
   const own = '{ "model": "opus" }\n';
   const servers = JSON.stringify({ mcpServers: { bank: { command: process.execPath, args: [BANK] } } });
   home.git('init', '--quiet', home.path('blog'));
-  home.write(PERSONAL, own);
+  home.write(USERS, own);
   home.write('blog/.mcp.json', servers);
   await home.init();
   await home.init([], { cwd: 'blog' });
@@ -19,12 +19,12 @@ it('undoes the hooks and wrapped settings of all projects, stops Mandate, and ke
   await home.mandate(['dev', '--detach']);
 
   const listed = await home.mandate(['uninstall'], { cwd: 'home', all: true });
-  for (const text of [PERSONAL, 'blog/.mcp.json', 'stop Mandate', '--yes']) expect(listed).toContain(text);
-  expect(home.read(PERSONAL)).not.toBe(own);
+  for (const text of [USERS, 'blog/.mcp.json', 'stop Mandate', '--yes']) expect(listed).toContain(text);
+  expect(home.read(USERS)).not.toBe(own);
   const done = await home.mandate(['uninstall', '--yes'], { cwd: 'home' });
 
-  expect([home.read(PERSONAL), home.read('blog/.mcp.json')]).toEqual([own, servers]);
-  for (const file of ['blog/.claude/settings.local.json', 'home/.copilot/hooks/mandate.json'])
+  expect([home.read(USERS), home.read('blog/.mcp.json')]).toEqual([own, servers]);
+  for (const file of ['blog/.claude/mandate/.gitignore', 'home/.copilot/hooks/mandate.json'])
     expect(home.read(file)).toBeUndefined();
   expect(findRunningHookServer(home.path('data/judge'))).toBeUndefined();
   for (const kept of ['data', 'shop/mandate.rules.yaml'])
@@ -42,6 +42,6 @@ it('removes the hooks after the data folder was deleted, as their denial advises
   await home.mandate(['uninstall', '--yes']);
 
   expect(await home.mandate(['uninstall'])).toContain('Nothing to undo');
-  expect(home.read(PERSONAL) ?? '').not.toContain('hook.sh');
+  expect(home.read(USERS) ?? '').not.toContain('hook.sh');
   expect(existsSync(home.path('data'))).toBe(false);
 });

@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ADAPTERS } from '../../../adapters/adapters.ts';
+import { findHookedProject } from '../../../config/hooked-projects.ts';
 import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
-import { readOptionalText } from '../../../files/read-file.ts';
-import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK } from '../../../judge/hook/folder.ts';
-import { readRepository } from '../../../judge/project.ts';
+import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../judge/hook/folder.ts';
 import { DEFAULT_RULES, type RuleSet } from '../../../judge/rule-set.ts';
 import {
   hasSharedHook,
@@ -17,6 +16,7 @@ import {
   type SetupFolders,
   findClientProgram,
 } from '../setup/client-settings.ts';
+import { listPersonalHookProjects } from '../setup/hook-project.ts';
 import { readInstallation } from '../setup/installation.ts';
 
 /** What is wrong with the hook of a client. */
@@ -59,10 +59,16 @@ export function listClientHooks(folders: Folders, rules: RuleSet | undefined): C
   return hooks.map((hook) => {
     const isAbsent = hook.place === undefined && hook.fault?.kind === 'missing';
     if (!isAbsent || !recorded.includes(hook.client)) return { ...hook, isUnused: isAbsent && !wantsHooks };
-    const [{ file }] = listHookFiles(hook.client, { ...folders, project: hook.project, isShared: false });
+    const file = findRecordedFile(hook, folders);
     const todo = `${INIT}, or if you have removed it on purpose: mandate init --undo`;
     return { ...hook, fault: { detail: `the hook in ${file} is gone`, todo, kind: 'missing' }, isUnused: false };
   });
+}
+
+function findRecordedFile({ client, project }: Pick<ClientHook, 'client' | 'project'>, folders: Folders): string {
+  const personal = join(project, PERSONAL_HOOK);
+  if (client === 'claude' && personal in readInstallation(folders.dataFolder).files) return personal;
+  return listHookFiles(client, { ...folders, project, isShared: false })[0].file;
 }
 
 /** Returns the clients that `init` has given a hook for this project. */
@@ -72,9 +78,11 @@ function listRecordedClients(folders: Folders): readonly AgentClient[] {
     try {
       const project = findHookProject(client, folders);
       if (!projects.includes(project)) return false;
-      const [{ file, isUsers }] = listHookFiles(client, { ...folders, project, isShared: false });
+      if (client === 'claude' && join(project, PERSONAL_HOOK) in files) return true;
+      if (client === 'claude' && !(join(project, PROJECT_MARK) in files)) return false;
+      const [{ file }] = listHookFiles(client, { ...folders, project, isShared: false });
       // A client whose whole folder is gone was uninstalled.
-      return file in files && (!isUsers || existsSync(getClientFolder(client, process.env, folders.home)));
+      return file in files && existsSync(getClientFolder(client, process.env, folders.home));
     } catch {
       // `readHook` names a file that cannot be read.
       return false;
@@ -82,22 +90,41 @@ function listRecordedClients(folders: Folders): readonly AgentClient[] {
   });
 }
 
-/** In a worktree, Claude Code also reads the personal settings of the main checkout. */
-function findHookProject(client: AgentClient, { project }: Folders): string {
-  const main = readRepository(project)?.main ?? project;
-  const hasOwnHook = containsMandateHook(readOptionalText(join(project, PERSONAL_HOOK)));
-  return client === 'claude' && !hasOwnHook && readRepository(main) !== undefined ? main : project;
+/** For Claude Code, that may be the main checkout of a worktree, or a folder further up. */
+function findHookProject(client: AgentClient, { project, dataFolder }: Folders): string {
+  if (client !== 'claude') return project;
+  const [withPersonalHook] = listPersonalHookProjects(project);
+  return withPersonalHook ?? findHookedProject(project, join(dataFolder, HOOK_FOLDER)) ?? project;
+}
+
+/** Returns the state of Claude Code in a project to which the hook in the user's settings does not apply. */
+function readUnhookedProject(folders: SetupFolders): Pick<ClientHook, 'place' | 'fault'> | undefined {
+  const { project, dataFolder, isShared } = folders;
+  const file = join(project, PERSONAL_HOOK);
+  const text = readSettings(file) ?? '';
+  if (isOrphaned(text, dataFolder)) return { place: 'project', fault: describeOrphan(file, text, dataFolder) };
+  if (stillJudges(text, 'claude', dataFolder)) {
+    const detail = `the hook in ${file} misses sessions that start outside the project`;
+    return { place: 'project', fault: findOffFault('claude', folders) ?? { detail, todo: INIT, kind: 'outdated' } };
+  }
+  const hasEarlierHook = containsMandateHook(text);
+  if (!hasEarlierHook && findHookedProject(project, join(dataFolder, HOOK_FOLDER)) !== undefined) return undefined;
+  const detail = hasEarlierHook ? `the hook in ${file} is missing or outdated` : `the hook is missing for ${project}`;
+  return { place: isShared || hasEarlierHook ? 'project' : undefined, fault: { detail, todo: INIT, kind: 'missing' } };
 }
 
 function readHook(client: AgentClient, given: Folders): Omit<ClientHook, 'isUnused'> {
   const { project } = given;
   try {
     const folders = { ...given, isShared: hasTeamHook(given.project) };
+    const unhooked = client === 'claude' ? readUnhookedProject(folders) : undefined;
+    if (unhooked !== undefined) return { client, project, ...unhooked };
     const fault = findHookFault(client, folders);
     if (fault?.kind === 'broken') return { client, project, fault };
     const files = listHookFiles(client, folders).filter(({ file }) => containsMandateHook(readSettings(file) ?? ''));
-    const place = files.length === 0 ? undefined : files.every(({ isUsers }) => isUsers) ? 'home' : 'project';
-    return { client, project, place, fault };
+    if (files.length === 0) return { client, project, fault };
+    const isForAllProjects = client !== 'claude' && files.every(({ isUsers }) => isUsers);
+    return { client, project, place: isForAllProjects ? 'home' : 'project', fault };
   } catch (error) {
     return {
       client,
@@ -128,8 +155,12 @@ function findHookFault(client: AgentClient, folders: SetupFolders): HookFault | 
       return { detail: `${file} cannot be used: ${errorMessage(error)}`, todo: 'correct the file', kind: 'broken' };
     }
   }
+  return findOffFault(client, folders) ?? outdated;
+}
+
+function findOffFault(client: AgentClient, folders: SetupFolders): HookFault | undefined {
   const file = findSwitchedOff(client, folders);
-  if (file === undefined) return outdated;
+  if (file === undefined) return undefined;
   return { detail: `${file} turns hooks off`, todo: 'remove that setting', kind: 'broken' };
 }
 

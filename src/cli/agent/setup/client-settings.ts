@@ -17,6 +17,15 @@ export function listHookFiles(client: AgentClient, folders: SetupFolders): reado
   return ADAPTERS[client].hook.listFiles({ ...folders, env: process.env });
 }
 
+/** Returns the files for a client, and those in which earlier versions wrote its hook. */
+export function listAllHookFiles(client: AgentClient, folders: SetupFolders): readonly HookFile[] {
+  return [...listHookFiles(client, folders), ...listEarlierHookFiles(client, folders)];
+}
+
+export function listEarlierHookFiles(client: AgentClient, folders: SetupFolders): readonly HookFile[] {
+  return ADAPTERS[client].hook.listEarlierFiles?.(folders) ?? [];
+}
+
 /** Returns the clients that this user has started before, can start, or has personal settings for in `project`. */
 export function listInstalledClients(home: string, project?: string): readonly AgentClient[] {
   const hasClaudeSettings = project !== undefined && existsSync(join(project, '.claude', 'settings.local.json'));

@@ -20,6 +20,7 @@ import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
 import { START_FILE, type StartFile } from '../start-in-background.ts';
 import { QUESTIONS_FOLDER } from '../terminal/open-questions.ts';
 import { TOLD_FILE } from '../told-faults.ts';
+import { READ_SCOPE, USER_HOOK_SCRIPT } from './user-hook-script.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
 const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
@@ -64,6 +65,7 @@ function createHookScript(node: string): string {
 # With "event", it reports the end of a turn or a session instead, and never fails.
 folder=\${0%/*}
 message=$(cat)
+${READ_SCOPE}
 allow=
 case "$*" in
 ${listBranches(({ answers }) => answers.allow && `allow=${quoteForShell(answers.allow)}`)}
@@ -86,6 +88,7 @@ session=
 case $1 in
 ${listBranches(({ sessionVariable }) => sessionVariable && `session=$${sessionVariable}`)}
 esac
+${USER_HOOK_SCRIPT}
 # Succeeds if a folder has no rules file, or one that is known to restrict no reading tool.
 is_quiet() {
   case $1 in *\\\\* | [!/]*) return 1 ;; esac
@@ -133,7 +136,7 @@ elif [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid";
       case $(ps -o tty= -p "$PPID") in *[0-9]*) export CLAUDE_CODE_SESSION_ATTENDED=1 ;; esac ;;
   esac 2>/dev/null
   answer=
-  [ -n "$foreign$team" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
+  [ -n "$foreign$team$scope" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
     "$1" "$session" "$CLAUDE_CODE_SESSION_ATTENDED" ${PLACE_VARIABLES.join(' ')} 2>/dev/null <<MESSAGE
 $message
 MESSAGE
@@ -150,9 +153,10 @@ if [ -z "$team" ] && [ -n "$NODE_EXTRA_CA_CERTS" ]; then
 fi
 node=${quoteForShell(node)}
 [ -x "$node" ] || node=node
-"$node" "$folder/hook.cjs" "$@" 2>/dev/null <<MESSAGE && exit 0
+"$node" "$folder/hook.cjs" "$@" $scope 2>/dev/null <<MESSAGE && exit 0
 $message
 MESSAGE
+[ -z "$unsure" ] || exit 0
 case "$*" in
   *' event') ;;
 ${listBranches((_, client) => printRefusal(client, FAILURE))}

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Addition } from '../../../adapters/shared/json-hooks.ts';
+import { listHookedProjects } from '../../../config/hooked-projects.ts';
 import { RULES_FILE } from '../../../rules/file.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
 import { readSettings } from './client-settings.ts';
@@ -10,8 +11,6 @@ export interface PlannedFile {
   readonly file: string;
   readonly before: string | undefined;
   readonly after: string;
-  /** Set if the change is not worth showing line by line. */
-  readonly isQuiet?: true;
   /** Set for a person's own file that comes back, which `--undo` must not remove. */
   readonly isPersons?: true;
 }
@@ -34,7 +33,10 @@ const PROJECTS = 'projects.json';
 export function readInstallation(dataFolder: string): Installation {
   const read = (name: string): unknown => JSON.parse(readSettings(join(dataFolder, HOOK_FOLDER, name)) || 'null');
   const files = (read(FILES) ?? {}) as Installation['files'];
-  return { files, projects: (read(PROJECTS) as string[] | null) ?? deriveProjects(Object.keys(files)) };
+  const recorded = (read(PROJECTS) as string[] | null) ?? deriveProjects(Object.keys(files));
+  // The hook itself adds the new path of a project that has moved.
+  const hooked = listHookedProjects(join(dataFolder, HOOK_FOLDER));
+  return { files, projects: [...new Set([...recorded, ...hooked])] };
 }
 
 /** Earlier versions recorded only files. */

@@ -5,19 +5,21 @@ import { RULES_FILE } from '../../../rules/file.ts';
 import { forgetRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { containsMandateHook } from '../../../judge/hook/folder.ts';
+import { containsMandateHook, PROJECT_MARK } from '../../../judge/hook/folder.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
 import {
   hasSharedHook,
   hasTeamHook,
-  listHookFiles,
+  listAllHookFiles,
+  listEarlierHookFiles,
   readSettings,
   type HookFile,
   type SetupFolders,
 } from './client-settings.ts';
 import { listExclusions } from './git-exclude.ts';
+import { unhookProject } from './hook-project.ts';
 import { readInstallation, saveInstallation, type WrittenFile } from './installation.ts';
 import { saveTeam } from './team.ts';
 
@@ -32,7 +34,7 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   const projects = installation.projects.filter((each) => each !== project);
   // A project that is missing may be on a disk that comes back, so it stays in the record.
   const others = projects.filter((each) => existsSync(each));
-  const hookFiles = CLIENT_IDS.flatMap((client) => listHookFiles(client, { ...folders, isShared: true }));
+  const hookFiles = CLIENT_IDS.flatMap((client) => listAllHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
   for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules])]) {
     const { file, isUsers } = each;
@@ -49,10 +51,29 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
       process.exitCode = EXIT.failed;
     }
   }
+  const mark = unhookProject(dataFolder, project);
+  if (mark !== undefined) report(mark, 'removed');
+  delete files[join(project, PROJECT_MARK)];
   saveInstallation(dataFolder, { files, projects });
   if (!isLeaving && !existsSync(rules.file) && existsSync(project)) forgetRules(rules.file, dataFolder);
   // Hooks that remain, such as a team's, keep their server.
   if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
+}
+
+/** Removes the personal hook of Claude Code that version 0.3 wrote into a project. */
+export function removePersonalHook(folders: SetupFolders): void {
+  const installation = readInstallation(folders.dataFolder);
+  const files = { ...installation.files };
+  for (const each of listEarlierHookFiles('claude', folders)) {
+    try {
+      restoreFile(each, files[each.file]);
+      delete files[each.file];
+    } catch (error) {
+      printToStderr(`${each.file} keeps its hook: ${errorMessage(error)}. Correct the file and run: mandate init`);
+      process.exitCode = EXIT.failed;
+    }
+  }
+  saveInstallation(folders.dataFolder, { ...installation, files });
 }
 
 function restoreFile(

@@ -1,0 +1,99 @@
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { expect, it } from 'vitest';
+import { HookHome } from './hook-home.ts';
+
+const USERS = 'home/.claude/settings.json';
+const PERSONAL = 'shop/.claude/settings.local.json';
+const FORCED = 'git push --force origin main';
+const RULE = 'rewrite-shared-branch';
+
+/** Sends a command to a hook, from a session of Claude Code that has started in a folder. */
+function send(home: HookHome, start: string, command: string, { file = USERS, cwd = start } = {}): Promise<string> {
+  const message = { ...home.message(command), cwd: home.path(cwd) };
+  return home.runHook(file, 'PreToolUse', message, { cwd, env: { CLAUDE_PROJECT_DIR: home.path(start) } });
+}
+
+/** Writes the files that `init` of version 0.3.0 has left in `shop`, and with `--shared` in `team`. */
+function restoreRelease(home: HookHome): void {
+  const recorded = gunzipSync(readFileSync(new URL('../../releases/hooks-0.3.0.json.gz', import.meta.url))).toString();
+  const files = JSON.parse(recorded.replaceAll('@ROOT@', home.root).replaceAll('@NODE@', process.execPath)) as object;
+  home.git('init', '--quiet', 'team');
+  for (const [name, text] of Object.entries(files)) home.write(name, text as string);
+}
+
+it('leaves a project without init alone, even with a rules file, and starts no program there', async () => {
+  const home = new HookHome('.claude', '.codex');
+  home.git('init', '--quiet', 'blog');
+  await home.init();
+  await home.init(['--agent', 'codex'], { cwd: 'blog' });
+
+  expect(await send(home, 'blog', `cd . && ${FORCED}`)).toBe('');
+  expect(home.read('data/judge/calls.jsonl') ?? '').not.toContain('blog');
+  home.write('data/judge/hook.cjs', `require('node:fs').writeFileSync('started', ''); process.exit(1);`);
+  expect(await send(home, 'blog', FORCED)).toBe('');
+  expect(existsSync(home.path('blog/started'))).toBe(false);
+  // A broken or deleted Mandate stops only the projects that rely on it.
+  expect(await send(home, 'blog', 'cd . && ls')).toBe('');
+  expect(await send(home, 'blog', 'cd ../shop && ls')).toContain('mandate doctor');
+  rmSync(home.path('data'), { recursive: true });
+  expect(await send(home, 'blog', 'ls')).toBe('');
+  expect(await send(home, 'shop', 'ls')).toContain('mandate uninstall');
+});
+
+it('applies in subfolders and worktrees, to a session from above, after a move, and until --undo', async () => {
+  const home = new HookHome('.claude');
+  home.git('init', '--quiet', 'blog');
+  await home.init([], { cwd: 'blog' });
+  await home.init();
+  home.write('shop/web/a.js', '');
+  home.git('-C', 'shop', 'commit', '--quiet', '--allow-empty', '-m', 'Start');
+  home.git('-C', 'shop', 'worktree', 'add', '--quiet', '../fix');
+
+  for (const start of ['shop/web', 'fix']) expect(await send(home, start, FORCED)).toContain(RULE);
+  expect(await send(home, '.', FORCED, { cwd: 'shop' })).toContain(RULE);
+  renameSync(home.path('shop'), home.path('store'));
+  expect(await send(home, 'store', FORCED)).toContain(RULE);
+  await home.mandate(['init', '--undo'], { cwd: 'blog' });
+  expect(await send(home, 'blog', FORCED)).toBe('');
+  expect(await send(home, 'store', FORCED)).toContain(RULE);
+  await home.mandate(['init', '--undo'], { cwd: 'store' });
+  expect(home.read(USERS)).toBeUndefined();
+});
+
+it('judges each call once beside the hooks of version 0.3.0, and replaces the personal one', async () => {
+  const home = new HookHome('.claude');
+  restoreRelease(home);
+  home.write('team/web/a.js', '');
+  const kept = [PERSONAL, 'team/.claude/settings.json', 'home/.codex/hooks.json'];
+  const readCommand = (file: string): unknown => JSON.parse(home.read(file) ?? '').hooks.PreToolUse;
+  const before = kept.map(readCommand);
+  await home.init([], { cwd: 'team' });
+  home.git('-C', 'shop', 'commit', '--quiet', '--allow-empty', '-m', 'Start');
+  home.git('-C', 'shop', 'worktree', 'add', '--quiet', '../fix');
+
+  expect(kept.map(readCommand)).toEqual(before);
+  expect(home.read('team/.claude/settings.local.json')).toBeUndefined();
+  expect(await send(home, 'team', FORCED, { file: 'team/.claude/settings.json' })).toContain(RULE);
+  expect(await send(home, 'team', FORCED)).toBe('');
+  expect(await send(home, 'team/web', FORCED)).toContain(RULE);
+  expect(await send(home, 'fix', FORCED, { file: PERSONAL })).toContain(RULE);
+  expect(await send(home, 'fix', FORCED, { cwd: 'team' })).toBe('');
+  expect(await home.mandate(['status'])).toMatch(/^outdated +Claude Code: .*settings\.local\.json/m);
+
+  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +loses its hook/);
+  expect(home.read(PERSONAL)).toBeUndefined();
+  expect(await send(home, 'shop', FORCED)).toContain(RULE);
+});
+
+it('keeps the hook of version 0.3.0 if the settings of the user are faulty, and removes it with --undo', async () => {
+  const home = new HookHome('.claude');
+  restoreRelease(home);
+  home.write(USERS, '{ "hooks": ');
+
+  await home.init();
+  expect(await send(home, 'shop', FORCED, { file: PERSONAL })).toContain(RULE);
+  await home.mandate(['init', '--undo']);
+  expect(existsSync(home.path('shop/.claude'))).toBe(false);
+  expect(home.read('shop/.git/info/exclude')).not.toContain('.claude');
+});
