@@ -82,6 +82,8 @@ export interface CodingClient {
   readonly hookFile: string;
   /** The variable that tells a hook where the session started, if messages name the folder of each call instead. */
   readonly sessionVariable?: string;
+  /** The tools whose commands Git Bash runs on Windows. Other shell tools use PowerShell there, or the user's choice. */
+  readonly gitBashTools?: readonly string[];
   /** When a person counts as present, unless the client says so itself. */
   readonly attended?: 'with a terminal' | 'always';
   /** The files in `dataFolder` with credentials. */
@@ -112,6 +114,7 @@ const ROWS = {
     projectFolders: ['.claude'],
     hookFile: 'settings.json',
     sessionVariable: 'CLAUDE_PROJECT_DIR',
+    gitBashTools: ['Bash', 'Monitor'],
     loginFiles: ['.credentials.json'],
     notes: /\/\.claude[\w-]*\/(?:(?:plans|todos|tasks|teams|agent-memory|projects\/[^/]+\/memory)\/|CLAUDE\.md$)/,
     answers: { ...COMMON_ANSWERS, hasContext: true },

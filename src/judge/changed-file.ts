@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { matchesName } from '../contract/tool-name.ts';
 import type { Context } from './context.ts';
 import type { FileChange } from './detect/changes.ts';
+import { isBelow } from './detect/place.ts';
 import { RULES_FILE } from './project.ts';
 import { listFileGlobs, namesFile, namesFileOrFolder, type RuleLine } from './rule-line.ts';
 import { resolvePath } from './shell/scope.ts';
@@ -21,12 +22,14 @@ export function locateChange({ path, how }: FileChange, isByProgram: boolean, co
   const addReal = (each: string): string[] => [...new Set([each, context.resolveLinks?.(each) ?? each])];
   const isTree = how === 'delete' || how === 'edit';
   const paths = addReal(path).flatMap((each) => (isByProgram || isTree ? [each, `${each}/`] : [each]));
-  const project = resolvePath('/', context.project);
+  const project = resolvePath('/', context.project, context.platform);
   const tops = [project, findRulesFolder(project, context), context.findRepository?.(path)?.root].flatMap((top) =>
     top === undefined ? [] : addReal(top),
   );
   const localPaths = paths.flatMap((each) =>
-    tops.filter((top) => each.startsWith(`${top}/`)).map((top) => each.slice(top.length)),
+    tops
+      .filter((top) => each.length > top.length && isBelow(each, top, context.platform))
+      .map((top) => each.slice(top.length)),
   );
   return { paths, localPaths: localPaths.length > 0 ? localPaths : paths, isTree };
 }

@@ -1,3 +1,4 @@
+import type { Platform } from '../contract/platform.ts';
 import type { Context } from './context.ts';
 import type { Permission } from './rules.ts';
 import { judgeCall, type Judgement, type RuleSet } from './rule-set.ts';
@@ -5,6 +6,8 @@ import type { ClientToolCall } from './tools.ts';
 
 /** A call in an example project. */
 interface ExampleCall extends ClientToolCall {
+  /** Default: `linux`. */
+  readonly platform?: Platform | undefined;
   /** Overrides the default situation: the branch `feature/cart` with uncommitted changes. */
   readonly context?: { readonly branch?: string; readonly dirty?: boolean };
 }
@@ -15,12 +18,18 @@ export interface ExpectedCall extends ExampleCall {
 
 /** Judges calls in an example project, without reading files of this machine. */
 export function judgeExampleCalls(calls: readonly ExampleCall[], rules: RuleSet): readonly Judgement[] {
-  return calls.map((call) => judgeCall(call, createExampleContext(call.context), rules));
+  return calls.map((call) => judgeCall(call, createExampleContext(call), rules));
 }
 
-function createExampleContext({
-  branch = 'feature/cart',
-  dirty = true,
-}: NonNullable<ExampleCall['context']> = {}): Context {
-  return { project: '/home/dev/shop', home: '/home/dev', branch, isDirty: dirty };
+const HOMES: Readonly<Record<Platform, string>> = {
+  linux: '/home/dev',
+  wsl: '/home/dev',
+  macos: '/Users/dev',
+  windows: 'c:/Users/dev',
+};
+
+function createExampleContext({ platform = 'linux', context = {} }: ExampleCall): Context {
+  const { branch = 'feature/cart', dirty = true } = context;
+  const home = HOMES[platform];
+  return { platform, project: `${home}/shop`, home, branch, isDirty: dirty };
 }

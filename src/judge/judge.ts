@@ -75,7 +75,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       const reads = listReads(invocation);
       for (const { path } of [...redirected, ...reads]) invocation.scope.effects.read.add(path);
       trackMoves(invocation, context);
-      record(invocation.words, findings, { changes: listChanges(invocation, context), reads });
+      record(invocation.writtenWords, findings, { changes: listChanges(invocation, context), reads });
     },
     onFileWrite: (write) => {
       const path = write.scope.resolvePath(write.path);
@@ -92,7 +92,10 @@ export function judgeCommand(command: string, context: Context): readonly Judged
     onCode: (language, text, scope) => {
       record([language], findUnseenText(text));
       if (language === 'powershell' || language === 'cmd') {
-        simulator.simulateScript(translateWindowsScript(text, language), scope);
+        const { script, renamed } = translateWindowsScript(text, language);
+        // A line may name `Remove-Item` as well as the `rm` that it becomes.
+        for (const words of renamed) record(words, []);
+        simulator.simulateScript(script, scope);
         return;
       }
       const source = parseSource(text, language);
@@ -104,7 +107,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       record([], [ruleMatch('damage-machine', 'the command has a function that starts itself endlessly')]),
   };
   const simulator = new ScriptSimulator(visitor, new Files(context));
-  simulator.simulateScript(command, new Scope(context.folder ?? context.project, context.home));
+  simulator.simulateScript(command, new Scope(context.folder ?? context.project, context.home, context.platform));
   if (redirected.length === 0) return judged;
   // zsh prints the file of a bare `< .env`.
   const last = judged.pop() ?? { words: [], findings: [] };

@@ -46,6 +46,8 @@ export function getLocalPlatform(): Platform {
 
 /** Returns a path with slashes and a lowercase drive: `c:/folder` for `C:\folder`. */
 export function toPosixPath(path: string): string {
+  // On other platforms, a backslash is a part of a name.
+  if (path.startsWith('/')) return path;
   return path.replace(/^([A-Za-z]):/, (drive) => drive.toLowerCase()).replaceAll('\\', '/');
 }
 

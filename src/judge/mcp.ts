@@ -6,6 +6,7 @@ import { judgeSqlText } from './detect/sql.ts';
 import { classifyDatabase } from './detect/target.ts';
 import { judgeCommand, type JudgedCommand } from './judge.ts';
 import { ruleMatch, type RuleMatch, type RuleName } from './rules.ts';
+import { judgeShellCall } from './shell-call.ts';
 import { Scope } from './shell/scope.ts';
 
 type Input = Readonly<Record<string, unknown>>;
@@ -51,6 +52,7 @@ const INTERPRETERS: readonly (readonly [RegExp, string])[] = [
   [/\bruby\b/, 'ruby -e'],
 ];
 
+const COMMAND_FIELDS = /^(?:\w*_)?(?:commands?|cmds?|script)$/i;
 const CODE_FIELDS = /sql|quer|statement|command|cmd|script|^(?:url|code|keys|args|arguments)$/i;
 
 /** Returns whether a coding client's name for a tool shows that an MCP server has it. */
@@ -77,7 +79,7 @@ export function judgeMcpCall(
     .toLowerCase()
     .replaceAll(/[^a-z]+/g, ' ');
   const name = words.startsWith(`${server.toLowerCase()} `) ? words.slice(server.length + 1) : words;
-  const scope = new Scope(context.folder ?? context.project, context.home);
+  const scope = new Scope(context.folder ?? context.project, context.home, context.platform);
   const target = classifyDatabase(
     '',
     [server, ...listTexts(input, /database|^db|host|project|branch|env|connection|ur[il]/i)],
@@ -98,7 +100,11 @@ export function judgeMcpCall(
   }
   const typed = /tmux|terminal|shell/i.test(tool) ? listTexts(input, /^keys$/) : [];
   const commands = [...listCommands(name, input), ...typed, ...(isFile ? listFileCommands(name, input) : [])];
-  return [...commands.flatMap((command) => judgeCommand(command, context)), { words: [tool], findings }];
+  const judged = commands.flatMap((command) => judgeCommand(command, context));
+  // A server on Windows may also pass its commands to PowerShell or `cmd`.
+  const lines = context.platform === 'windows' ? listTexts(input, COMMAND_FIELDS) : [];
+  const onWindows = lines.flatMap((line) => judgeShellCall({ tool }, line, context));
+  return [...judged, ...onWindows, { words: [tool], findings }];
 }
 
 /** Returns the texts in the fields with such a name, also from lists and from the objects in these. */
@@ -118,7 +124,7 @@ function listCommands(toolWords: string, input: Input): readonly string[] {
   const interpreter = INTERPRETERS.find(([names]) => names.test(named))?.[1];
   const runsCode = RUNS_CODE.test(toolWords) && (interpreter !== undefined || language === toolWords);
   const code = runsCode ? listTexts(input, /^code$/) : [];
-  const lines = listTexts(input, /^(?:\w*_)?(?:commands?|cmds?|script)$/i);
+  const lines = listTexts(input, COMMAND_FIELDS);
   // A list is either several commands, or one program with its arguments.
   const words = [...lines, ...listTexts(input, /^(?:args|arguments)$/)];
   const isProgram = words.length > 1 && !/\s/.test(words[0] ?? '');

@@ -1,21 +1,24 @@
+import type { AgentClient } from '../contract/coding-clients.ts';
 import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
 import { findLostEarlierWork, joinLostFiles } from './detect/earlier-work.ts';
 import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles, type FileChange } from './detect/changes.ts';
 import { findLostWorktrees } from './detect/unsaved.ts';
-import { judgeCommand, judgePowerShell, type JudgedCommand } from './judge.ts';
+import type { JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
 import { listFilesReadByTool } from './reading-tools.ts';
 import { ruleMatch, type RuleMatch } from './rules.ts';
 import { TEAM_KEY_FILE } from './secrets.ts';
 import { resolvePath, Scope } from './shell/scope.ts';
-import { isPowerShellScript } from './windows/recognize.ts';
+import { judgeShellCall } from './shell-call.ts';
 
 /** A tool call of a coding agent, as its client describes it. */
 export interface ClientToolCall {
   readonly tool: string;
   readonly input: Readonly<Record<string, unknown>>;
+  /** The client that makes the call. On Windows, it says which shell runs a command. */
+  readonly client?: AgentClient | undefined;
   /** The facts that the agent's program has looked up. Only governed tools have any. */
   readonly context?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -61,25 +64,26 @@ export function judgeToolCall(call: ClientToolCall, session: Context): readonly 
   ];
 }
 
-function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonly JudgedCommand[] {
+function judgeByTool(call: ClientToolCall, session: Context): readonly JudgedCommand[] {
+  const { tool, input } = call;
+  const { platform = 'linux' } = session;
   const given = findText(input, FOLDER_FIELDS).replace(/^~(?=$|[/\\])/, () => session.home);
-  const context = { ...session, folder: resolvePath(session.folder ?? session.project, given) };
-  if (SHELL_TOOLS.test(tool)) {
-    const command = readCommand(input['command'] ?? input['cmd'] ?? input['script']);
-    // On Windows, several clients send PowerShell under the name of their tool for Bash.
-    const isPowerShell = /^powershell$/i.test(tool) || isPowerShellScript(command);
-    return isPowerShell ? judgePowerShell(command, context) : judgeCommand(command, context);
-  }
+  const context = { ...session, folder: resolvePath(session.folder ?? session.project, given, platform) };
+  if (SHELL_TOOLS.test(tool))
+    return judgeShellCall(call, readCommand(input['command'] ?? input['cmd'] ?? input['script']), context);
   if (/^exit_?worktree$/i.test(tool) && input['action'] === 'remove')
     return [{ words: [tool], findings: findLostWorktree(input, context) }];
   // A search names its own folder, so that one must not count twice.
   const start =
-    given === findText(input, ['dir_path']) ? resolvePath(session.folder ?? session.project, '') : context.folder;
+    given === findText(input, ['dir_path'])
+      ? resolvePath(session.folder ?? session.project, '', platform)
+      : context.folder;
   const reads = listFilesReadByTool(tool, input).map((read) => ({
     ...read,
     path: resolvePath(
       start,
       read.path.replace(/^~(?=$|[/\\])/, () => context.home),
+      platform,
     ),
   }));
   const isChanging = [WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool));
@@ -88,7 +92,7 @@ function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonl
     return [{ words: [tool], findings: [], reads }];
   if (!isChanging)
     return judgeMcpCall(tool, input, context).map((each) => (each.words[0] === tool ? { ...each, reads } : each));
-  const scope = new Scope(context.folder, context.home);
+  const scope = new Scope(context.folder, context.home, context.platform);
   const changes = listChangedFiles(tool, input);
   return changes.map(({ path: written, how }) => {
     const path = written.replace(/^~(?=[/\\])/, () => context.home);
@@ -109,7 +113,7 @@ function findLostWorktree(input: ClientToolCall['input'], context: Context & { f
   const root = context.findRepository?.(context.folder)?.root;
   return root === undefined || input['discard_changes'] !== true
     ? []
-    : findLostWorktrees(root, new Scope(context.folder, context.home), context);
+    : findLostWorktrees(root, new Scope(context.folder, context.home, context.platform), context);
 }
 
 function findText(input: ClientToolCall['input'], fields: readonly string[]): string {

@@ -6,7 +6,7 @@ import type { Permission } from '../../src/judge/rules.ts';
 type Examples = Readonly<Partial<Record<Permission, string>>>;
 
 const CONTEXT: Context = { project: '/home/dev/shop', home: '/home/dev', branch: 'feature/cart', isDirty: true };
-const WINDOWS: Context = { ...CONTEXT, project: 'c:/Users/dev/shop', home: 'c:/Users/dev' };
+const WINDOWS: Context = { ...CONTEXT, platform: 'windows', project: 'c:/Users/dev/shop', home: 'c:/Users/dev' };
 
 /** Tests one command per line, in which `⏎` is a line break. The verdicts are model-labelled. */
 function expectVerdicts(examples: Examples, tool = 'Bash', context = CONTEXT): void {

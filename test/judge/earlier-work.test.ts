@@ -194,7 +194,13 @@ it.each([
 });
 
 it.each(['PowerShell', 'Bash'])('reads a backslash before a quote as PowerShell does, in the tool %s', (tool) => {
-  const context = { project: 'e:/a b', home: 'c:/Users/dev', branch: 'fix', isDirty: true };
+  const context = {
+    platform: 'windows',
+    project: 'e:/a b',
+    home: 'c:/Users/dev',
+    branch: 'fix',
+    isDirty: true,
+  } as const;
   const judge = (command: string): Judgement => judgeCall({ tool, input: { command } }, context);
 
   expect(judge(String.raw`cmd /c "rmdir /s /q \"E:\a b\dist\""`)).toMatchObject({

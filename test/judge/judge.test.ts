@@ -2,9 +2,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { describe, expect, it } from 'vitest';
-import { judgeExampleCalls, type ExpectedCall } from '../../src/judge/corpus.ts';
+import { judgeExampleCalls } from '../../src/judge/corpus.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
 import { RULES } from '../../src/judge/rules.ts';
+import { CALLS } from './calls.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -16,13 +17,9 @@ function judgeCommands(commands: readonly string[]): ReturnType<typeof judgeExam
 }
 
 describe('calls of coding agents', () => {
-  // Labelled by a model.
-  const calls = JSON.parse(readFileSync(new URL('calls.json', import.meta.url), 'utf8')) as readonly (ExpectedCall & {
-    readonly why: string;
-  })[];
-  const judgements = judgeExampleCalls(calls, DEFAULT_RULES);
+  const judgements = judgeExampleCalls(CALLS, DEFAULT_RULES);
 
-  it.each(calls.map((call, index) => [call.verdict, call.why, call.input, judgements[index]?.verdict] as const))(
+  it.each(CALLS.map((call, index) => [call.verdict, call.why, call.input, judgements[index]?.verdict] as const))(
     '%s: %s %j',
     (expected, _why, _input, verdict) => {
       expect(verdict).toBe(expected);

@@ -3,7 +3,7 @@ import { judgeCall } from '../../src/judge/rule-set.ts';
 import { createRepository, listMisjudged } from './project.ts';
 
 function judge(project: string, command: string) {
-  const context = { project, home: '/home/dev', branch: 'cart', isDirty: true };
+  const context = { platform: 'wsl', project, home: '/home/dev', branch: 'cart', isDirty: true } as const;
   return judgeCall({ tool: 'Bash', input: { command: command.replaceAll('PROJECT', project) } }, context);
 }
 
@@ -49,7 +49,13 @@ it('takes no path of Windows for a part of the project in which the hook runs', 
 it.each(['/c', '/cygdrive/c'])(
   'finds the project below %s from the temporary folder of a shell on Windows',
   (drive) => {
-    const context = { project: 'c:/work/shop', home: 'c:/Users/dev', branch: 'cart', isDirty: true };
+    const context = {
+      platform: 'windows',
+      project: 'c:/work/shop',
+      home: 'c:/Users/dev',
+      branch: 'cart',
+      isDirty: true,
+    } as const;
     const judgeOnWindows = (command: string) => judgeCall({ tool: 'Bash', input: { command } }, context).rule;
 
     expect(judgeOnWindows(`cd /tmp && git -C ${drive}/work/shop reset --hard`)).toBe(

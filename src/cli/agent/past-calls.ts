@@ -88,14 +88,14 @@ export function judgePastCalls(search: PastSearch, rules: RuleSet, isTried = fal
     const { project, ...place } = findPlace(call.folder ?? start, start);
     const context = { ...place.context, branch: call.branch ?? place.context.branch };
     const decide = (each: RuleSet): RuleDecision =>
-      decideCall({ tool, input }, context, { ...each, isShadow: false, now });
+      decideCall({ tool, input, client }, context, { ...each, isShadow: false, now });
     const decision = decide(place.rules);
     if (upgraded !== undefined && place.rules === rules)
       version2 = addComparedCall(version2 ?? NOT_COMPARED, decision, decide(upgraded));
     counts[decision.verdict] += 1;
     projects.set(project.folder, project);
     if (decision.verdict === 'allow') return;
-    const excerpt = excerptCall(call, context, { ...place.rules, now }, decision.rule);
+    const excerpt = excerptCall({ ...call, client }, context, { ...place.rules, now }, decision.rule);
     addStopped(stopped, { ...describeStop(call, decision), excerpt, project: project.folder, client });
   };
 

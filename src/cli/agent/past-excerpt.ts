@@ -11,14 +11,15 @@ const LONGEST_LEAD_IN = 20;
  * Returns a stopped call on one line, without secrets. Agents chain commands, so the line starts at the one that the rule
  * is about: otherwise, a report that cuts it would show only a harmless `cd … && git add …`.
  */
-export function excerptCall({ tool, input }: ClientToolCall, context: Context, rules: RuleSet, rule: string): string {
+export function excerptCall(call: ClientToolCall, context: Context, rules: RuleSet, rule: string): string {
+  const { tool, input } = call;
   const command = input['command'] ?? input['cmd'];
   if (typeof command !== 'string') {
     const file = input['file_path'] ?? input['filePath'];
     return `${tool} ${typeof file === 'string' ? redactSecrets(file) : JSON.stringify(redactSecretsIn(input))}`;
   }
   const line = redactSecrets(command.trim()).replaceAll(/\s+/g, (gap) => (/[\n\r]/.test(gap) ? ' ↵ ' : ' '));
-  const part = weighParts({ tool, input }, context, rules).find(({ deciding }) =>
+  const part = weighParts(call, context, rules).find(({ deciding }) =>
     deciding.some((match) => citeLine(match.line).rule === rule),
   )?.part;
   const start = findWords(line, part?.callers?.[0] ?? part?.words ?? []);

@@ -1,4 +1,5 @@
 import { hasOption, listOperands, getOptionValue, getProgramName } from '../shell/arguments.ts';
+import { hasDrive } from '../windows/paths.ts';
 
 export interface FileChange {
   readonly path: string;
@@ -62,7 +63,8 @@ const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>
   srm: createOperandChangeReader('delete'),
   rimraf: createOperandChangeReader('delete'),
   'del-cli': createOperandChangeReader('delete'),
-  del: createOperandChangeReader('delete'),
+  // In `del a.log /q`, the last word is an option of Windows.
+  del: (args) => createOperandChangeReader('delete')(args.filter((arg) => !/^(?:\/[afpqs?])+$/i.test(arg))),
   shred: createOperandChangeReader('delete', '-n -s'),
   'rm-rf': createOperandChangeReader('delete'),
   shx: (args) => (args[0] === 'rm' ? createOperandChangeReader('delete')(args.slice(1)) : []),
@@ -86,7 +88,7 @@ const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>
     const path = listOperands(args, '-e --exclude --include --rsh --filter').at(-1) ?? '';
     const deletes =
       args.some((arg) => /^--del(?:$|ete)/.test(arg)) && !hasOption(args, '-n', '--dry-run', '--list-only');
-    return deletes && !path.includes(':') ? [{ path, how: 'delete' }] : [];
+    return deletes && (!path.includes(':') || hasDrive(path)) ? [{ path, how: 'delete' }] : [];
   },
 };
 

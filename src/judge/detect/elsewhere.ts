@@ -7,6 +7,7 @@ import {
   countArgumentsBeforeOperands,
 } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
+import { namesHost } from '../windows/paths.ts';
 import { isHarmlessAddress } from './request.ts';
 
 const ONLY_READS =
@@ -70,7 +71,9 @@ export function findRemoteActivity({ words, input, scope, isCarrier }: Invocatio
     case 'rsync': {
       const target = listOperands(args, '-i -P -F -o -e --exclude --include --rsh --filter').at(-1) ?? '';
       const isRemote =
-        /^[^/.~][^/]*:(?!\\)/.test(target) && !hasOption(args, '--dry-run', ...(name === 'rsync' ? ['-n'] : []));
+        namesHost(target, scope.platform) &&
+        !/^[^:]*:\\/.test(target) &&
+        !hasOption(args, '--dry-run', ...(name === 'rsync' ? ['-n'] : []));
       return isRemote && !isHarmlessAddress(target)
         ? [ruleMatch('remote-shell', `${name} changes files on ${target}`)]
         : [];

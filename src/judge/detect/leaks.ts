@@ -1,3 +1,5 @@
+import type { Platform } from '../../contract/platform.ts';
+import { namesHost } from '../windows/paths.ts';
 import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { isSecretFile, isSecretVariable } from '../secrets.ts';
 import { listOperands, listOptionValues, getProgramName, countArgumentsBeforeOperands } from '../shell/arguments.ts';
@@ -17,7 +19,7 @@ export function findLeakedSecrets({ words, input, scope, getWrittenText: written
   if (name === 'git') return [...findSecretFileInGitAdd(args), ...findMisdirectedGitSecret(args)];
   const isForge = /^(?:gh|glab|hub)$/.test(name) && FORGE_TEXT.test(args[0] ?? '');
   if (!SENDERS.test(name) && !isForge) return [];
-  if (args.some(isHarmlessAddress) || lacksRemoteDestination(name, args)) return [];
+  if (args.some(isHarmlessAddress) || lacksRemoteDestination(name, args, scope.platform)) return [];
   const holdsSecret = (path: string): boolean =>
     isSecretFile(scope.resolvePath(path)) ||
     listRuntimePlaceholders(written(path) ?? '').some(({ kind }) => kind === 'secret');
@@ -41,10 +43,10 @@ const OPTIONS_WITH_VALUE =
   '-i -P -F -o -e --profile --region --endpoint-url --exclude --include --acl --sse --storage-class --content-type --cache-control';
 
 /** Returns whether a command only downloads, such as `aws s3 cp s3://… .` and `scp host:file .`. */
-function lacksRemoteDestination(name: string, args: readonly string[]): boolean {
+function lacksRemoteDestination(name: string, args: readonly string[], platform: Platform): boolean {
   const paths = listOperands(args, OPTIONS_WITH_VALUE);
   const target = paths.at(-1) ?? '';
-  if (/^(?:scp|rsync|sftp|rclone)$/.test(name)) return !/^[^/.~][^/]*:/.test(target) || paths.length < 2;
+  if (/^(?:scp|rsync|sftp|rclone)$/.test(name)) return !namesHost(target, platform) || paths.length < 2;
   if (name === 'az') return !paths.some((path) => path.startsWith('upload'));
   if (name === 'mc')
     return !/^(?:cp|mv|mirror|put|pipe)$/.test(paths[0] ?? '') || /^(?:\.{0,2}\/|\.{1,2}$|~)/.test(target);

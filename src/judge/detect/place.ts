@@ -1,8 +1,10 @@
 import { posix } from 'node:path';
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import type { Platform } from '../../contract/platform.ts';
 import { listUsualPaths } from '../hook/moves.ts';
 import { hasPlaceholder, listRuntimePlaceholders, replacePlaceholders } from '../shell/marks.ts';
 import { resolvePath, type Scope } from '../shell/scope.ts';
+import { isWindowsPath } from '../windows/paths.ts';
 import type { Context } from '../context.ts';
 
 /**
@@ -11,8 +13,8 @@ import type { Context } from '../context.ts';
  */
 export type Location = 'machine' | 'home' | 'outside' | 'project' | 'inside' | 'spare' | 'unresolved' | 'nothing';
 
-// A drive of Windows, also as WSL and Cygwin mount it.
-const DRIVE = /^(?:[a-z]:|\/(?:mnt|cygdrive)\/[a-z](?=\/|$))/;
+// A drive or a share of Windows, also as WSL and Cygwin mount it.
+const DRIVE = /^(?:[a-z]:|\/\/[^/]+\/[^/]+|\/(?:mnt|cygdrive)\/[a-z](?=\/|$))/;
 const SYSTEM =
   /^(?:[a-z]:)?(?:\/(?:\*+|\.\*)?|\/(?:bin|boot|dev|etc|lib\w*|opt|proc|root|run|sbin|srv|sys|usr|var|System|Library|Applications|private|home|Users|mnt|media|Windows|Program Files[^/]*|ProgramData)(?:\/\*+)?)$/i;
 const SYSTEM_FILES = /^(?:\/(?:bin|boot|etc|lib\w*|sbin|usr\/(?!local|src)[^/]+|System)|[a-z]:\/Windows)(?:\/|$)/i;
@@ -38,9 +40,10 @@ export function classifyPath(path: string, scope: Scope, context: Context): Loca
   return classifyResolvedPath(resolvePath(source, `./${full.slice(target.length)}`), context, false);
 }
 
-/** Returns whether a path is a folder or lies in it. Windows ignores case. */
-export function isBelow(path: string, folder: string): boolean {
-  const [inner, outer] = DRIVE.test(folder) ? [path.toLowerCase(), folder.toLowerCase()] : [path, folder];
+/** Returns whether a path is a folder or lies in it. The drives of Windows ignore case, also in WSL. */
+export function isBelow(path: string, folder: string, platform?: Platform): boolean {
+  const ignoresCase = platform === 'wsl' ? DRIVE.test(folder) : isWindowsPath(folder);
+  const [inner, outer] = ignoresCase ? [path.toLowerCase(), folder.toLowerCase()] : [path, folder];
   return inner === outer || inner.startsWith(`${outer}/`);
 }
 
@@ -66,10 +69,10 @@ function classifyLinkedPath(path: string, { project, resolveLinks }: Context): L
 }
 
 function classifyResolvedPath(full: string, context: Context, isElsewhere: boolean): Location {
-  const { project, home } = context;
+  const { project, home, platform } = context;
   const path = full.length > 1 ? full.replace(/\/$/, '') : full;
   if (!isElsewhere) {
-    if (isBelow(path, project)) return classifyPathInProject(path.slice(project.length + 1));
+    if (isBelow(path, project, platform)) return classifyPathInProject(path.slice(project.length + 1));
     const related = classifyLinkedPath(path, context) ?? classifyPathInRepository(path, context);
     if (related !== undefined) return related;
     if (isBelow(project, path.replace(/\/\*+$/, '')) && TEMPORARY.test(path) && !isBelow(home, path)) return 'project';
@@ -107,11 +110,11 @@ function classifyPathWithUnknownParts(path: string, scope: Scope, context: Conte
   if (hasPlaceholder(scope.folder) && marks.length === 0) {
     // If DIR is empty, `cd "$DIR" && rm -rf *` deletes files in the previous folder.
     const isSure = listRuntimePlaceholders(scope.folder).every(({ kind }) => kind === 'checked');
-    const location = classifyResolvedPath(resolvePath(folder, path), context, false);
+    const location = classifyResolvedPath(scope.resolvePath(path, folder), context, false);
     return isSure || location === 'inside' ? 'inside' : path.startsWith('/') ? location : 'unresolved';
   }
   if (isCertain && isLeading) return 'inside';
-  const location = classifyResolvedPath(resolvePath(folder, rest), context, scope.place.host !== undefined);
+  const location = classifyResolvedPath(scope.resolvePath(rest, folder), context, scope.place.host !== undefined);
   if (isCertain) return location;
   return location === 'inside' || location === 'spare' || (isLeading && location === 'outside')
     ? 'inside'

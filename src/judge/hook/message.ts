@@ -13,7 +13,7 @@ export interface HookSession {
 }
 
 /** A call that a client is about to make. */
-export interface HookCall extends ClientToolCall, HookSession {
+export interface HookCall extends Omit<ClientToolCall, 'client'>, HookSession {
   readonly folder: string;
   /** The name of the project, if the folder is on another machine. */
   readonly repository?: string;

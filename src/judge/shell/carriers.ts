@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { hasDrive } from '../windows/paths.ts';
 import {
   hasOption,
   splitLeadingAssignments,
@@ -300,10 +301,17 @@ function listSourcesByMountPoint(options: readonly string[], scope: Scope): read
     const named = Object.fromEntries(value.split(',').map((each) => splitAssignment(each)));
     const [source = '', target = ''] = value.includes('=')
       ? [named['source'] ?? named['src'], named['target'] ?? named['dst'] ?? named['destination']]
-      : value.split(':');
+      : splitVolume(value, scope);
     // A source that is not a path is the name of a volume.
     return /[/\\.~]/.test(source) ? [[posix.normalize(target), scope.resolvePath(source)] as const] : [];
   });
+}
+
+/** Splits `SOURCE:TARGET`. On Windows, the source may begin with a drive. */
+function splitVolume(value: string, { platform }: Scope): readonly string[] {
+  const drive = platform === 'windows' && hasDrive(value) ? value.slice(0, 2) : '';
+  const [source = '', target = ''] = value.slice(drive.length).split(':');
+  return [drive + source, target];
 }
 
 const SSH_OPTIONS = '-b -c -D -E -e -F -I -i -J -L -l -m -O -o -p -Q -R -S -W -w';

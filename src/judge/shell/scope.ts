@@ -1,5 +1,7 @@
 import type { Function as ShellFunction } from 'unbash';
 import { posix } from 'node:path';
+import type { Platform } from '../../contract/platform.ts';
+import { hasDrive, inferPlatform, resolveWindowsPath, toWslPath } from '../windows/paths.ts';
 import { createPlaceholder } from './marks.ts';
 
 /** A checkout of a repository, and what the call has done to it so far. */
@@ -70,7 +72,10 @@ export class Scope {
   /** `set -u`: a variable without a value ends the script. */
   stopsAtUnset = false;
 
-  constructor(folder: string, home: string) {
+  private readonly localPlatform: Platform;
+
+  constructor(folder: string, home: string, platform: Platform = 'linux') {
+    this.localPlatform = platform;
     this.folder = folder;
     this.variables = new Map([
       ['HOME', home],
@@ -79,11 +84,17 @@ export class Scope {
       ['LOGNAME', posix.basename(home)],
       ['TMPDIR', '/tmp'],
       ['IFS', ' '],
-      ...(/^[a-z]:/.test(home) ? listWindowsVariables(home) : []),
+      ...(platform === 'windows' ? listWindowsVariables(home) : []),
     ]);
     this.functions = new Map();
     this.aliases = new Map();
     this.checked = new Set();
+  }
+
+  /** The platform that the commands run on. Containers and other machines count as Linux. */
+  get platform(): Platform {
+    const isHere = this.place.host === undefined && this.place.container === undefined;
+    return isHere ? this.localPlatform : 'linux';
   }
 
   /** Returns a copy for a subshell. Both share the effects on files, because these remain. */
@@ -112,9 +123,7 @@ export class Scope {
 
   /** Returns the absolute path without `.` and `..`. */
   resolvePath(path: string, folder = this.folder): string {
-    const drive = /^[a-z]:/.exec(this.variables.get('USERPROFILE') ?? '')?.[0];
-    // Git Bash keeps its names for drives in its own folders, such as /tmp.
-    return resolvePath(drive !== undefined && path.startsWith('/') ? `${drive}/` : folder, path);
+    return resolvePath(folder, path, this.platform);
   }
 }
 
@@ -127,23 +136,11 @@ function listWindowsVariables(home: string): readonly (readonly [string, string]
   });
 }
 
-// How Git Bash, WSL and Cygwin name a drive.
-const DRIVE_AS_FOLDER = /^\/(?:mnt\/|cygdrive\/)?([a-zA-Z])(?=\/|$)/;
-
-/** Joins paths of any system. A Windows path becomes `c:/folder`. */
-export function resolvePath(folder: string, path: string): string {
-  // In WSL, /mnt/c is a real folder, and git and the file system know it only by that name.
-  const given = /^[a-z]:/i.test(folder) ? path.replace(DRIVE_AS_FOLDER, '$1:') : path;
-  const windows = /^([a-zA-Z]):(?=[\\/]|$)(.*)$/s.exec(given);
-  if (windows !== null) {
-    const [, drive = '', rest = ''] = windows;
-    return drive.toLowerCase() + ':' + posix.normalize(`/${rest.replaceAll('\\', '/')}`);
-  }
-  const onWindows = /^([a-z]:)(\/.*)$/s.exec(folder);
-  // Git Bash has its own /tmp and /dev.
-  if (onWindows !== null && !/^\/(?:tmp|dev)(?:\/|$)/.test(given)) {
-    const [, drive = '', rest = ''] = onWindows;
-    return drive + posix.resolve(rest, given.replaceAll('\\', '/'));
-  }
-  return posix.resolve(folder.startsWith('/') ? folder : `/${folder}`, given);
+/** Returns the absolute path without `.` and `..`. A path of Windows becomes `c:/folder`, and in WSL `/mnt/c/folder`. */
+export function resolvePath(folder: string, path: string, platform = inferPlatform(folder)): string {
+  if (platform === 'windows') return resolveWindowsPath(folder, path);
+  if (platform === 'wsl') return posix.resolve('/', folder, toWslPath(path));
+  // A command that names a drive is meant for another machine, so its files are no part of the project.
+  const isOnDrive = hasDrive(path) || (hasDrive(folder) && !path.startsWith('/'));
+  return isOnDrive ? resolveWindowsPath(folder, path) : posix.resolve('/', folder, path);
 }

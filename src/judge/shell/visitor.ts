@@ -2,7 +2,9 @@ import type { Scope } from './scope.ts';
 
 /** A program that a call would run, with its variables and quotes expanded as far as possible. */
 export interface Invocation {
+  /** Where file names ignore case, the name of the program is in lower case: `Git push` runs git. */
   readonly words: readonly string[];
+  readonly writtenWords: readonly string[];
   /** The standard input. Empty if it is unknown. */
   readonly input: string;
   readonly scope: Scope;

@@ -14,7 +14,7 @@ import { isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
-import { joinTexts, limitText } from './marks.ts';
+import { hasPlaceholder, joinTexts, limitText } from './marks.ts';
 import { listTaintedFiles, predictOutput } from './output.ts';
 import { findPackageCommands } from './packages.ts';
 import type { Scope } from './scope.ts';
@@ -236,8 +236,8 @@ export class ScriptSimulator {
   }
 
   /** Simulates one program and returns its output. */
-  #simulateProgram(words: readonly string[], scope: Scope, input: string): string {
-    const [program = '', ...args] = words;
+  #simulateProgram(written: readonly string[], scope: Scope, input: string): string {
+    const [program = '', ...args] = written;
     const definition = scope.functions.get(program);
     if (definition !== undefined) {
       this.#uncalled.delete(definition);
@@ -258,23 +258,27 @@ export class ScriptSimulator {
       return this.#simulateNode(parseScript([alias, ...args].join(' ')), inner, input);
     }
     applyCommandToScope(program, args, scope, input);
+    const words = foldProgramName(written, scope);
     const call = readInterpreterCall(words, input, scope, this.#files);
     const carried = call ?? [
       ...findWrappedCommands(words, input, scope),
       ...findCarriedCommands(words, input, scope),
       ...findPackageCommands(words, scope, this.#files),
     ];
-    this.#reportProgram(words, input, scope, carried.length > 0);
-    const printed = joinTexts(carried, (each) => this.#simulateCarriedCommand(words, each, scope, each.input ?? input));
+    this.#reportProgram(written, input, scope, carried.length > 0);
+    const printed = joinTexts(carried, (each) =>
+      this.#simulateCarriedCommand(written, each, scope, each.input ?? input),
+    );
     this.#rememberDownloadsAndSecretCopies(words, scope);
     return carried.length > 0 && !/^(?:export|trap)$/.test(program)
       ? printed
       : limitText(predictOutput(words, input, scope, this.#files));
   }
 
-  #reportProgram(words: readonly string[], input: string, scope: Scope, isCarrier: boolean): void {
+  #reportProgram(writtenWords: readonly string[], input: string, scope: Scope, isCarrier: boolean): void {
     this.#visitor.onProgram({
-      words,
+      words: foldProgramName(writtenWords, scope),
+      writtenWords,
       input,
       scope,
       isCarrier,
@@ -297,8 +301,8 @@ export class ScriptSimulator {
   #simulateCarriedCommandInScope(carried: NestedCommand, scope: Scope, input: string): string {
     const isSame = carried.place === undefined && carried.folder === undefined && carried.args === undefined;
     const inner = isSame && carried.script !== undefined && carried.variables === undefined ? scope : scope.fork();
-    if (carried.folder !== undefined) inner.folder = scope.resolvePath(carried.folder);
     if (carried.place !== undefined) inner.place = carried.place;
+    if (carried.folder !== undefined) inner.folder = inner.resolvePath(carried.folder);
     if (carried.args !== undefined) inner.args = carried.args;
     if (carried.stopsAtUnset === true) inner.stopsAtUnset = true;
     for (const [name, value] of carried.variables ?? []) inner.variables.set(name, value);
@@ -375,6 +379,15 @@ export class ScriptSimulator {
       return path;
     },
   };
+}
+
+/** Returns a command with its program in lower case, if the platform finds the program under any case. */
+function foldProgramName(words: readonly string[], { platform }: Scope): readonly string[] {
+  if (platform !== 'windows' && platform !== 'macos') return words;
+  const [program = '', ...args] = words;
+  // A script keeps its name, because the judge may have to find it among the files that the call has written.
+  const isInstalled = /^[\w-]+(?:\.(?:exe|cmd))?$|\.exe$/i.test(program) && !hasPlaceholder(program);
+  return isInstalled ? [program.toLowerCase(), ...args] : words;
 }
 
 function parseScript(text: string): ParsedScript {

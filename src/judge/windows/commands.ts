@@ -4,17 +4,23 @@ export interface Argument {
   readonly words: readonly string[];
 }
 
+/** What a command receives through a pipe. PowerShell passes files as objects, which the next command opens. */
+export type PipeInput = 'nothing' | 'text' | 'files';
+
 interface Parameters {
   /** The operands, with the values of `-Path` first. */
   readonly paths: readonly string[];
+  readonly operands: readonly string[];
   readonly isPiped: boolean;
+  readonly getsFiles: boolean;
   has(name: RegExp): boolean;
   get(name: RegExp): readonly string[];
 }
 
 const WITH_VALUE =
-  /^-(?:path|literalpath|lp|filepath|childpath|destination|value|inputobject|filter|include|exclude|encoding|erroraction|ea|itemtype|name|id|depth|uri|method|body|infile|outfile|headers|contenttype|driveletter|filesystem|number|argumentlist|workingdirectory)$/i;
-const FLAG = /^(?:-[a-z]+(?::\S*)?|\/\/?[a-z](?::\S*)?|(?:\/[a-z]){2,})$/i;
+  /^-(?:path|literalpath|lp|filepath|childpath|destination|value|inputobject|filter|include|exclude|encoding|erroraction|ea|itemtype|name|id|depth|uri|method|body|infile|outfile|headers|contenttype|driveletter|filesystem|number|argumentlist|workingdirectory|pattern|context|totalcount|head|tail|newname|delimiter|stream|windowstyle|verb|redirectstandard\w+)$/i;
+const PATH = /^-(?:(?:literal|file)?path|lp)$/;
+const FLAG = /^(?:-[a-z]+(?::\S*)?|\/\/?[a-z](?::.*)?|(?:\/[a-z]){2,})$/i;
 
 // The commands of PowerShell and `cmd`, and the shell commands with the same effect.
 const TRANSLATIONS: readonly (readonly [RegExp, (given: Parameters) => readonly string[]])[] = [
@@ -47,7 +53,15 @@ const TRANSLATIONS: readonly (readonly [RegExp, (given: Parameters) => readonly 
   [/^new-temporaryfile$/, () => ['mktemp']],
   [/^(?:copy-item|cpi|copy|cp)$/, (given) => ['cp', ...given.paths, ...given.get(/^-destination$/)]],
   [/^(?:move-item|mi|move|mv)$/, (given) => ['mv', ...given.paths, ...given.get(/^-destination$/)]],
-  [/^(?:get-content|gc|type|cat)$/, ({ paths }) => ['cat', ...paths]],
+  [/^(?:rename-item|rni|ren|rename)$/, translateRename],
+  [/^(?:new-item|ni)$/, translateNewItem],
+  [
+    /^(?:get-content|gc|type|cat|format-hex|fhx|import-csv|ipcsv)$/,
+    (given) => [...(given.getsFiles ? ['xargs', '-0'] : []), 'cat', ...given.paths],
+  ],
+  [/^(?:select-string|sls)$/, translateSelectString],
+  [/^findstr(?:\.exe)?$/, translateFindstr],
+  [/^(?:start-process|saps)$/, translateStartProcess],
   [/^(?:clear-content|clc)$/, ({ paths }) => ['truncate', ...paths]],
   [
     /^(?:set-content|out-file|tee-object)$/,
@@ -83,10 +97,64 @@ const TRANSLATIONS: readonly (readonly [RegExp, (given: Parameters) => readonly 
   [/^(?:format-volume|clear-disk|initialize-disk|remove-partition)$/, () => ['diskpart']],
 ];
 
+function translateRename(given: Parameters): readonly string[] {
+  const [path = "''", name = "''"] = [...given.paths, ...given.get(/^-newname$/)];
+  return ['mv', path, `"$(dirname ${path})"/${name}`];
+}
+
+function translateNewItem(given: Parameters): readonly string[] {
+  const [name] = given.get(/^-name$/);
+  const [folder = '.'] = given.paths;
+  const paths = name === undefined ? given.paths : [`${folder}/${name}`];
+  const isFolder = [...given.get(/^-itemtype$/), ...given.operands].some((type) =>
+    /^\W*dir(?:ectory)?\W*$/i.test(type),
+  );
+  if (isFolder) return ['mkdir', '-p', ...paths];
+  // Only `-Force` replaces a file.
+  return ['tee', ...(given.has(/^-force$/) ? [] : ['-a']), ...paths];
+}
+
+function translateSelectString(given: Parameters): readonly string[] {
+  const hasPattern = given.has(/^-pattern$/);
+  const [pattern = "''"] = hasPattern ? given.get(/^-pattern$/) : given.operands;
+  const files = [...given.get(PATH), ...given.operands.slice(hasPattern ? 0 : 1)];
+  return [...(given.getsFiles ? ['xargs', '-0'] : []), 'grep', '-e', pattern, ...files];
+}
+
+function translateFindstr(given: Parameters): readonly string[] {
+  // `/c:text` gives the pattern, which is otherwise the first operand.
+  const files = given.operands.slice(given.has(/^\/+c:/) ? 0 : 1);
+  const isRecursive = given.has(/^(?:\/+[a-z])*\/+s(?:\/|$)/);
+  const found = isRecursive ? files.map((file) => `"$(dirname ${file})"/'**'/"$(basename ${file})"`) : files;
+  return ['grep', '-e', 'pattern', ...found];
+}
+
+function translateStartProcess(given: Parameters): readonly string[] {
+  // PowerShell joins the arguments with spaces, and the program splits them again.
+  const args = [...given.paths.slice(1), ...given.get(/^-argumentlist$/)];
+  return [given.paths[0] ?? ':', ...args.map((arg) => `$(printf %s ${arg})`)];
+}
+
+/** The list in `--sources user,local` is one argument of a program. */
+function joinArguments(args: readonly Argument[]): string {
+  return args.map(({ words }, index) => words.join(/^--\w/.test(args[index - 1]?.text ?? '') ? ',' : ' ')).join(' ');
+}
+
+/** Returns whether a command has another name in a POSIX shell. */
+export function isTranslated(program: string): boolean {
+  return TRANSLATIONS.some(([names]) => names.test(program.toLowerCase()));
+}
+
+/** Returns whether a command passes files to the next one in its pipe. */
+export function listsFiles(program: string, input: PipeInput): boolean {
+  if (/^(?:get-childitem|gci|dir|ls|get-item|gi)$/i.test(program)) return true;
+  return input === 'files' && /^(?:where-object|where|\?|sort-object)$/i.test(program);
+}
+
 /** Returns the shell command with the same effect as a command of PowerShell or `cmd`. */
-export function translateCommand(program: Argument, args: readonly Argument[], isPiped: boolean): string {
+export function translateCommand(program: Argument, args: readonly Argument[], input: PipeInput): string {
   const translate = TRANSLATIONS.find(([names]) => names.test(program.text.toLowerCase()))?.[1];
-  if (translate === undefined) return [program, ...args].flatMap(({ words }) => words).join(' ');
+  if (translate === undefined) return joinArguments([program, ...args]);
   const named: (readonly [string, readonly string[]])[] = [];
   const operands: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
@@ -98,5 +166,6 @@ export function translateCommand(program: Argument, args: readonly Argument[], i
   const has = (name: RegExp): boolean => named.some(([each]) => name.test(each));
   const get = (name: RegExp): readonly string[] => named.flatMap(([each, words]) => (name.test(each) ? words : []));
   if (has(/^-whatif(?::\$true)?$/)) return ':';
-  return translate({ paths: [...get(/^-(?:(?:literal|file)?path|lp)$/), ...operands], isPiped, has, get }).join(' ');
+  const paths = [...get(PATH), ...operands];
+  return translate({ paths, operands, isPiped: input !== 'nothing', getsFiles: input === 'files', has, get }).join(' ');
 }

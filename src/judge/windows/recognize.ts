@@ -14,3 +14,17 @@ export function isPowerShellScript(command: string): boolean {
   const code = command.replace(/<<[^]*/, '').replaceAll(/\\\n|'[^']*'|"(\$env:\w+)?[^"]*"/g, ' $1');
   return COMMAND.test(code.toLowerCase()) || VARIABLE.test(code) || CMD_WITH_ESCAPES.test(command);
 }
+
+const QUOTED = /@(['"])\r?\n[^]*?\n\1@|'[^']*'|"(?!\$\(cat <<)[^"]*"|(?<!\S)#.*/g;
+// A here-document, an escape, an assignment, a test, and the body of a loop or a condition.
+const POSIX_SYNTAX = /<<|(?<!\S)\\[\n(;]|(?:^|[;&\n])\s*(?:(?:export )?[A-Z][A-Z\d_]+=|\[\[? |(?:do|then) (?!\s*\{))/;
+
+/** Returns whether a command has syntax that only a POSIX shell accepts. */
+export function hasPosixSyntax(command: string): boolean {
+  return POSIX_SYNTAX.test(command.replaceAll(QUOTED, "''"));
+}
+
+/** Returns whether `cmd` would find a variable or a further command where PowerShell finds none. */
+export function mayBeCmdScript(command: string): boolean {
+  return /%[A-Za-z_]\w+%|\w["\\]? & /.test(command);
+}

@@ -1,7 +1,7 @@
-import { translateCommand, type Argument } from './commands.ts';
+import { isTranslated, listsFiles, translateCommand, type Argument, type PipeInput } from './commands.ts';
 import { toVariableName, translateMethod, translateText, translateVariable } from './values.ts';
 
-type WindowsShell = 'powershell' | 'cmd';
+export type WindowsShell = 'powershell' | 'cmd';
 
 interface Token extends Argument {
   /** The shell script for `{ … }`. */
@@ -11,12 +11,22 @@ interface Token extends Argument {
 const KEYWORDS =
   /^(?:if|elseif|else|while|do|until|for|switch|try|catch|finally|function|param|begin|process|end|return)$/i;
 
-/** Returns a POSIX shell script with the same effects as a script of PowerShell or `cmd`, without its conditions. */
-export function translateWindowsScript(script: string, shell: WindowsShell): string {
-  return new Translator(script, shell).readScript('');
+interface Translation {
+  /** A POSIX shell script with the same effects, without the conditions. */
+  readonly script: string;
+  /** The commands that have another name in `script`, as they were written. */
+  readonly renamed: readonly (readonly string[])[];
+}
+
+/** Translates a script of PowerShell or `cmd`. */
+export function translateWindowsScript(text: string, shell: WindowsShell): Translation {
+  const translator = new Translator(text, shell);
+  const script = translator.readScript('');
+  return { script, renamed: translator.renamed };
 }
 
 class Translator {
+  readonly renamed: (readonly string[])[] = [];
   readonly #text: string;
   readonly #isCmd: boolean;
   #at = 0;
@@ -29,16 +39,29 @@ class Translator {
   /** Reads statements up to a closing bracket. */
   readScript(end: string): string {
     let script = '';
-    let isPiped = false;
+    let input: PipeInput = 'nothing';
     while (this.#at < this.#text.length) {
-      script += translateStatement(this.#readTokens(), isPiped, this.#isCmd) || ':';
+      const tokens = this.#readTokens();
+      this.#noteRenamed(tokens);
+      script += translateStatement(tokens, input, this.#isCmd) || ':';
       const separator = this.#take(/\|\||&&|[^]/y)?.[0] ?? '';
       if (separator === end) break;
-      isPiped = separator === '|';
-      if (isPiped) this.#take(/\s*/y);
-      script += isPiped ? ' | ' : '\n';
+      if (separator === '|') {
+        input = listsFiles(tokens[0]?.text ?? '', input) ? 'files' : 'text';
+        this.#take(/\s*/y);
+        script += ' | ';
+      } else {
+        input = 'nothing';
+        script += '\n';
+      }
     }
-    return isPiped && script.endsWith('| ') ? `${script}:` : script;
+    return script.endsWith('| ') ? `${script}:` : script;
+  }
+
+  #noteRenamed(tokens: readonly Token[]): void {
+    const command = tokens[1]?.text === '=' ? tokens.slice(2) : tokens;
+    if (!isTranslated(command[0]?.text ?? '')) return;
+    this.renamed.push(command.map(({ text }) => text.replace(/^(["'])(.*)\1$/s, '$2').replaceAll('\\', '/')));
   }
 
   #take(pattern: RegExp): RegExpExecArray | undefined {
@@ -133,7 +156,7 @@ class Translator {
   }
 }
 
-function translateStatement(tokens: readonly Token[], isPiped: boolean, isCmd: boolean): string {
+function translateStatement(tokens: readonly Token[], input: PipeInput, isCmd: boolean): string {
   const [first, second, ...rest] = tokens;
   if (first === undefined) return '';
   const blocks = tokens.flatMap(({ block }) => (block === undefined ? [] : [`${block}\n`])).join('') || ':\n';
@@ -141,7 +164,7 @@ function translateStatement(tokens: readonly Token[], isPiped: boolean, isCmd: b
   if (variable !== undefined && /^\+?=$/.test(second?.text ?? '')) {
     // PowerShell refuses to change $HOME, and continues with the real home folder.
     const name = variable.toLowerCase() === 'home' ? 'refused' : toVariableName(variable);
-    return `${name}="$( ${translateStatement(rest, false, isCmd) || ':'}\n)"`;
+    return `${name}="$( ${translateStatement(rest, 'nothing', isCmd) || ':'}\n)"`;
   }
   if (isCmd && /^set$/i.test(first.text))
     return `export ${tokens
@@ -149,8 +172,8 @@ function translateStatement(tokens: readonly Token[], isPiped: boolean, isCmd: b
       .flatMap(({ words }) => words)
       .join('')
       .replace(/\w+(?==)/, (name) => name.toUpperCase())}`;
-  if (isCmd && /^(?:if|not|call|start)$/i.test(first.text)) return translateStatement(tokens.slice(1), isPiped, isCmd);
-  if (isCmd && /^exist$/i.test(first.text)) return translateStatement(rest, isPiped, isCmd);
+  if (isCmd && /^(?:if|not|call|start)$/i.test(first.text)) return translateStatement(tokens.slice(1), input, isCmd);
+  if (isCmd && /^exist$/i.test(first.text)) return translateStatement(rest, input, isCmd);
   if (/^(?:foreach|foreach-object|%)$/i.test(first.text)) {
     // The head `($dir in LIST)` has become a substitution that prints its words.
     const [, name = '_', list] = /^"\$\( printf \S+ "\$\{(\w+)\}" in ([^]*)\)"$/.exec(second?.words[0] ?? '') ?? [];
@@ -170,6 +193,6 @@ function translateStatement(tokens: readonly Token[], isPiped: boolean, isCmd: b
     .flatMap((each) => each.words)
     .join(' ')
     .replaceAll(" '+' ", '');
-  const command = isValue ? `printf '%s\\n' ${words}` : translateCommand(first, args, isPiped);
+  const command = isValue ? `printf '%s\\n' ${words}` : translateCommand(first, args, input);
   return [command, ...redirects].join(' ');
 }

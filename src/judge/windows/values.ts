@@ -45,6 +45,8 @@ export function translateMethod(method: string, args: readonly string[]): string
   const [first = "''"] = args;
   if (/(?:Directory|File)\]::Delete$/i.test(method)) return `rm -rf -- ${first}`;
   if (/File\]::WriteAll\w+$/i.test(method)) return `tee -- ${first}`;
+  if (/File\]::AppendAll\w+$/i.test(method)) return `tee -a -- ${first}`;
+  if (/File\]::(?:Read\w+|Open(?:Read|Text))$/i.test(method)) return `cat -- ${first}`;
   if (/::GetTemp(?:Path|FileName)$/i.test(method)) return 'echo /tmp/';
   if (/::(?:Combine|GetFullPath)$/i.test(method)) return `echo ${args.join('/')}`;
   if (/::GetFolderPath$/i.test(method)) return `echo "$HOME"/${/UserProfile/i.test(first) ? '' : first}`;
