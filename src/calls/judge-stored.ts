@@ -6,6 +6,7 @@ import { judgeExampleCalls } from '../judge/corpus.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
 import { combineTerms, completeTerms, permitsAnyEdit } from '../judge/terms.ts';
+import { inferPlatform } from '../judge/windows/paths.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { getArguments, type CallRequest } from '../policy/call/call-request.ts';
 import { readRepeatedCall, type RepeatedCall } from '../policy/call/repeated-call.ts';
@@ -103,7 +104,8 @@ function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loa
   const { hookTerms, because } = draft.call;
   if (hookTerms !== undefined) {
     const lines = rules.lines.filter(({ line }) => line !== undefined);
-    const [own] = judgeExampleCalls([{ tool: call.tool, input: call.input }], { ...rules, lines });
+    const { platform = inferPlatform(call.folder) } = hookTerms;
+    const [own] = judgeExampleCalls([{ ...call, platform }], { ...rules, lines });
     const terms = combineTerms([own?.terms, ...hookTerms.terms], rules.approvers ?? hookTerms.approvers);
     const cited = { rule: own?.rule ?? '', line: own?.line, lines: own?.lines, source: { loaded, folder: '' } };
     return { ...cited, verdict: 'ask', because, terms, hookTerms };

@@ -5,7 +5,7 @@ import { judgeCall, type Judgement, type RuleSet } from './rule-set.ts';
 import type { ClientToolCall } from './tools.ts';
 
 /** A call in an example project. */
-interface ExampleCall extends ClientToolCall {
+export interface ExampleCall extends ClientToolCall {
   /** Default: `linux`. */
   readonly platform?: Platform | undefined;
   /** Overrides the default situation: the branch `feature/cart` with uncommitted changes. */

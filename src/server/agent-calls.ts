@@ -213,7 +213,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
               { ...session, tool: about.tool, input: about.input, folder: about.folder, repository: about.repository },
               hook,
               await judgeTeamCall(
-                about,
+                { ...about, client: session.client },
                 async () => (await options.calls?.loadRules(agent)) ?? { rules: DEFAULT_RULES },
               ),
             );

@@ -192,3 +192,16 @@ it('shows no secrets and no control characters', () => {
   expect(shown).not.toContain('\u001b');
   expect(shown + JSON.stringify(report)).not.toContain('hunter2');
 });
+
+it('reads a session of Codex that was recorded on Windows as PowerShell', () => {
+  const toCall = (cmd: string): object => ({
+    payload: { type: 'function_call', call_id: cmd, name: 'exec_command', arguments: JSON.stringify({ cmd }) },
+  });
+  record('.codex/sessions/2026/01/06/windows.jsonl', [
+    { type: 'session_meta', payload: { cwd: 'D:\\work\\kiosk' } },
+    toCall('rm -r .\\dist'),
+    toCall('rm -r ..\\billing'),
+  ]);
+
+  expect(judgeProject('D:\\work\\kiosk').stopped).toMatchObject([{ call: 'rm -r ..\\billing', verdict: 'deny' }]);
+});

@@ -7,6 +7,7 @@ import { loadHookRules } from '../../rules/hook-rules.ts';
 import { readUserFile } from '../../files/read-file.ts';
 import { parseYaml } from '../../files/yaml.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
+import { PLATFORMS } from '../../contract/platform.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { toBudgetFields } from '../../judge/budget.ts';
@@ -191,6 +192,7 @@ const ExpectedCalls = z.array(
     tool: z.string(),
     input: z.record(z.string(), z.unknown()),
     verdict: z.enum(['allow', 'ask', 'deny']),
+    platform: z.enum(PLATFORMS).exactOptional(),
     context: z.object({ branch: z.string().exactOptional(), dirty: z.boolean().exactOptional() }).exactOptional(),
   }),
 );

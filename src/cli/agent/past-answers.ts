@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Config } from '../../config/config.ts';
+import { isCodingClient } from '../../contract/coding-clients.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
 import { decideCall, type RuleDecision } from '../../judge/hook/decide.ts';
 import { toPosixPath } from '../../judge/local-context.ts';
@@ -28,8 +29,9 @@ export async function findOverruledHookCalls(
     // The rules of a folder on another machine are unknown here.
     if (!isOwn && (search.isOnlyProject || !existsSync(folder))) return;
     const place = findPlace(folder, isOwn ? search.project : folder);
+    const client = isCodingClient(call.agent) ? call.agent : undefined;
     const decide = (each: RuleSet): RuleDecision =>
-      decideCall({ tool, input }, place.context, { ...each, isShadow: false, now: Date.parse(time) });
+      decideCall({ tool, input, client }, place.context, { ...each, isShadow: false, now: Date.parse(time) });
     // Both sides see today's checkout, so that only a change of the rules changes a verdict.
     const after = decide(place.rules);
     const verdict = findNewVerdict(decide(recorded), after);

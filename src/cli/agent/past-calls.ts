@@ -8,6 +8,7 @@ import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
 import { findRepository } from '../../judge/project.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
+import { isWindowsPath } from '../../judge/windows/paths.ts';
 import { redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
 import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
 import { addComparedCall, NOT_COMPARED, toVersion2, type VersionComparison } from '../rules/compare-versions.ts';
@@ -169,7 +170,8 @@ export function createPlaceFinder(
     // People know a worktree by its main checkout.
     const repository = findRepository(context.project);
     const main = repository && toPosixPath(repository.root) === context.project ? repository.main : context.project;
-    return { context, rules: loaded.rules, project: { folder: toPosixPath(main), rulesFile, faults: loaded.faults } };
+    const project = { folder: toPosixPath(main), rulesFile, faults: loaded.faults };
+    return { context: moveToWindows(context, start), rules: loaded.rules, project };
   };
   return (folder, start) => {
     const key = `${folder}\0${start}`;
@@ -177,6 +179,14 @@ export function createPlaceFinder(
     places.set(key, place);
     return place;
   };
+}
+
+/** In WSL, a variable such as CODEX_HOME can lead to the sessions that a client has recorded on Windows. */
+function moveToWindows(context: Context, start: string): Context {
+  if (context.platform === 'windows' || !isWindowsPath(start)) return context;
+  const project = toPosixPath(start);
+  const home = /^[a-z]:\/Users\/[^/]+/i.exec(project)?.[0] ?? context.home;
+  return { ...context, platform: 'windows', project, home };
 }
 
 function describeStop(

@@ -14,6 +14,7 @@ import {
   type HookCall,
   type HookEvent,
 } from '../../judge/hook/message.ts';
+import { getLocalPlatform } from '../../judge/local-context.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { judgeHere } from './judge-here.ts';
 import { askTeam, type TeamFailure, type TeamServer } from './team-server.ts';
@@ -49,7 +50,8 @@ export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<st
   const { project, rules, decision, denial, answerAllowed } = await judgeHere(call, hook.hookFolder, { isTeam: true });
   const { approvers } = rules;
   const { tool, folder } = call;
-  const about = { tool, folder, repository: basename(project), decision: shorten(decision), input: {} };
+  const platform = getLocalPlatform();
+  const about = { tool, folder, platform, repository: basename(project), decision: shorten(decision), input: {} };
   const from = { client: hook.client, session: call.session.slice(0, 200) };
   if (decision.verdict === 'deny') {
     await tell({ ...from, call: { ...about, input: { command: createCallTitle(call) } } }, hook);

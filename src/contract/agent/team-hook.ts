@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { ApproverGroup, MAX_APPROVERS } from '../approval/terms.ts';
 import { KnownId } from '../approval/principal.ts';
 import { JsonObject } from '../json.ts';
+import { PLATFORMS } from '../platform.ts';
 import { Text } from '../text.ts';
 
 const Short = Text.max(200);
@@ -65,6 +66,8 @@ export const HookMessage = z.object({
       isWhole: z.literal(true).exactOptional(),
       folder: Long,
       repository: Long,
+      /** The platform of the hook's machine. A hook of 0.3.0 sends none. */
+      platform: z.enum(PLATFORMS).exactOptional(),
       decision: HookDecision,
       /** The approvers of the hook's rules file. */
       approvers: z.array(KnownId).min(1).max(MAX_APPROVERS).exactOptional(),

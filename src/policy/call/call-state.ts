@@ -1,3 +1,4 @@
+import type { Platform } from '../../contract/platform.ts';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -23,6 +24,8 @@ export interface HookTerms {
   readonly terms: readonly Partial<ApproverSet>[];
   /** The default approvers of that machine's file. */
   readonly approvers?: readonly string[] | undefined;
+  /** The platform of that machine. Missing in the requests of 0.3.0. */
+  readonly platform?: Platform | undefined;
 }
 
 /** Which call the action belongs to. */

@@ -1,5 +1,6 @@
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
@@ -13,6 +14,8 @@ export interface RepeatedCall {
   /** The shell command of a hook's call, without the comment by which the agent asked. */
   readonly command: string | undefined;
   readonly isFromHook: boolean;
+  /** The client of a hook's call. */
+  readonly client?: AgentClient | undefined;
   /** The folder whose rules apply. Empty for the server's rules. */
   readonly folder: string;
 }
@@ -43,7 +46,9 @@ export function readRepeatedCall({ question, draft }: RequestState): RepeatedCal
   if (call === undefined) return undefined;
   const { tool, isFromHook, reason, folder = draft?.call?.folder ?? '' } = call;
   const command = reason === undefined ? call.command : call.command?.trimEnd().replace(ASK_COMMENT, '');
-  return { tool, input: { ...(command !== undefined && { command }), ...call.input }, command, isFromHook, folder };
+  const input = { ...(command !== undefined && { command }), ...call.input };
+  const client = CLIENT_IDS.find((each) => isFromHook && each === action.target['client']);
+  return { tool, input, command, isFromHook, client, folder };
 }
 
 /** Returns undefined while a request is open, and if it ended without a vote. */

@@ -1,16 +1,17 @@
 import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
-import { judgeExampleCalls } from '../../judge/corpus.ts';
+import { judgeExampleCalls, type ExampleCall } from '../../judge/corpus.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
-import { CLIENT_IDS } from '../../contract/coding-clients.ts';
+import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
+import { inferPlatform } from '../../judge/windows/paths.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
 
-type TeamCall = NonNullable<HookMessage['call']>;
+type TeamCall = NonNullable<HookMessage['call']> & { readonly client?: AgentClient };
 
 export function readTeamSession(agent: string, { client: name, session }: HookMessage): HookSession {
   const client = CLIENT_IDS.find((each) => each === name);
@@ -44,19 +45,24 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
     const { rule, because } = judgeTool(call, loaded);
     return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
   }
-  const { tool, input } = call;
+  const example = toExampleCall(call);
   const source = { loaded, folder: '' };
   const denial = findDenial(call, rules);
   if (denial !== undefined) return { ...denial, source };
   const lines = rules.lines.filter(({ line }) => line !== undefined);
-  const [own] = lines.length > 0 ? judgeExampleCalls([{ tool, input }], { ...rules, lines }) : [];
+  const [own] = lines.length > 0 ? judgeExampleCalls([example], { ...rules, lines }) : [];
   if (own?.isFinal === true) return { ...own, source };
   return {
     ...(own === undefined || own.verdict === 'allow' ? hook : pickStricter(hook, { ...own, source })),
     terms: combineTerms([own?.terms, hook.terms], rules.approvers ?? call.approvers),
-    hookTerms: { terms: listApproverSets(hook.terms ?? {}), approvers: call.approvers },
+    hookTerms: { terms: listApproverSets(hook.terms ?? {}), approvers: call.approvers, platform: example.platform },
     ...((hook.isIrreversible ?? own?.isIrreversible) && { isIrreversible: true }),
   };
+}
+
+/** The server reads a command as the laptop's shell would, whatever platform it runs on itself. */
+function toExampleCall({ tool, input, client, folder, platform = inferPlatform(folder) }: TeamCall): ExampleCall {
+  return { tool, input, client, platform };
 }
 
 function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): HookDecision {
@@ -78,12 +84,13 @@ function pickStricter(hook: HookDecision, own: HookDecision): HookDecision {
  * Returns the denial by a line of the server's file. Its own patterns are final. Its built-in rules can be asked about
  * with a reason, as on the hook's machine.
  */
-function findDenial({ tool, input, decision }: TeamCall, rules: RuleSet): RuleDecision | undefined {
+function findDenial(call: TeamCall, rules: RuleSet): RuleDecision | undefined {
+  const { decision } = call;
   const written = rules.lines.filter(
     ({ kind, line }) => line !== undefined && (kind !== 'rule' || decision.reason === undefined),
   );
   if (!written.some(({ verdict }) => verdict === 'deny')) return undefined;
-  const [own] = judgeExampleCalls([{ tool, input }], { ...rules, lines: written });
+  const [own] = judgeExampleCalls([toExampleCall(call)], { ...rules, lines: written });
   if (own?.verdict !== 'deny') return undefined;
   const isFinal = written.some(({ kind, line }) => line === own.line && kind !== 'rule');
   return { ...own, because: `on your team's server, ${own.because}`, ...(isFinal && { isFinal }) };

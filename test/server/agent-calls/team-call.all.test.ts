@@ -63,3 +63,18 @@ it.each([
 
   expect([adopted.verdict, adopted.budget && describeUses([adopted.budget].flat())]).toEqual(['ask', budget]);
 });
+
+it.each([
+  ['deny', { folder: 'C:\\shop', platform: 'windows', client: 'codex' }],
+  ['deny', { folder: 'C:\\shop', client: 'codex' }],
+  ['ask', { folder: 'C:\\shop', platform: 'windows', client: 'claude' }],
+  ['ask', { folder: '/shop', client: 'codex' }],
+  ['deny', { folder: '/shop', platform: 'macos', input: { command: 'CAT .env; npm publish' } }],
+] as const)("answers %s by the server's lines for the laptop %j", (verdict, laptop) => {
+  const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' } as const;
+  const input = { command: 'type .env; npm publish' };
+  const call = { tool: 'Bash', input, repository: 'shop', decision, waitSeconds: 0, ...laptop };
+  const rules = parseCodingAgentRules('rules.yaml', 'deny: [{ read: .env }]');
+
+  expect(adoptDecision(call, { rules }).verdict).toBe(verdict);
+});
