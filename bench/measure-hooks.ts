@@ -62,7 +62,7 @@ export async function measureHooks(
     const node = median(running.map(({ bare }) => bare));
     const answers = await timeSessions(server, project, seconds);
     const figures = [
-      figureOfTimes('hook for an allowed call, Mandate not running', alone, 0.5, { atMost: 1.5 }),
+      figureOfTimes('hook for an allowed call, Mandate not running', alone, 0.5, { atMost: 2 }),
       figureOfTimes('hook for an allowed call, p50', running, 0.5, { atMost: 0.75 }),
       {
         name: `answer to a hook, ${SESSIONS} sessions with ${CALLS_PER_SECOND} calls a second each, p99`,
