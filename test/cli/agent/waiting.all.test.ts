@@ -113,6 +113,15 @@ it.each(['linux', 'darwin', 'win32'] as const)('passes a call to the notificatio
   const carriers = [...args, ...Object.values(env)].filter((text) => text.includes('$(id)'));
 
   expect(carriers).toEqual([expect.stringContaining(link)]);
-  expect(carriers[0]).not.toMatch(/display notification|CreateToastNotifier/);
+  expect(carriers[0]).not.toMatch(/display dialog|CreateToastNotifier/);
   expect(carriers[0]).toContain(platform === 'darwin' ? '"<b>"' : '&quot;&lt;b&gt;&quot;');
+});
+
+it('gives the button of the dialog on a Mac the link', () => {
+  const link = 'http://127.0.0.1:8320/requests/a';
+  const { args } = createNoticeCommand({ heading: 'Codex waits', call: 'npm publish', link }, 'darwin');
+  const [script = '', ...argv] = args.slice(1);
+  const item = Number(/open location \(item (\d) of argv\)/.exec(script)?.[1]);
+
+  expect(argv[item - 1]).toBe(link);
 });
