@@ -20,7 +20,7 @@ interface Parameters {
 const WITH_VALUE =
   /^-(?:path|literalpath|lp|filepath|childpath|destination|value|inputobject|filter|include|exclude|encoding|erroraction|ea|itemtype|name|id|depth|uri|method|body|infile|outfile|headers|contenttype|driveletter|filesystem|number|argumentlist|workingdirectory|pattern|context|totalcount|head|tail|newname|delimiter|stream|windowstyle|verb|redirectstandard\w+)$/i;
 const PATH = /^-(?:(?:literal|file)?path|lp)$/;
-const FLAG = /^(?:-[a-z]+(?::\S*)?|\/\/?[a-z](?::.*)?|(?:\/[a-z]){2,})$/i;
+const FLAG = /^(?:-[a-z]+(?::\S*)?|\/\/?[a-z?](?::.*)?|(?:\/[a-z]){2,})$/i;
 
 // The commands of PowerShell and `cmd`, and the shell commands with the same effect.
 const TRANSLATIONS: readonly (readonly [RegExp, (given: Parameters) => readonly string[]])[] = [
