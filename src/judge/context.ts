@@ -11,17 +11,23 @@ export interface Repository {
 /** Runs git in a folder and returns its output, or undefined if it fails or takes too long. */
 export type AskGit = (folder: string, args: readonly string[]) => string | undefined;
 
-/** The session of an agent, as far as it tells the agent's own work from earlier work. */
-export interface SessionStart {
-  readonly atMs: number;
-  /** Returns whether git had no copy of a file's content at that time. Takes a path without symbolic links. */
-  readonly wasUnsaved: (path: string) => boolean;
+/** Whose work a file is. `unknown` is a change during a turn of the agent, but by none of its recorded edits. */
+export type FileAuthor = 'agent' | 'person' | 'unknown';
+
+/** The session of an agent, as far as it tells the agent's own work from that of people. */
+export interface Authorship {
+  /** Takes a file of whose content git has no copy, by a path without symbolic links. */
+  readonly findAuthor: (path: string, isTracked: boolean, context: Context) => FileAuthor;
 }
 
 /** When a file or folder was created and last changed. */
 export interface FileTimes {
   readonly bornMs: number;
+  /** The time that its content claims, which an archive or a copy may have set. */
+  readonly writtenMs: number;
+  /** The last change of any kind, which no program can set. */
   readonly changedMs: number;
+  readonly isExecutable: boolean;
 }
 
 /** The machine and the project that a call would run in. */
@@ -54,6 +60,6 @@ export interface Context {
   readonly exists?: (path: string) => boolean;
   /** Returns undefined for a path that holds no work: a missing or empty file, a link or a device. */
   readonly readTimes?: (path: string) => FileTimes | undefined;
-  /** Without it, all work counts as the agent's own, as in the clone of a task. */
-  readonly session?: SessionStart;
+  /** Without it, the author of each file is unknown. */
+  readonly session?: Authorship;
 }

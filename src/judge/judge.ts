@@ -4,7 +4,6 @@ import type { Context } from './context.ts';
 import { listFilesChangedByCommand, type FileChange } from './detect/changes.ts';
 import { findCatalogueCommands } from './detect/commands.ts';
 import { findDeletionByUnlistedProgram } from './detect/deletion.ts';
-import { findLostEarlierWork } from './detect/earlier-work.ts';
 import { findRemoteActivity } from './detect/elsewhere.ts';
 import { findGitRisks } from './detect/git.ts';
 import { findMandateBypass } from './detect/guardrails.ts';
@@ -19,6 +18,8 @@ import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
 import { trackMoves } from './detect/removals.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
+import { findRemovedWork } from './loss/removed-work.ts';
+import { trackSources } from './loss/sources.ts';
 import { ruleMatch, type RuleMatch } from './rules.ts';
 import { Files } from './shell/files.ts';
 import { Scope } from './shell/scope.ts';
@@ -53,6 +54,8 @@ export interface JudgedCommand {
   readonly changes?: readonly FileChange[];
   /** The files whose content it shows or copies, with absolute paths. */
   readonly reads?: readonly FileRead[];
+  /** The folder that a program runs in. */
+  readonly folder?: string;
   /** The commands that have started this one, such as `npm test`. */
   readonly callers?: readonly (readonly string[])[];
 }
@@ -64,7 +67,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
-    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads'>,
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'folder'>,
   ): void => {
     const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
     judged.push({ words, findings, ...files, reads, callers: simulator.callers });
@@ -73,13 +76,17 @@ export function judgeCommand(command: string, context: Context): readonly Judged
     onProgram: (invocation) => {
       const findings = DETECTORS.flatMap((detect) => detect(invocation, context));
       const reads = listReads(invocation);
-      for (const { path } of [...redirected, ...reads]) invocation.scope.effects.read.add(path);
+      trackSources(invocation, [...redirected, ...reads]);
       trackMoves(invocation, context);
-      record(invocation.writtenWords, findings, { changes: listChanges(invocation, context), reads });
+      record(invocation.writtenWords, findings, {
+        changes: listChanges(invocation, context),
+        reads,
+        folder: invocation.scope.folder,
+      });
     },
     onFileWrite: (write) => {
       const path = write.scope.resolvePath(write.path);
-      const lost = write.appends ? [] : findLostEarlierWork([{ path, how: 'overwrite' }], write.scope, context);
+      const lost = write.appends ? [] : findRemovedWork([{ path, how: 'overwrite' }], write.scope, context);
       record(['>', write.path], [...judgeShellWrite(write, context), ...lost], {
         isWrite: true,
         changes: [{ path, how: write.appends ? 'append' : 'overwrite' }],

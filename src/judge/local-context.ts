@@ -75,8 +75,13 @@ function readTimes(path: string): FileTimes | undefined {
   try {
     const stats = lstatSync(path);
     if (!stats.isDirectory() && (!stats.isFile() || stats.size === 0)) return undefined;
-    // Some file systems do not record when a file was created.
-    return { bornMs: stats.birthtimeMs || stats.mtimeMs, changedMs: stats.mtimeMs };
+    return {
+      // Some file systems do not record when a file was created.
+      bornMs: stats.birthtimeMs || stats.mtimeMs,
+      writtenMs: stats.mtimeMs,
+      changedMs: stats.ctimeMs,
+      isExecutable: stats.isFile() && (stats.mode & 0o100) !== 0,
+    };
   } catch {
     return undefined;
   }

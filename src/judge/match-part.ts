@@ -45,7 +45,7 @@ export function matchPart(part: Part, scene: Scene): Matching {
 
 function matchPattern(line: RuleLine, part: Part, { call: { tool }, rules }: Scene): LineMatch[] {
   if (line.kind === 'rule')
-    return part.findings.flatMap((finding) => (finding.rule === line.text ? [{ line, finding }] : []));
+    return part.findings.flatMap((finding) => (findRuleName(finding, rules) === line.text ? [{ line, finding }] : []));
   if (matchesLine(line, part, tool)) return [{ line, isLoose: !matchesLiterally(line, part, tool) }];
   if (line.kind !== 'run' || line.verdict === 'deny' || part.findings.length === 0) return [];
   // A line about `npm test` can lift the built-in rules for the commands of its script.
@@ -55,6 +55,11 @@ function matchPattern(line: RuleLine, part: Part, { call: { tool }, rules }: Sce
       : rules.version === 2 && restrictsCommand(line.text, words, part.home),
   );
   return caller === undefined ? [] : [{ line, caller }];
+}
+
+function findRuleName({ rule, formerRule }: RuleMatch, { lines }: LineSet): string {
+  if (formerRule === undefined) return rule;
+  return lines.some(({ kind, text }) => kind === 'rule' && text === rule) ? rule : formerRule;
 }
 
 /** The exception of an `allow` line restricts, so it is read generously. That of a restriction must match the whole. */

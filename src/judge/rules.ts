@@ -93,7 +93,7 @@ export const RULES = {
     instead: 'split the command into smaller, explicit commands.',
     recommended: [],
   },
-  'delete-unsaved-work': createAskRule('git has no copy of this work, which is older than the session', true),
+  'delete-unsaved-work': createAskRule("git has no copy of this work, which is not the agent's own", true),
   publish: createAskRule('the call publishes something that cannot be withdrawn'),
   deploy: createAskRule('the call changes a running service', true),
   'change-production': createAskRule('the call changes a production system', true),
@@ -119,6 +119,8 @@ export interface RuleMatch {
   readonly what: string;
   /** The files with unsaved work, as people read them. */
   readonly files?: readonly string[];
+  /** The rule that covered this case in earlier versions. It applies in a rules file that does not have `rule`. */
+  readonly formerRule?: RuleName;
   /** Replaces the risk and the advice of the rule, where a case needs its own. */
   readonly advice?: Partial<Pick<RuleText, 'because' | 'instead'>>;
 }

@@ -1,11 +1,12 @@
 import type { AgentClient } from '../contract/coding-clients.ts';
 import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
-import { findLostEarlierWork, joinLostFiles } from './detect/earlier-work.ts';
 import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles, type FileChange } from './detect/changes.ts';
-import { findLostWorktrees } from './detect/unsaved.ts';
 import type { JudgedCommand } from './judge.ts';
+import { isDataFile } from './loss/generated.ts';
+import { findRemovedWork, isSettingsFile, joinLostFiles } from './loss/removed-work.ts';
+import { findLostWorktrees } from './loss/worktrees.ts';
 import { judgeMcpCall } from './mcp.ts';
 import { listFilesReadByTool } from './reading-tools.ts';
 import { ruleMatch, type RuleMatch } from './rules.ts';
@@ -98,12 +99,15 @@ function judgeByTool(call: ClientToolCall, session: Context): readonly JudgedCom
     const path = written.replace(/^~(?=[/\\])/, () => context.home);
     // A patch that deletes a file and adds it again is how some models rewrite it.
     const isDeleted = how === 'delete' && !changes.some((each) => each.path === written && each.how === 'overwrite');
-    const lost = isDeleted ? findLostEarlierWork([{ path: scope.resolvePath(path), how }], scope, context) : [];
+    const full = scope.resolvePath(path);
+    // Writing a whole file is how agents edit, but they rarely know all that settings and data contain.
+    const isReplaced = how === 'overwrite' && (isSettingsFile(full) || isDataFile(full, context.project));
+    const lost = isDeleted || isReplaced ? findRemovedWork([{ path: full, how }], scope, context) : [];
     return {
       words: [tool, written],
       findings: [...judgeFileChange({ path, how }, scope, context), ...lost],
       isWrite: true,
-      changes: [{ path: scope.resolvePath(path), how }],
+      changes: [{ path: full, how }],
     };
   });
 }

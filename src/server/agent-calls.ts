@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
 import { needsGate, withdrawDeniedCall } from '../calls/hook/ask-people.ts';
@@ -23,6 +24,8 @@ import {
   type HookCall,
   type HookEvent,
 } from '../judge/hook/message.ts';
+import { HOOK_FOLDER } from '../judge/hook/folder.ts';
+import { markTurnEnd } from '../judge/session/turn-log.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { Store } from '../store/open.ts';
@@ -152,6 +155,9 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     let message: HookCall | HookEvent | undefined;
     try {
       message = readHookMessage(hook.client, await req.text());
+      // The script of version 0.3.0 marks no end itself.
+      if ('event' in message && options.dataFolder !== undefined)
+        markTurnEnd(join(options.dataFolder, HOOK_FOLDER), message);
       if ('event' in message) return await answerEvent(message, hook);
       return await answerCall(keepSessionProject(message, hook.sessionFolder), hook);
     } catch (error) {

@@ -102,7 +102,6 @@ it.each<[SetUp, string, string?]>([
   ['excluded', 'git clean -fd'],
   ['excluded', 'git clean -fdx'],
   ['excluded', 'git stash --all'],
-  ['excluded', 'rm .env'],
   ['excluded', 'rm -rf ~/old-shop', '~/old-shop'],
   ['excluded', 'git worktree remove --force ../fix', '../fix'],
   ['not excluded', 'git reset --hard'],

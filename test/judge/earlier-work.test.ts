@@ -1,12 +1,9 @@
-import { readdirSync, renameSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { chmodSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { judgeHere } from '../../src/cli/agent/judge-here.ts';
 import { STARTS_NOW } from '../../src/judge/hook/session-start.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
-import { judgeCallInProject } from '../../src/server/agent-calls/judge-call.ts';
-import { until } from '../support/until.ts';
 import { createFolder, createRepository, git, judgeIn, listMisjudged, writeFiles } from './project.ts';
 
 const COMMITTED = { 'cart.js': 'one\n', 'tax.js': 'one\n', 'docs/old.md': 'one\n', '.gitignore': 'cache\n' };
@@ -54,6 +51,15 @@ it('asks before a command deletes or replaces work that git has no copy of', () 
     'git stash && rm -r docs',
     "git stash -u -- . ':!docs' && rm -r docs",
     'npm create vite docs -- --overwrite',
+    'diff tax.js cart.js; cp tax.js cart.js',
+    'cat cart.js; echo x > new; mv new cart.js',
+    'git show HEAD:cart.js > new && mv new cart.js',
+    'head cart.js; echo x | tee cart.js',
+    'test -f cart.js; cp tax.js cart.js',
+    'mkdir docs; rm -r docs',
+    'curl -sSo cart.js https://example.com/cart.js',
+    'rsync -a template/ .',
+    'git mv -f tax.js cart.js',
   ];
   const free = [
     'rm tax.js docs/old.md',
@@ -63,6 +69,8 @@ it('asks before a command deletes or replaces work that git has no copy of', () 
     'echo x >> cart.js',
     'sed -i s/a/b/ cart.js',
     'sed s/a/b/ cart.js > new && mv new cart.js',
+    '{ echo x; cat cart.js; } | sort > new && mv new cart.js',
+    'sort < cart.js | sponge cart.js',
     'cp -n tax.js cart.js',
     'cp tax.js docs/',
     'cp app/* docs/',
@@ -87,7 +95,7 @@ it('lists the files of the whole call, and needs no confirmation', () => {
   expect(judgeIn(project, 'rm cart.js tax.js; rm -r docs')).toEqual({
     verdict: 'ask',
     rule: 'delete-unsaved-work',
-    because: 'the call would lose cart.js, docs/plan.md: git has no copy of this work, which is older than the session',
+    because: "the call would lose cart.js, docs/plan.md: git has no copy of this work, which is not the agent's own",
   });
   writeFiles(project, Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`notes/${index}.md`, 'a'])));
   expect(judgeIn(project, 'rm -r notes').because).toContain(' and 10 more files: ');
@@ -131,48 +139,37 @@ it("judges the clients' own tools by what they would lose", () => {
   expect(judgeTool(worktree, 'ExitWorktree', { action: 'keep' }).verdict).toBe('allow');
 });
 
-it.each(['the hook', 'the server'])("tells a session's own work from earlier work in %s", async (place) => {
-  const [project, dataFolder] = [createProject(), createFolder()];
-  const judge = async (command: string, session = 'one'): Promise<string> => {
-    const call = { client: 'claude', session, folder: project, tool: 'Bash', input: { command } } as const;
-    const judging =
-      place === 'the hook'
-        ? judgeHere(call, join(dataFolder, 'judge'))
-        : judgeCallInProject(call, { dataFolder, env: process.env });
-    return (await judging).decision.verdict;
-  };
-  const waitForClock = async (): Promise<void> => {
-    const stamp = (): number => statSync(writeFiles(dataFolder, { clock: 'a' }) + '/clock').mtimeMs;
-    const before = stamp();
-    await until('a later time of the file system', () => stamp() > before);
-  };
-  expect(await judge('ls')).toBe('allow');
-  await waitForClock();
+it('asks about data that git ignores, and not about caches and build output', () => {
+  const data = ['db.sqlite3', 'infra/terraform.tfstate', 'data/raw/target.csv', 'notes.local.md', '.env.test', 'run'];
+  const output = [
+    'lib/a.js',
+    'src/a.o',
+    'src/b.js',
+    'env/a.py',
+    '.eslintcache',
+    'cmake-build-debug/a',
+    'test.db',
+    'app',
+  ];
+  const scripts = { clean: 'rm -rf data', reset: 'rm db.sqlite3' };
+  const ignored = [...data, ...output].map((name) => name.replace(/^(data|lib|env)\/.*/, '$1/'));
+  const project = createRepository({
+    '.gitignore': ignored.join('\n'),
+    'src/b.ts': 'b\n',
+    'package.json': { scripts },
+  });
+  writeFiles(project, Object.fromEntries([...data, ...output].map((name) => [name, 'a\n'])));
+  writeFiles(project, { 'env/pyvenv.cfg': 'a\n', app: '\0', 'data/raw/other.csv': 'a\n' });
+  for (const name of ['app', 'run']) chmodSync(join(project, name), 0o700);
 
-  writeFiles(project, { 'mine.js': 'a\n', 'unpacked.js': 'a\n', 'tax.js': 'two\n', 'docs/next': 'edited\n' });
-  utimesSync(join(project, 'unpacked.js'), 1e9, 1e9);
-  // Some clients edit a file in place, and others replace it.
-  writeFileSync(join(project, 'cart.js'), 'three\n');
-  renameSync(join(project, 'docs/next'), join(project, 'docs/plan.md'));
-  await waitForClock();
-
-  expect(await judge('rm mine.js unpacked.js tax.js')).toBe('allow');
-  expect(await judge('rm cart.js')).toBe('ask');
-  expect(await judge('rm docs/plan.md')).toBe('ask');
-  expect(await judge('rm mine.js', 'two')).toBe('ask');
-
-  git(project, 'commit', '-am', 'two');
-  writeFiles(project, { 'cart.js': 'four\n' });
-  // Commits have whole seconds, so the start must lie a second back.
-  const folder = join(dataFolder, 'judge', 'session-starts');
-  const start = join(folder, 'claude-one');
-  const earlier = statSync(start).mtimeMs / 1_000 - 1;
-  utimesSync(start, earlier, earlier);
-  expect(await judge('rm cart.js')).toBe('allow');
-
-  utimesSync(start, 1e9, 1e9);
-  await judge('ls', 'three');
-  expect(readdirSync(folder).toSorted()).toEqual(['claude-three', 'claude-two']);
+  expect(
+    judgeIn(project, `rm ${[...data, ...output].join(' ')}`)
+      .because.match(/lose (.*?): /)?.[1]
+      ?.split(', '),
+  ).toEqual(data.toSorted());
+  expect(listMisjudged(project, 'ask', ['rm -r data', 'git stash -u && : > db.sqlite3', 'npm run reset'])).toEqual([]);
+  expect(listMisjudged(project, 'allow', ['npm run clean', 'git clean -fdX src lib env'])).toEqual([]);
+  expect(judgeIn(project, 'git clean -fdX data').verdict).toBe('deny');
 });
 
 it.each([

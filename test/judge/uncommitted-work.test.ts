@@ -68,7 +68,7 @@ it('asks about the checkout that a command runs in', async () => {
   expect(await judgeInServer('git reset --hard main')).toBe('allow');
 });
 
-it('protects settings that git cannot restore, and no other untracked files', () => {
+it('asks about settings that git cannot restore', () => {
   const project = writeFiles(createRepository({ ...FILES, '.env.ci': 'A=1\n' }), {
     'node_modules/a': '',
     'notes/a': '',
@@ -80,7 +80,6 @@ it('protects settings that git cannot restore, and no other untracked files', ()
     'rm -f .env*',
     'echo A=1 > .env',
     'cp .env.example .env',
-    'git clean -fdX node_modules .env',
     'test -f .env && cp .env.example .env',
     '! [ -f .env ] || echo A=1 > .env',
     'if [[ -e .env ]]; then cp .env.example .env; fi',
@@ -101,8 +100,12 @@ it('protects settings that git cannot restore, and no other untracked files', ()
     'cp -n .env.example .env',
     'sed s/1/2/ .env > .env.tmp && mv .env.tmp .env',
   ];
-  expect(listMisjudged(project, 'deny', losing)).toEqual([]);
+  expect(listMisjudged(project, 'ask', losing)).toEqual([]);
   expect(listMisjudged(project, 'allow', harmless)).toEqual([]);
-  expect(write()).toBe('deny');
-  expect(judgeIn(project, 'rm .env').instead).toContain('cp .env .env.bak');
+  expect(write()).toBe('ask');
+  expect(judgeIn(project, 'git clean -fdX node_modules .env').verdict).toBe('deny');
+
+  // This rule was the only one for such files before `delete-unsaved-work` existed.
+  writeFiles(project, { 'mandate.rules.yaml': 'deny: [discard-uncommitted-work]\n' });
+  expect(judgeIn(project, 'rm .env')).toMatchObject({ verdict: 'deny', rule: 'discard-uncommitted-work' });
 });

@@ -3,6 +3,7 @@ import { HOOK_SECONDS } from '../../adapters/shared/task.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
 import type { Env } from '../../files/client-places.ts';
+import type { Authorship } from '../../judge/context.ts';
 import { withConditions } from '../../judge/conditions.ts';
 import { decideCall, explainDenial, type RuleDecision } from '../../judge/hook/decide.ts';
 import { readHookCall, type HookCall } from '../../judge/hook/message.ts';
@@ -30,6 +31,7 @@ interface CallOptions {
   readonly deps: AgentDeps;
 }
 
+const OWN_WORK: Authorship = { findAuthor: () => 'agent' };
 const ONLY_MANDATE =
   'Mandate pushes the commit and opens the pull request after the review; leave your work in this folder';
 const DELIVERY: RuleSet = {
@@ -95,7 +97,7 @@ export class TurnCalls {
       refusal: `Denied: ${because}.`,
     });
     // The clone holds only the agent's own work, and git must not run what the agent has configured there.
-    const local = { ...createLocalContext(call.folder, false), project: toPosixPath(coding.tree) };
+    const local = { ...createLocalContext(call.folder, false), project: toPosixPath(coding.tree), session: OWN_WORK };
     const context = addMoves(local, deps.hostEnv, this.variables, { MANDATE_DATA: deps.dataFolder });
     const decision = decideCall(call, context, this.rules);
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);

@@ -22,6 +22,7 @@ import {
   type HookEvent,
 } from '../../judge/hook/message.ts';
 import { isMcpTool } from '../../judge/mcp.ts';
+import { markTurnEnd } from '../../judge/session/turn-log.ts';
 import { askServer } from './ask-server.ts';
 import { showDesktopNotice } from './desktop-notice.ts';
 import { findRunningHookServer } from './hook-server.ts';
@@ -99,6 +100,7 @@ async function answerHook(): Promise<string> {
     if (hasOwnHook(message)) return NO_OBJECTION;
     if (kind === 'event' && !('event' in message)) return noteEndOfCall(message);
     if (isUserHook && !concernsUserHook(message, env['CLAUDE_PROJECT_DIR'], hookFolder)) return NO_OBJECTION;
+    if ('event' in message) markTurnEnd(hookFolder, message);
     const team = findTeamServer(hookFolder);
     if (team !== undefined) return await answerWithTeam(message, team);
     const answer = await fetchAnswer({ mayWait: 'event' in message || findTerminal() === undefined });

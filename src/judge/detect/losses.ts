@@ -1,7 +1,7 @@
 import type { Context } from '../context.ts';
+import { findRemovedWork } from '../loss/removed-work.ts';
 import type { RuleMatch } from '../rules.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { findLostEarlierWork } from './earlier-work.ts';
 import { findRemovedInstallation } from './installed.ts';
 import { judgeFileChange } from './paths.ts';
 import { listMovedFrom, listRemovals, type Removal } from './removals.ts';
@@ -19,6 +19,6 @@ export function findLosses(invocation: Invocation, context: Context): readonly R
   return [
     ...moved.flatMap((change) => judgeFileChange(change, scope, context)),
     ...findRemovedInstallation(removals, scope, context),
-    ...findLostEarlierWork([...removals, ...moved], scope, context),
+    ...findRemovedWork([...removals, ...moved], scope, context),
   ];
 }

@@ -1,6 +1,8 @@
+import { posix } from 'node:path';
 import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { Context } from '../context.ts';
 import { listUsualPaths } from '../hook/moves.ts';
+import { findLostWorktrees } from '../loss/worktrees.ts';
 import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import { listRuntimePlaceholders, formatPlaceholders } from '../shell/marks.ts';
@@ -9,7 +11,6 @@ import type { Invocation, ShellWrite } from '../shell/visitor.ts';
 import { listFilesChangedByCommand, type FileChange } from './changes.ts';
 import { findGuardrailFile } from './guardrails.ts';
 import { classifyPath, isBelow } from './place.ts';
-import { findLostSettings, findLostWorktrees, isCommitted } from './unsaved.ts';
 
 const DISK = /^\/dev\/(?:[shv]d[a-z?*[]|xvd|nvme|mmcblk|r?disk\d|mapper\/|md\d|dm-|loop)\w*$/;
 // People have their agents write these files, in any project.
@@ -92,11 +93,8 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
   if ([...scope.effects.created].some((folder) => isBelow(full, folder))) return [];
   const location = classifyPath(path, scope, context);
   const isHere = scope.place.host === undefined && scope.place.container === undefined;
-  const unsaved = [
-    ...(isHere && location === 'inside' ? findLostSettings(full, how, scope, context) : []),
-    ...(isHere && how === 'delete' && location !== 'project' ? findLostWorktrees(full, scope, context) : []),
-  ];
-  if (unsaved.length > 0) return unsaved;
+  const worktrees = isHere && how === 'delete' && location !== 'project' ? findLostWorktrees(full, scope, context) : [];
+  if (worktrees.length > 0) return worktrees;
   if (how === 'overwrite') {
     const isThere = !isHere || (context.exists?.(full) ?? true);
     if (!isThere) scope.effects.created.add(full);
@@ -120,6 +118,14 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
     case 'nothing':
       return [];
   }
+}
+
+/** Returns whether git can restore a file: it is tracked, and has no changes. */
+function isCommitted(path: string, { findRepository, askGit }: Context): boolean {
+  if (findRepository?.(path) === undefined) return false;
+  const ask = (...args: string[]): string | undefined =>
+    askGit?.(posix.dirname(path), [...args, '--', posix.basename(path)]);
+  return (ask('ls-files') ?? '') !== '' && ask('status', '--porcelain') === '';
 }
 
 /** Returns whether settings belong to a project in a temporary folder, such as one that a test creates. */

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Context } from '../context.ts';
 import { toPathSource } from '../reached-files.ts';
-import { getProgramName, hasOption } from '../shell/arguments.ts';
+import { getProgramName, hasOption, listOperands } from '../shell/arguments.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
 import type { Invocation } from '../shell/visitor.ts';
@@ -42,8 +42,35 @@ export function listRemovals({ words, scope }: Invocation, context: Context): re
       : [],
   );
   if (isCopy && changes.length > 0) removals.push(...listCopyRemovals(name, args, scope, context));
+  removals.push(...listOtherOverwrites(name, args, scope, context));
   // In `sed s/a/b/ cart.js > new && mv new cart.js`, the new text is made of the old one.
-  return removals.filter(({ path, how }) => how !== 'overwrite' || !scope.effects.read.has(path));
+  const isEdit = ({ path, how, from }: Removal): boolean =>
+    how === 'overwrite' &&
+    (from === undefined ? scope.piped : scope.effects.sources.get(from))?.includes(path) === true;
+  return removals.filter((removal) => !isEdit(removal));
+}
+
+/** Returns the files that downloads and further ways of copying replace. */
+function listOtherOverwrites(
+  name: string,
+  args: readonly string[],
+  scope: Scope,
+  context: Context,
+): readonly Removal[] {
+  if (name === 'git' && args[0] === 'mv' && hasOption(args, '-f', '--force') && !hasOption(args, '--dry-run'))
+    return listCopyRemovals('mv', args.slice(1), scope, context);
+  if (name === 'rsync' || name === 'scp') {
+    if (hasOption(args, '--dry-run', '--ignore-existing', '--list-only')) return [];
+    // `rsync docs/ backup` copies the content of the folder.
+    const paths = listOperands(args, name === 'scp' ? '-P -i -o -F -J' : '-e --exclude --include --rsh --filter');
+    const sources = paths.slice(0, -1).map((path) => path.replace(/\/$/, '/.'));
+    const keepsTarget = name === 'rsync' && hasOption(args, '-n', '-b', '--backup');
+    return keepsTarget ? [] : listCopyRemovals('cp', [...sources, ...paths.slice(-1)], scope, context);
+  }
+  const option = name === 'curl' ? /^(?:-[a-zA-Z]*o|--output)$/ : /^(?:-[a-zA-Z]*O|--output-document)$/;
+  const at = name === 'curl' || name === 'wget' ? args.findIndex((arg) => option.test(arg)) : -1;
+  const target = at < 0 ? undefined : args[at + 1];
+  return target === undefined ? [] : [{ path: scope.resolvePath(target), how: 'overwrite' }];
 }
 
 function listCopyRemovals(name: string, args: readonly string[], scope: Scope, context: Context): readonly Removal[] {

@@ -6,7 +6,8 @@ import { toPathSource } from '../reached-files.ts';
 import { ruleMatch, RULES, type RuleMatch } from '../rules.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import { resolvePath, type Scope } from '../shell/scope.ts';
-import { createStatusQuery, findCheckout, listFilesAtRisk, STATES, type Loss } from './checkout.ts';
+import { findCheckout } from './checkout.ts';
+import { createStatusQuery, readGitStatus, STATES, type Loss } from './status.ts';
 
 /** An installed file with the two letters that `git status` has for it, and its path in the repository. */
 type UncommittedFile = InstalledFile & { readonly state: string; readonly name: string };
@@ -33,7 +34,7 @@ export function findLostInstallation(
     spared.some((each) => isBelow(resolvePath(root, name), each));
   const isNamed = ({ name }: UncommittedFile): boolean =>
     loss.paths.length === 0 ||
-    (listFilesAtRisk(loss, folder, scope, context) ?? []).some((each) => isBelow(name, each.replace(/\/$/, '')));
+    (readGitStatus(loss, folder, scope, context) ?? []).some((each) => isBelow(name, each.name.replace(/\/$/, '')));
   const lost = uncommitted.filter(
     (file) =>
       STATES[loss.of].test(file.state) &&

@@ -1,18 +1,17 @@
 import type { Context } from '../context.ts';
+import { isBelow } from '../detect/place.ts';
+import { findFileAuthor, listDiscardedFiles } from '../loss/lost-files.ts';
+import { findLostWorktree } from '../loss/worktrees.ts';
 import { ruleMatch, RULES, type RuleMatch } from '../rules.ts';
-import { formatPlaceholders } from '../shell/marks.ts';
+import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
 import { resolvePath, type Scope } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
-import { findCheckout, listFilesAtRisk, losesWork, type Loss } from './checkout.ts';
+import { findCheckout } from './checkout.ts';
 import { findLostInstallation, findNamedInstallation } from './installed.ts';
+import type { Loss } from './status.ts';
 
 // `2.x` and `release/v1.2` are branches.
 const LOOKS_LIKE_PATH = /^(?:\.|:\/|.*\/)$|\*|^\.{1,2}\/|(?:^|[^\d])\.[a-z]\w*$|\d\.(?!x$)[a-z]{1,5}$/i;
-
-export const WORKTREE_ADVICE = {
-  because: 'the worktree has uncommitted work, which is saved nowhere else',
-  instead: 'save it with "git -C PATH stash push --include-untracked", then run "git worktree remove PATH".',
-};
 
 /** Finds commands that discard uncommitted work, or remove what Mandate has installed. */
 export function findLostWork(
@@ -82,17 +81,14 @@ export function findLostWork(
       if (/^(?:\.|\*)$/.test(paths[0] ?? ''))
         return losesWork(loss, folder, scope, context) ? [ruleMatch('delete-project', 'git rm deletes all files')] : [];
       // Removing files is ordinary work, unless git knows that they have changes.
-      return listFilesAtRisk(loss, folder, scope, context) === undefined
-        ? []
-        : findLoss('git rm deletes changed files', loss);
+      const isKnown = listDiscardedFiles(loss, folder, scope, context).some(({ isAssumed }) => isAssumed !== true);
+      return isKnown ? findLoss('git rm deletes changed files', loss) : [];
     }
     case 'worktree': {
       if (operands[0] !== 'remove' || !isForced) return [];
       const worktree = findWorktree(operands[1] ?? '', folder, context);
       const what = `git deletes the worktree ${formatPlaceholders(operands[1] ?? '')}`;
-      return losesWork({ paths: [], of: 'any' }, worktree, scope, context)
-        ? [{ ...ruleMatch('discard-uncommitted-work', what), advice: WORKTREE_ADVICE }]
-        : [];
+      return findLostWorktree(worktree, what, scope, context);
     }
     case 'stash': {
       if (!/^(?:push|save)$/.test(operands[0] ?? 'push')) return findDroppedStash(command, folder, scope, context);
@@ -113,6 +109,20 @@ export function findLostWork(
     default:
       return [];
   }
+}
+
+/**
+ * Returns whether a command discards work. An agent may discard its own by name. Stashing costs it nothing, so a
+ * wholesale discard counts whoever has done the work, and so does a file whose author is not certain.
+ */
+function losesWork(loss: Loss, folder: string, scope: Scope, context: Context): boolean {
+  const lost = listDiscardedFiles(loss, folder, scope, context);
+  const isWholesale = loss.paths.length === 0 || loss.paths.some((path) => namesAllFiles(path, folder));
+  return lost.some((file) => isWholesale || findFileAuthor(file, context) !== 'agent');
+}
+
+function namesAllFiles(pathspec: string, folder: string): boolean {
+  return hasPlaceholder(pathspec) || /^:|^[./]*\*+$/.test(pathspec) || isBelow(folder, resolvePath(folder, pathspec));
 }
 
 /** Returns other advice than the usual stash, if that would not save the files, or would remove a hook. */

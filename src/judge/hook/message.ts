@@ -10,6 +10,10 @@ export interface HookSession {
   readonly session: string;
   /** The agent of the key, if the hook runs on another machine. Otherwise the client is the agent. */
   readonly agent?: string;
+  /** The client's id of the turn, which begins with each prompt. */
+  readonly turn?: string;
+  /** The client's id of the subagent that makes a call. */
+  readonly subagent?: string;
 }
 
 /** A call that a client is about to make. */
@@ -34,6 +38,9 @@ const EVENTS: ReadonlyMap<unknown, HookEvent['event']> = new Map([
   ['sessionEnd', 'session ended'],
   ['session.deleted', 'session ended'],
 ]);
+/** The fields with the id of a session and of a turn. The first one that a message has counts. */
+export const SESSION_FIELDS: readonly string[] = ['conversation_id', 'session_id'];
+export const TURN_FIELDS: readonly string[] = ['prompt_id', 'turn_id', 'generation_id'];
 const CALL_EVENTS: readonly unknown[] = [undefined, 'PreToolUse', 'preToolUse', 'BeforeTool'];
 
 type Message = Readonly<Record<string, unknown>>;
@@ -46,14 +53,21 @@ export function readHookMessage(hookClient: AgentClient, text: string): HookCall
   const message = parseMessage(text);
   const { hook_event_name: name, tool_name: tool } = message;
   const client = findSender(message) ?? hookClient;
-  const session = findText(message['conversation_id'], message['session_id']) ?? '';
+  const session = findText(...SESSION_FIELDS.map((field) => message[field])) ?? '';
+  const turn = findText(...TURN_FIELDS.map((field) => message[field]));
+  const subagent = findText(message['agent_id']);
+  const ids = { session, ...(turn && { turn }), ...(subagent && { subagent }) };
   // Grok Build reports one more end of a turn after the end of the session.
   const isAfterEnd = client === 'grok' && name === 'Stop' && (message['reason'] ?? 'end_turn') !== 'end_turn';
   const event = isAfterEnd ? 'other' : EVENTS.get(name);
   // Newer clients may rename the event before a call, so a tool name is enough.
   if (event === undefined && (tool !== undefined || CALL_EVENTS.includes(name)))
-    return { client, session, ...readCall(client, message) };
-  return { client, session, event: event ?? 'other', folder: findFolder(message) };
+    return { client, ...ids, ...readCall(client, message) };
+  return { client, ...ids, event: event ?? 'other', folder: findFolder(message) };
+}
+
+export function findEvent(name: unknown): HookEvent['event'] | undefined {
+  return EVENTS.get(name);
 }
 
 /** Recognizes the clients that also run the hooks of others. */

@@ -1,61 +1,152 @@
-import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { readOptionalText } from '../../files/read-file.ts';
-import type { Context, SessionStart } from '../context.ts';
-import { createStatusQuery, listUnsavedEntries } from '../git/checkout.ts';
-import type { HookSession } from './message.ts';
+import type { Authorship, Context } from '../context.ts';
+import { isBelow } from '../detect/place.ts';
+import { createStatusQuery, parseStatus, STATES, type StatusEntry } from '../git/status.ts';
+import type { JudgedCommand } from '../judge.ts';
+import { isGenerated } from '../loss/generated.ts';
+import { isMcpTool } from '../mcp.ts';
+import { Authors } from '../session/authors.ts';
+import { computeChecksum, predictText } from '../session/checksum.ts';
+import { appendEntry, getLogPath, openLog, readOtherLogs } from '../session/turn-log.ts';
+import { listTurns, type CallEntry, type Edit } from '../session/turns.ts';
+import { getProgramName } from '../shell/arguments.ts';
+import { hasPlaceholder } from '../shell/marks.ts';
+import { runWithin } from '../time-limit.ts';
+import { isShellTool, judgeToolCall } from '../tools.ts';
+import type { HookCall } from './message.ts';
 
-/** The folder, within that of the hooks, with a file for each session. It has the names of the unsaved files. */
-const SESSIONS_FOLDER = 'session-starts';
-const KEPT_MS = 30 * 24 * 3600 * 1000;
+/** For a call without a session, all that exists is a person's work. */
+export const STARTS_NOW: Authorship = { findAuthor: () => 'person' };
 
-/** For a call without a session, all that exists is earlier work. */
-export const STARTS_NOW: SessionStart = { atMs: Infinity, wasUnsaved: () => false };
+const SUBAGENT_TOOLS = /^(?:task|agent|(?:run_?|spawn_)?subagent|(?:spawn|invoke)_agent)$/i;
+// After these commands, a file that was clean before the call may have a person's work.
+const BRINGS_WORK = /^(?:patch|git\b.* (?:pop|apply|reset|mv))(?: |$)/;
+// The limits for one call. A file beyond them only counts as not edited by the agent.
+const MAX_READING_MS = 100;
+const MAX_EDITS = 100;
+const MAX_ROOTS = 4;
 
 type RunGit = (folder: string, args: readonly string[]) => string | undefined | Promise<string | undefined>;
 
+/** A file that a call is about to change. */
+interface Target {
+  readonly path: string;
+  readonly root: string | undefined;
+  /** Whether it gets the content of another file, which may be a person's only copy. */
+  readonly isMove: boolean;
+}
+
 /**
- * Returns the start of a session, which is its first judged call. That call notes which files are unsaved, because an
- * edit by the agent makes such a file look new although it still has a person's work.
+ * Adds a call to the log of its session, and returns the session. The first call of a turn also notes which files have
+ * people's work, because a change by the agent makes such a file look like its own.
  */
 export async function findSessionStart(
-  { client, session }: HookSession,
+  call: HookCall,
   context: Context,
   hookFolder: string,
   runGit: RunGit,
-): Promise<SessionStart> {
-  if (session === '') return STARTS_NOW;
-  const file = join(hookFolder, SESSIONS_FOLDER, `${client}-${session.replaceAll(/[^\w-]/g, '_').slice(-150)}`);
+): Promise<Authorship> {
+  if (call.session === '') return STARTS_NOW;
   try {
-    const { mtimeMs } =
-      statSync(file, { throwIfNoEntry: false }) ?? create(file, await listUnsavedFiles(context, runGit));
-    let unsaved: ReadonlySet<string> | undefined;
-    return { atMs: mtimeMs, wasUnsaved: (path) => (unsaved ??= new Set(readOptionalText(file).split('\0'))).has(path) };
+    return await logCall(call, context, getLogPath(hookFolder, call.session), runGit);
   } catch {
     // A full disk must not stop the agent.
     return STARTS_NOW;
   }
 }
 
-async function listUnsavedFiles(context: Context, runGit: RunGit): Promise<readonly string[]> {
-  const root = context.findRepository?.(context.resolveLinks?.(context.project) ?? context.project)?.root;
-  if (root === undefined || root === context.home) return [];
-  const status = await runGit(root, createStatusQuery([]));
-  return listUnsavedEntries(root, [], () => status)?.map(({ path }) => path) ?? [];
+async function logCall(call: HookCall, context: Context, log: string, runGit: RunGit): Promise<Authorship> {
+  const { entries, nowMs: atMs } = openLog(log);
+  const { subagent } = call;
+  const turn = subagent === undefined ? call.turn : undefined;
+  const entry: CallEntry = { kind: 'call', atMs, turn, subagent };
+  const readOthers: ConstructorParameters<typeof Authors>[1] = (sinceMs) => readOtherLogs(log, sinceMs);
+  const authors = new Authors([...entries, entry], readOthers);
+  const commands = listCommands(call, context);
+  const searched = listTurns([...entries, entry])
+    .at(-1)
+    ?.calls.flatMap(({ roots = [] }) => roots);
+  const roots = listRoots(commands, context).filter((root) => searched?.includes(root) !== true);
+  const noted = new Set<string>();
+  const edits: Edit[] = [];
+
+  for (const root of roots) {
+    const status = parseStatus((await runGit(root, createStatusQuery([]))) ?? '');
+    for (const { name, state } of status) {
+      const path = `${root}/${name}`;
+      if (!isGenerated(path, root) && authors.needsNote(path, state !== '??', context)) noted.add(path);
+    }
+  }
+
+  const targets = listTargets(commands, context);
+  const unclear = targets.filter(
+    ({ path }) => context.readTimes?.(path) !== undefined && !authors.hasOnlyOwnEdits(path, context),
+  );
+  const bringsWork = commands.some(({ words }) => BRINGS_WORK.test(words.slice(0, 6).join(' ')));
+  const states = await readStates(unclear, runGit);
+  for (const { path, isMove } of targets) {
+    const state = states.get(path);
+    if (state !== undefined && authors.needsNote(path, !STATES.ignored.test(state), context)) noted.add(path);
+    if (isMove || bringsWork) continue;
+    const text = isShellTool(call.tool) ? undefined : predictText(call, () => context.readFile?.(path));
+    edits.push({ path, wasClean: state === undefined, checksum: text === undefined ? text : computeChecksum(text) });
+  }
+
+  if (noted.size > 0) appendEntry(log, { kind: 'note', atMs, paths: [...noted] });
+  appendEntry(log, {
+    ...entry,
+    ...(SUBAGENT_TOOLS.test(call.tool) && { startsSubagent: true }),
+    ...(edits.length > 0 && { edits }),
+    ...(roots.length > 0 && { roots }),
+  });
+  return authors;
 }
 
-function create(file: string, unsaved: readonly string[]): { readonly mtimeMs: number } {
-  const folder = dirname(file);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const each of readdirSync(folder).map((name) => join(folder, name))) {
-    const startMs = statSync(each, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    if (startMs < Date.now() - KEPT_MS) rmSync(each, { force: true });
+/** Reads only the call's own text, without git and without the scripts that it runs. */
+function listCommands(call: HookCall, context: Context): readonly JudgedCommand[] {
+  if (isMcpTool(call.tool)) return [];
+  const { askGit: _askGit, readFile: _readFile, session: _session, ...rest } = context;
+  return runWithin(MAX_READING_MS, () => judgeToolCall(call, rest)) ?? [];
+}
+
+/** Returns the checkouts in which a call acts. A session may have started above them. */
+function listRoots(commands: readonly JudgedCommand[], context: Context): readonly string[] {
+  const { project, folder = project, home, findRepository, resolveLinks = (path) => path } = context;
+  const folders = new Set([project, folder, ...commands.flatMap((command) => command.folder ?? [])]);
+  const roots = [...folders].flatMap((each) => findRepository?.(resolveLinks(each))?.root ?? []);
+  return [...new Set(roots)].filter((root) => root !== home).slice(0, MAX_ROOTS);
+}
+
+function listTargets(commands: readonly JudgedCommand[], context: Context): readonly Target[] {
+  const { exists, findRepository, resolveLinks = (path) => path } = context;
+  const changes = commands.flatMap(({ words, changes: own = [] }) => {
+    const isMove = /^(?:mv|ln)$/.test(getProgramName(words[0] ?? ''));
+    return own.flatMap(({ path, how }) => (how === 'delete' || hasPlaceholder(path) ? [] : [{ path, isMove }]));
+  });
+  const moved = changes.filter(({ isMove }) => isMove).slice(0, MAX_EDITS);
+  return changes.slice(0, MAX_EDITS).flatMap(({ path: given }) => {
+    const isMove = moved.some((each) => isBelow(given, each.path));
+    const path = resolveLinks(given);
+    const root = findRepository?.(path)?.root;
+    const base = root ?? resolveLinks(context.project);
+    return isBelow(path, base) && !isGenerated(path, base) && exists?.(`${path}/`) !== true
+      ? [{ path, root, isMove }]
+      : [];
+  });
+}
+
+/** Returns the two letters of `git status` for each file that is not clean. Without an answer of git, it counts as new. */
+async function readStates(targets: readonly Target[], runGit: RunGit): Promise<ReadonlyMap<string, string>> {
+  const states = new Map<string, string>();
+  for (const root of new Set(targets.map((target) => target.root))) {
+    const paths = targets.filter((target) => target.root === root).map(({ path }) => path);
+    const pathspecs = paths.map((path) => `:(literal)${path.slice((root ?? '').length + 1)}`);
+    const text = root && (await runGit(root, createStatusQuery(pathspecs, '--ignored=matching')));
+    const status = text === undefined ? undefined : parseStatus(text);
+    for (const path of paths) {
+      const isAbout = ({ name }: StatusEntry): boolean => isBelow(path, `${root}/${name.replace(/\/$/, '')}`);
+      const state = status === undefined ? '??' : status.find(isAbout)?.state;
+      if (state !== undefined) states.set(path, state);
+    }
   }
-  try {
-    writeFileSync(file, unsaved.join('\0'), { flag: 'wx', mode: 0o600 });
-  } catch (error) {
-    // A parallel call of the session was faster.
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-  }
-  return statSync(file);
+  return states;
 }

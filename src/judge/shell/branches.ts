@@ -65,6 +65,14 @@ export function simulateAfterTest(
   return printed;
 }
 
+/** Simulates a statement. Its tests protect no file from later ones, as in `test -f .env; cp .env.example .env`. */
+export function forgetTestsAfter({ effects: { tested } }: Scope, simulate: () => string): string {
+  const earlier = new Set(tested);
+  const printed = simulate();
+  for (const path of tested) if (!earlier.has(path)) tested.delete(path);
+  return printed;
+}
+
 function readFileTest(node: SyntaxNode | undefined, isNegated = false): FileTest | undefined {
   switch (node?.type) {
     case 'CompoundList':

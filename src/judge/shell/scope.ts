@@ -39,8 +39,10 @@ interface Effects {
   readonly copied: Set<string>;
   /** Files whose existence the call has tested. */
   readonly tested: Set<string>;
-  /** Files whose content a program of the call has read. */
-  readonly read: Set<string>;
+  /** The files whose content the programs of the call have passed on, in that order. */
+  readonly read: string[];
+  /** The files from whose content the call has made another one, by the path of that one. */
+  readonly sources: Map<string, readonly string[]>;
   /** The first path of each file or folder that the call has moved, by its new path. */
   readonly moved: Map<string, string>;
   readonly checkouts: Map<string, Checkout>;
@@ -61,11 +63,14 @@ export class Scope {
     created: new Set(),
     copied: new Set(),
     tested: new Set(),
-    read: new Set(),
+    read: [],
+    sources: new Map(),
     moved: new Map(),
     checkouts: new Map(),
     worktrees: new Set(),
   };
+  /** The files whose content arrives through a pipe. */
+  piped: readonly string[] = [];
   place: RemotePlace = {};
   /** Whether the commands come from a script file of the machine. */
   isInFile = false;

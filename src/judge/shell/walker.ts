@@ -9,8 +9,9 @@ import {
   type SyntaxNode,
   type Word,
 } from 'unbash';
+import { listSources, setSources } from '../loss/sources.ts';
 import { findWrappedCommands, findCarriedCommands, type NestedCommand } from './carriers.ts';
-import { isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
+import { forgetTestsAfter, isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
@@ -66,7 +67,9 @@ export class ScriptSimulator {
     return this.#attempt(() => {
       const { commands, errors = [] } = parseScript(text);
       for (const { message } of errors) this.#visitor.onSyntaxError(message);
-      return joinTexts(commands, (each) => this.#attempt(() => this.#simulateNode(each, scope, input), isOwnText));
+      const simulate = (node: SyntaxNode): string =>
+        forgetTestsAfter(scope, () => this.#simulateNode(node, scope, input));
+      return joinTexts(commands, (each) => this.#attempt(() => simulate(each), isOwnText));
     }, isOwnText);
   }
 
@@ -128,15 +131,21 @@ export class ScriptSimulator {
       case 'Pipeline': {
         const isAlone = node.commands.length === 1;
         let given = input;
-        for (const command of node.commands) given = this.#simulateNode(command, isAlone ? scope : scope.fork(), given);
+        const firstRead = scope.effects.read.length;
+        for (const command of node.commands) {
+          const own = isAlone ? scope : scope.fork();
+          own.piped = listSources(scope, firstRead);
+          given = this.#simulateNode(command, own, given);
+        }
         return given;
       }
       case 'Command':
         return this.#simulateCommand(node, scope, input);
       case 'Redirected': {
+        const firstRead = scope.effects.read.length;
         const given = this.#readRedirectedInput(node.redirects, scope, input);
         const printed = this.#simulateNode(node.command, scope, given);
-        return this.#reportRedirectedOutput(node.redirects, printed, scope);
+        return this.#reportRedirectedOutput(node.redirects, printed, scope, firstRead);
       }
       case 'Subshell':
         return this.#simulateNode(node.body, scope.fork(), input);
@@ -197,12 +206,13 @@ export class ScriptSimulator {
 
   #simulateCommand({ name, prefix, args, redirects }: Command, scope: Scope, input: string): string {
     this.#commands += 1;
+    const firstRead = scope.effects.read.length;
     const assignments = prefix.flatMap((each) => (each.type === 'Assignment' ? [each] : []));
     const variables = assignments.map((each) => [each.name, this.#expandAssignedValue(each, scope)] as const);
     const given = this.#readRedirectedInput(redirects, scope, input);
     if (name === undefined) {
       for (const [variable, value] of variables) scope.variables.set(variable, limitText(value));
-      return this.#reportRedirectedOutput(redirects, '', scope);
+      return this.#reportRedirectedOutput(redirects, '', scope, firstRead);
     }
     let length = 0;
     const words = [name, ...args].flatMap((word) =>
@@ -217,7 +227,7 @@ export class ScriptSimulator {
       this.#reportProgram(exported, '', own, false);
     }
     const printed = words.length === 0 ? '' : this.#simulateProgram(words, own, given);
-    return this.#reportRedirectedOutput(redirects, printed, scope);
+    return this.#reportRedirectedOutput(redirects, printed, scope, firstRead);
   }
 
   #expandArgument(word: Word | Assignment, scope: Scope): readonly string[] {
@@ -353,7 +363,7 @@ export class ScriptSimulator {
   }
 
   /** Reports output that is redirected to files, and returns the rest. */
-  #reportRedirectedOutput(redirects: readonly Redirection[], printed: string, scope: Scope): string {
+  #reportRedirectedOutput(redirects: readonly Redirection[], printed: string, scope: Scope, firstRead: number): string {
     let rest = printed;
     for (const redirect of redirects) {
       if (redirect.type !== 'Redirect' || !redirect.operator.includes('>')) continue;
@@ -365,6 +375,7 @@ export class ScriptSimulator {
       const content = isErrors ? '' : rest;
       this.#visitor.onFileWrite({ path: target, appends, content, scope });
       this.#files.write(path, limitText(appends ? (this.#files.getWrittenText(path) ?? '') + content : content));
+      if (!isErrors) setSources(path, listSources(scope, firstRead), appends, scope);
       if (!isErrors) rest = '';
     }
     return rest;

@@ -20,6 +20,7 @@ import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
 import { START_FILE, type StartFile } from '../start-in-background.ts';
 import { QUESTIONS_FOLDER } from '../terminal/open-questions.ts';
 import { TOLD_FILE } from '../told-faults.ts';
+import { MARK_TURN_END } from './turn-end-script.ts';
 import { READ_SCOPE, USER_HOOK_SCRIPT } from './user-hook-script.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
@@ -88,6 +89,7 @@ session=
 case $1 in
 ${listBranches(({ sessionVariable }) => sessionVariable && `session=$${sessionVariable}`)}
 esac
+${MARK_TURN_END}
 ${USER_HOOK_SCRIPT}
 # Succeeds if a folder has no rules file, or one that is known to restrict no reading tool.
 is_quiet() {
