@@ -171,11 +171,19 @@ function describeGist({ given, sessionId }: Call): Pick<CallState, 'remarks' | '
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
   const { concern, rules, followsApplied, hookTerms, doneAt, offersSession } = ruling;
+  const rulesVersions =
+    ruling.sources && Object.fromEntries(ruling.sources.map((each) => [each.folder, each.loaded.version ?? '']));
   const serverTool = rules === undefined ? undefined : ruling.serverTool;
   const judged = { concern, rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
   const { repeatConcern, note, warning, shownFacts } = ruling;
   const compared = omitUndefined({ ...describeGist(call), repeatConcern, note, warning, shownFacts });
-  const ruled = { ...citeRuling(ruling), ...judged, ...compared, contextDigest: digestContext(call) };
+  const ruled = {
+    ...citeRuling(ruling),
+    ...judged,
+    ...compared,
+    ...omitUndefined({ rulesVersions }),
+    contextDigest: digestContext(call),
+  };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };
 }
 

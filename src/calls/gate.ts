@@ -161,8 +161,9 @@ async function passGate(call: Call, deps: CallDeps): Promise<{ answer: CallAnswe
     for (let progress = START; ;) {
       const situation = await readSituation(call, progress, deps);
       const step = nextCallStep(call, situation, Date.now());
-      if (step.do !== 'wait' && 'ruling' in step && step.ruling.source !== undefined)
-        await storeProjectRules(step.ruling.source, deps.store);
+      const { source, sources = source === undefined ? [] : [source] } =
+        step.do !== 'wait' && 'ruling' in step ? step.ruling : {};
+      for (const each of sources) await storeProjectRules(each, deps.store);
       const result = await takeStep(step, call, wait, deps);
       if (result !== 'changed' && 'status' in result) return { answer: result, step };
       progress = remember(progress, step, result);

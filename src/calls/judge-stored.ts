@@ -21,6 +21,7 @@ import {
   createServerToolEntrance,
   loadRestrictingRules,
 } from './entrances/mcp.ts';
+import { hasEditedRules, judgeStoredVisit } from './judge-visit.ts';
 import { isUnrestricted, raiseRuling, type Ruling } from './ruling.ts';
 
 /** Returns the current rules of an agent with a key, or of a project. Returns undefined if they are faulty or gone. */
@@ -61,6 +62,12 @@ export async function judgeStoredCall(
   const { call: stored } = draft;
   const call = readRepeatedCall(request);
   if (call === undefined) return undefined;
+  if (stored.rulesVersions !== undefined) {
+    const isEdited = hasEditedRules(request, reader);
+    // An edit that is taken back must bring back the first approvers.
+    const isChanged = isEdited || stored.followed !== undefined;
+    return findNeeded(request, { isEdited, isChanged }, async () => judgeStoredVisit(request, reader, deps), deps);
+  }
   const hasOwnRules = call.folder === '' || stored.hookTerms !== undefined;
   const loaded = hasOwnRules ? await reader.ofAgent(draft.request.agent) : reader.ofFolder(call.folder);
   if (loaded === undefined) return undefined;
@@ -70,12 +77,24 @@ export async function judgeStoredCall(
   const isChanged = isEdited || hasSecondRules;
   // Without rules, the default approvers would take the place of those whom a lost file has named.
   if (loaded.version === undefined && rulesVersion !== undefined && !stored.followsApplied) return undefined;
+  const judge = async (): Promise<Ruling | undefined> =>
+    call.isFromHook ? judgeHookCall(request, call, loaded) : judgeToolCall(request, call, loaded, deps);
+  return findNeeded(request, { isEdited, isChanged }, judge, deps);
+}
+
+/** `isEdited`: the rules have another version. `isChanged`: they may name other approvers, for any reason. */
+async function findNeeded(
+  request: CallRequest,
+  { isEdited, isChanged }: { readonly isEdited: boolean; readonly isChanged: boolean },
+  judge: () => Promise<Ruling | undefined>,
+  deps: CallDeps,
+): Promise<CurrentRules | undefined> {
+  const { draft } = request;
+  const { call: stored } = draft;
   const invited = listNewlyInvited(request, deps);
   if (!isChanged && invited.length === 0) return undefined;
 
-  const ruling = call.isFromHook
-    ? judgeHookCall(request, call, loaded)
-    : await judgeToolCall(request, call, loaded, deps);
+  const ruling = await judge();
   if (ruling === undefined || ruling.verdict === 'deny' || ruling.isFaulty === true) return undefined;
   if (isUnrestricted(raiseRuling({ ...ruling, concern: stored.concern }, draft.request.action, deps.approvalRules)))
     return undefined;

@@ -14,6 +14,7 @@ import type { Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
 import { createRulesReader, judgeStoredCall } from './judge-stored.ts';
+import { hasEditedRules, judgeStoredVisit, readCurrentVersions } from './judge-visit.ts';
 import { signalWorkflow } from './workflow.ts';
 
 // Nothing announces a request that was being opened during an edit, or the first rules file of a project.
@@ -78,7 +79,7 @@ function createApproverCheck(deps: CallDeps): Check {
       const { state, version } = action;
       const { folder, hookTerms } = state.draft.call;
       const ofProject = folder === '' || hookTerms !== undefined ? undefined : reader.ofFolder(folder);
-      const key = `${state.requestId} ${version} ${ofProject?.version}`;
+      const key = `${state.requestId} ${version} ${ofProject?.version} ${readCurrentVersions(state, reader).join()}`;
       if (isSame && last.checked.has(key)) {
         checked.add(key);
         return undefined;
@@ -104,13 +105,18 @@ function createApproverCheck(deps: CallDeps): Check {
 /** Returns undefined if the rules are the same or faulty, or if only the caller can judge the call. */
 async function judgeAgain(
   request: CallRequest,
-  { loadRules, loadAppliedRules, store }: CallDeps,
-): Promise<ToolJudgement | undefined> {
+  deps: CallDeps,
+): Promise<Pick<ToolJudgement, 'verdict' | 'rule' | 'because'> | undefined> {
+  const { loadRules, loadAppliedRules, store } = deps;
   const { draft, question } = request;
   const call = readRepeatedCall(request);
   const [{ target }, payload] = [currentAction(draft), getArguments(draft)];
   // A run keeps the rules of its start.
   if (call === undefined || 'run' in target) return undefined;
+  if (draft.call.rulesVersions !== undefined) {
+    const reader = createRulesReader(deps);
+    return hasEditedRules(request, reader) ? judgeStoredVisit(request, reader, deps) : undefined;
+  }
   const { tool, folder, isFromHook } = call;
   const isNew = (loaded: LoadedRules | undefined): loaded is LoadedRules =>
     loaded !== undefined && loaded.faults === undefined && loaded.version !== draft.call.rulesVersion;

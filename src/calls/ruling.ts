@@ -45,6 +45,8 @@ export interface Ruling extends Pick<
   readonly verdict: Permission;
   /** Missing if a hook on another machine has decided. */
   readonly source?: RulesSource | undefined;
+  /** All rules that have judged a hook's call, if it acts in another project than that of its session. */
+  readonly sources?: readonly RulesSource[] | undefined;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if something else requires people. */
   readonly terms: LineTerms;
   readonly budget?: BudgetUses | undefined;
@@ -103,7 +105,7 @@ export function placeBudgets(
 ): BudgetUses | undefined {
   if (budget === undefined) return undefined;
   const project = source === undefined || source.folder === '' ? undefined : findBudgetProject(source.folder);
-  return [budget].flat().map((use) => ({ ...use, ...omitUndefined({ project }) }));
+  return [budget].flat().map((use) => ({ ...omitUndefined({ project }), ...use }));
 }
 
 function formatEditRules(rules: RuleSet, serverTool: ServerTool | undefined): string {

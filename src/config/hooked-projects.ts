@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import { containsMandateHook, PERSONAL_HOOK, PROJECT_MARK, TEAM_HOOK } from '../judge/hook/folder.ts';
+import { HOOKED_PROJECTS_FILE, listHookedProjects } from '../judge/hook/initialized.ts';
 import { findRepository, listParents, readRepository } from '../judge/project.ts';
 
 /*
@@ -10,14 +11,6 @@ import { findRepository, listParents, readRepository } from '../judge/project.ts
  * `mandate init` has run. Each of these is listed in the data folder, which outlasts `git clean`, and has a mark, which
  * moves with it. Either one is enough.
  */
-
-/** The file, in the folder of the hooks, with the path of one project on each line. */
-export const HOOKED_PROJECTS_FILE = 'hooked-projects';
-
-export function listHookedProjects(hookFolder: string): string[] {
-  const lines = readOptionalText(join(hookFolder, HOOKED_PROJECTS_FILE)).split('\n');
-  return lines.filter((line) => line !== '');
-}
 
 export function saveHookedProjects(hookFolder: string, projects: readonly string[]): void {
   const lines = [...new Set(projects)].map((project) => `${project}\n`);

@@ -1,18 +1,35 @@
 import { statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import type { HookCall } from '../judge/hook/message.ts';
-import { findProjectFolder, findRulesFile } from '../judge/project.ts';
+import { findProjectFolder, findRepository, findRulesFile } from '../judge/project.ts';
+
+/** What a hook knows about its session, beside the message of its client. */
+interface SessionPlace {
+  readonly sessionFolder: string | undefined;
+  readonly isVisitor?: boolean | undefined;
+}
+
+/** Returns a call with the folder whose rules are those of its session. A visitor's session has none. */
+export function placeCall(call: HookCall, { sessionFolder, isVisitor }: SessionPlace): HookCall {
+  return isVisitor === true ? { ...call, isVisitor } : keepSessionProject(call, sessionFolder);
+}
 
 /**
  * Keeps a call in the project where its session started. Codex and Claude Code report the folder of each call, which
  * would otherwise count as a project that the agent may change.
  */
-export function keepSessionProject(call: HookCall, sessionFolder: string | undefined): HookCall {
+function keepSessionProject(call: HookCall, sessionFolder: string | undefined): HookCall {
   if (!sessionFolder || sessionFolder === call.folder) return call;
   const isInside = `${resolve(call.folder)}${sep}`.startsWith(join(findProjectFolder(sessionFolder), sep));
-  if (isInside || isWorktree(findProjectFolder(call.folder))) return call;
-  // A session that started elsewhere does not escape the rules of a repository.
-  if (findRulesFile(sessionFolder) === undefined && findRulesFile(call.folder) !== undefined) return call;
+  const [ofSession, ofCall] = [findRulesFile(sessionFolder), findRulesFile(call.folder)];
+  // Another project has its own permissions, which must not lift the restrictions of the session.
+  const keepsRules = ofSession === undefined || ofSession === ofCall;
+  if (isInside && keepsRules) return call;
+  const project = findProjectFolder(call.folder);
+  const isSameRepository = findRepository(project)?.main === findRepository(sessionFolder)?.main;
+  if (isWorktree(project) && (keepsRules || isSameRepository)) return call;
+  // A session without a rules file takes on that of the repository, with its permissions.
+  if (ofSession === undefined && ofCall !== undefined) return call;
   return { ...call, folder: sessionFolder, input: { workdir: call.folder, ...call.input } };
 }
 

@@ -1,4 +1,5 @@
 import type { Context } from './context.ts';
+import type { JudgedCommand } from './judge.ts';
 import type { LineMatch, LineSet } from './matching.ts';
 import { withConditions } from './conditions.ts';
 import { describeLine, type RuleLine } from './rule-line.ts';
@@ -25,8 +26,13 @@ interface LineNote {
 const MAX_ABOUT = 60;
 
 /** Explains each line that matches the call of a coding agent. */
-export function explainCall(call: ClientToolCall, context: Context, rules: RuleSet): LineNote[] {
-  const parts = weighParts(call, context, rules);
+export function explainCall(
+  call: ClientToolCall,
+  context: Context,
+  rules: RuleSet,
+  commands?: readonly JudgedCommand[],
+): LineNote[] {
+  const parts = weighParts(call, context, rules, commands);
   return parts.flatMap((weighing) => {
     const about = formatPlaceholders(weighing.part.words.join(' ')).slice(0, MAX_ABOUT);
     return explainWeighing(weighing, rules).map((note) => (parts.length > 1 ? { ...note, about } : note));

@@ -20,7 +20,9 @@ import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
 import { findRemovedWork } from './loss/removed-work.ts';
 import { trackSources } from './loss/sources.ts';
+import { findGitStart, findSite, type Site } from './projects/site.ts';
 import { ruleMatch, type RuleMatch } from './rules.ts';
+import { getProgramName } from './shell/arguments.ts';
 import { Files } from './shell/files.ts';
 import { Scope } from './shell/scope.ts';
 import { ScriptSimulator } from './shell/walker.ts';
@@ -56,6 +58,8 @@ export interface JudgedCommand {
   readonly reads?: readonly FileRead[];
   /** The folder that a program runs in. */
   readonly folder?: string;
+  /** Where it runs. Unset for the call of a tool that is no shell. */
+  readonly site?: Site | undefined;
   /** The commands that have started this one, such as `npm test`. */
   readonly callers?: readonly (readonly string[])[];
 }
@@ -64,16 +68,24 @@ export interface JudgedCommand {
 export function judgeCommand(command: string, context: Context): readonly JudgedCommand[] {
   const judged: JudgedCommand[] = [];
   const redirected: FileRead[] = [];
+  const sites = new Map<readonly string[] | undefined, Site>();
+  // A part that cannot be read counts as running where the command before it does.
+  let site: Site | undefined;
+  const enter = (words: readonly string[], scope: Scope): void => {
+    site = findSite(words, scope, sites.get(simulator.callers.at(-1)));
+    sites.set(words, site);
+  };
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
     files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'folder'>,
   ): void => {
     const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
-    judged.push({ words, findings, ...files, reads, callers: simulator.callers });
+    judged.push({ words, findings, ...files, reads, site, callers: simulator.callers });
   };
   const visitor: Visitor = {
     onProgram: (invocation) => {
+      enter(invocation.writtenWords, invocation.scope);
       const findings = DETECTORS.flatMap((detect) => detect(invocation, context));
       const reads = listReads(invocation);
       trackSources(invocation, [...redirected, ...reads]);
@@ -85,6 +97,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       });
     },
     onFileWrite: (write) => {
+      enter([], write.scope);
       const path = write.scope.resolvePath(write.path);
       const lost = write.appends ? [] : findRemovedWork([{ path, how: 'overwrite' }], write.scope, context);
       record(['>', write.path], [...judgeShellWrite(write, context), ...lost], {
@@ -97,6 +110,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
     // The shell does not run a script with a syntax error.
     onSyntaxError: () => undefined,
     onCode: (language, text, scope) => {
+      enter([], scope);
       record([language], findUnseenText(text));
       if (language === 'powershell' || language === 'cmd') {
         const { script, renamed } = translateWindowsScript(text, language);
@@ -129,11 +143,12 @@ function listChanges({ words, scope }: Invocation, { exists }: Context): readonl
 }
 
 function listReads({ words, input, scope }: Invocation): readonly FileRead[] {
+  const folder = getProgramName(words[0] ?? '') === 'git' ? findGitStart(words, scope) : scope.folder;
   return (
     listFilesReadByCommand(words, scope.isInFile)
       // At the end of a pipe, `rg TODO` searches its input and not the folder.
       .filter(({ path }) => path !== '' && (path !== '.' || input === '' || words.includes('.')))
-      .map((read) => ({ ...read, path: scope.resolvePath(read.path) }))
+      .map((read) => ({ ...read, path: scope.resolvePath(read.path, folder) }))
   );
 }
 

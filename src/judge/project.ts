@@ -31,7 +31,7 @@ export function findRulesFile(folder: string): string | undefined {
 }
 
 /** A link whose target is gone counts, so that it is reported as unreadable and not taken for no rules. */
-function hasRulesFile(folder: string): boolean {
+export function hasRulesFile(folder: string): boolean {
   try {
     return lstatSync(join(folder, RULES_FILE), { throwIfNoEntry: false }) !== undefined;
   } catch {

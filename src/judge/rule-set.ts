@@ -99,10 +99,15 @@ export function atTime(loaded: LoadedRules, now: number | undefined): LoadedRule
 
 const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for coding agents matches this call' };
 
-/** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
-export function judgeCall(call: ClientToolCall, context: Context, rules: RuleSet = DEFAULT_RULES): Judgement {
+/** Returns the strictest judgement of all programs that a call runs and of all files that it writes. With `commands`, only these count, and the call is not read again. */
+export function judgeCall(
+  call: ClientToolCall,
+  context: Context,
+  rules: RuleSet = DEFAULT_RULES,
+  commands?: readonly JudgedCommand[],
+): Judgement {
   const evaluate = bindConditions(rules);
-  const open = weighParts(call, context, rules, evaluate).filter(
+  const open = weighParts(call, context, rules, commands, evaluate).filter(
     ({ deciding, budgeted }) => budgeted.length > 0 || deciding.some(({ line }) => line.verdict !== 'allow'),
   );
   const conflict = rules.version === 2 ? undefined : findConflict(open);
@@ -130,10 +135,11 @@ export function weighParts(
   call: ClientToolCall,
   context: Context,
   rules: RuleSet,
+  commands = judgeInTime(call, context),
   evaluate = bindConditions(rules),
 ): (Weighing & { readonly part: Part })[] {
   const scene = { call, context, rules, evaluate, judgeOwnWords: createOwnWords(call.tool, context) };
-  return judgeInTime(call, context)
+  return commands
     .flatMap((command) => listParts(command, context, rules.lines))
     .map((part) => ({ part, ...weighLines(matchPart(part, scene), rules) }));
 }
@@ -157,7 +163,7 @@ const WITH_FILES_MS = 1_000;
 const WITHOUT_FILES_MS = 400;
 
 /** Judges a call. If that takes too long, judges only the call's own text, without the files that it runs. */
-function judgeInTime(call: ClientToolCall, context: Context): readonly JudgedCommand[] {
+export function judgeInTime(call: ClientToolCall, context: Context): readonly JudgedCommand[] {
   // The time limit starts a thread, which takes longer than such a call.
   if (isPlainMcpCall(call.tool, call.input)) return judgeToolCall(call, context);
   const what = 'the command takes too long to read; split the command';

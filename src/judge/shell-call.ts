@@ -50,10 +50,10 @@ function addReading(first: readonly JudgedCommand[], second: readonly JudgedComm
   return [...first, ...added];
 }
 
-function describeCommand({ words, findings, changes = [], reads = [] }: JudgedCommand): string {
+function describeCommand({ words, findings, changes = [], reads = [], site }: JudgedCommand): string {
   // Each `rm` of PowerShell becomes `rm -rf --`, which a line that allows the written command would not cover.
   const name = words[0] === 'rm' ? 'rm' : words;
-  return JSON.stringify([name, findings, changes, reads]);
+  return JSON.stringify([name, findings, changes, reads, site?.folders]);
 }
 
 function isStandIn({ words: [program = ''], findings, reads = [] }: JudgedCommand): boolean {

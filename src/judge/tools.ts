@@ -68,15 +68,14 @@ export function judgeToolCall(call: ClientToolCall, session: Context): readonly 
 function judgeByTool(call: ClientToolCall, session: Context): readonly JudgedCommand[] {
   const { tool, input } = call;
   const { platform = 'linux' } = session;
-  const given = findText(input, FOLDER_FIELDS).replace(/^~(?=$|[/\\])/, () => session.home);
-  const context = { ...session, folder: resolvePath(session.folder ?? session.project, given, platform) };
+  const context = { ...session, folder: findCallFolder(call, session) };
   if (SHELL_TOOLS.test(tool))
     return judgeShellCall(call, readCommand(input['command'] ?? input['cmd'] ?? input['script']), context);
   if (/^exit_?worktree$/i.test(tool) && input['action'] === 'remove')
     return [{ words: [tool], findings: findLostWorktree(input, context) }];
   // A search names its own folder, so that one must not count twice.
   const start =
-    given === findText(input, ['dir_path'])
+    findText(input, FOLDER_FIELDS) === findText(input, ['dir_path'])
       ? resolvePath(session.folder ?? session.project, '', platform)
       : context.folder;
   const reads = listFilesReadByTool(tool, input).map((read) => ({
@@ -118,6 +117,15 @@ function findLostWorktree(input: ClientToolCall['input'], context: Context & { f
   return root === undefined || input['discard_changes'] !== true
     ? []
     : findLostWorktrees(root, new Scope(context.folder, context.home, context.platform), context);
+}
+
+/** Returns the folder in which a call runs: that of its session, unless an argument names another. */
+export function findCallFolder(
+  { input }: ClientToolCall,
+  { folder, project, home, platform = 'linux' }: Context,
+): string {
+  const given = findText(input, FOLDER_FIELDS).replace(/^~(?=$|[/\\])/, () => home);
+  return resolvePath(folder ?? project, given, platform);
 }
 
 function findText(input: ClientToolCall['input'], fields: readonly string[]): string {

@@ -9,7 +9,7 @@ import { explainPause, explainStop } from '../agent-runtime/calls/explain.ts';
 import type { HookDecision } from '../calls/entrances/hook.ts';
 import { MandateError } from '../client/error.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
-import { keepSessionProject } from '../config/session-project.ts';
+import { placeCall } from '../config/session-project.ts';
 import type { WaitingNotice } from '../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessage } from '../contract/agent/team-hook.ts';
 import { truncate } from '../contract/text.ts';
@@ -126,8 +126,9 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       return deny(decision, explainDenial(decision, call, faults));
     }
     if (needsGate(call, decision, options.calls)) {
-      // The gateways of this machine do not serve other machines.
-      if (adopted === undefined && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
+      // The gateways of this machine do not serve other machines, and know only the rules of their own project.
+      const mayUseGateway = adopted === undefined && judged.isRestrictedElsewhere !== true;
+      if (mayUseGateway && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
       return hook.mayWait ? answerAskingCall(call, judged, options, hook) : MUST_WAIT;
     }
     if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });
@@ -159,7 +160,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       if ('event' in message && options.dataFolder !== undefined)
         markTurnEnd(join(options.dataFolder, HOOK_FOLDER), message);
       if ('event' in message) return await answerEvent(message, hook);
-      return await answerCall(keepSessionProject(message, hook.sessionFolder), hook);
+      return await answerCall(placeCall(message, hook), hook);
     } catch (error) {
       // Only a call can be refused.
       if (message !== undefined && 'event' in message) return NO_OBJECTION;

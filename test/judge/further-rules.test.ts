@@ -42,7 +42,8 @@ test('keeps the approvers, the deadline and the mark of all rules that ask', () 
 });
 
 test('counts the budgets of both, and lets no budget answer the question of the other', () => {
-  expect(decide('make ship', BUDGET.replace('2', '5'), BUDGET).decision.budget).toHaveLength(2);
+  expect(decide('make ship', BUDGET.replace('make ship', 'make'), BUDGET).decision.budget).toHaveLength(2);
+  expect(decide('make ship', BUDGET.replace('2', '5'), BUDGET).decision.budget).toMatchObject([{ max: 2e6 }]);
   expect(decide('make ship', BUDGET, 'ask: [make ship]').decision).not.toHaveProperty('budget');
 });
 

@@ -49,15 +49,17 @@ export function selectInputCoveredByApproval({ tool, input }: HookCall): HookCal
 /** The line that has decided about a call, and the rules that contain it. */
 interface Cause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because'> {
   readonly source?: { readonly loaded: LoadedRules } | undefined;
+  /** The folder of their project, if that is not the project of the session. */
+  readonly otherProject?: string | undefined;
 }
 
 export function toRecordedCall(
   call: HookCall,
-  { rule, line, lines, source, because }: Cause,
+  { rule, line, lines, source, otherProject, because }: Cause,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),
-    folder: call.folder,
+    folder: otherProject ?? call.folder,
     time: new Date().toISOString(),
     call: createCallTitle(call),
     rule,

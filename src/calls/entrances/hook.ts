@@ -14,7 +14,11 @@ import type { Entrance } from '../call.ts';
 import { placeBudgets, type Ruling } from '../ruling.ts';
 
 /** The decision about a hook's call, with the state of the rules that made it. */
-export type HookDecision = RuleDecision & Pick<Ruling, 'source' | 'isFaulty' | 'hookTerms'>;
+export type HookDecision = RuleDecision &
+  Pick<Ruling, 'source' | 'isFaulty' | 'hookTerms' | 'sources'> & {
+    /** The folder of the project whose line has decided, if that is not the project of the session. */
+    readonly otherProject?: string | undefined;
+  };
 
 /**
  * Returns the entrance of a coding agent's hook, in a session or in a task. `judge` returns the decision by the
@@ -31,7 +35,7 @@ export function createHookEntrance(
     judge: async () => toHookRuling(await judge()),
     describe: () => ({
       sessionId,
-      folder: call.folder,
+      folder: first.otherProject ?? call.folder,
       target: { ...toPlace(call, question), client: call.client },
       question: {
         requester: `${call.client} ${call.session.slice(0, 8)}`.trim(),
@@ -42,7 +46,7 @@ export function createHookEntrance(
         title: toValidTitle(createCallTitle(call)),
         editable: [ALLOWED_FOR],
         context: {
-          repository: call.repository ?? basename(findProjectFolder(call.folder)),
+          repository: call.repository ?? basename(first.otherProject ?? findProjectFolder(call.folder)),
           ...question.context,
           ...(first.reason !== undefined && { reason: redactSecrets(first.reason) }),
         },
@@ -65,7 +69,7 @@ export function toPlace({ folder }: HookCall, { run }: Partial<CallQuestion>): J
 }
 
 function toHookRuling(decision: HookDecision): Ruling {
-  const { verdict, rule, line, lines, source, because, budget, hookTerms, isFaulty = false } = decision;
+  const { verdict, rule, line, lines, source, because, budget, hookTerms, sources, isFaulty = false } = decision;
   const { editable: _editable, ...terms } = decision.terms ?? {};
   return {
     // A hook passes a call with a budget on as one that asks, because only the server knows what is left.
@@ -78,6 +82,7 @@ function toHookRuling(decision: HookDecision): Ruling {
     terms,
     budget: placeBudgets(budget, source),
     hookTerms,
+    sources,
     isFaulty,
   };
 }

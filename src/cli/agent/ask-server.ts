@@ -14,6 +14,7 @@ export interface ServerQuestion {
   readonly message: string;
   readonly sessionFolder: string | undefined;
   readonly isAttended: boolean;
+  readonly isVisitor: boolean;
   readonly takesApproval: boolean;
   /** If false, a call that needs a person gets the answer `must wait`. */
   readonly mayWait: boolean;
@@ -54,6 +55,7 @@ export async function askServer(server: HookServer, question: ServerQuestion): P
       'X-Agent-Wait': mayWait ? 'notice' : 'no',
       'X-Agent-Takes-Approval': takesApproval ? '1' : '',
       'X-Agent-Attended': isAttended ? '1' : '',
+      'X-Agent-Visitor': question.isVisitor ? '1' : '',
       'X-Agent-Folder': Buffer.from(sessionFolder.replaceAll(/\p{Cc}/gu, '?')).toString('latin1'),
       [VARIABLES_HEADER]: Buffer.from(formatVariables(process.env)).toString('latin1'),
     },

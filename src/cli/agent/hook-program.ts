@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readCallDetails } from '../../adapters/claude/question.ts';
-import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
+import { toSessionId, type toRecordedCall } from '../../agent-runtime/calls/describe-call.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
-import { keepSessionProject } from '../../config/session-project.ts';
+import { placeCall } from '../../config/session-project.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { getUserHookFile } from '../../files/client-places.ts';
@@ -12,7 +12,6 @@ import { getHomeFolder } from '../../files/home.ts';
 import { readQuestionPlace } from '../../judge/hook/ask-in.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
 import { findCopiedStop, readDatabaseCopy } from '../../judge/hook/database-copy.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { containsMandateHook, USER_HOOK } from '../../judge/hook/folder.ts';
 import {
   NO_OBJECTION,
@@ -41,7 +40,7 @@ import { findTeamServer, type TeamServer } from './team-server.ts';
 import { askInTerminal, type Terminal } from './terminal/ask.ts';
 import { markRun, settleQuestions } from './terminal/open-questions.ts';
 import { noteUnknownTool } from './unknown-tools.ts';
-import { concernsUserHook } from './user-hook.ts';
+import { findUserHookScope } from './user-hook.ts';
 
 /*
  * Answers a hook while Mandate is not running, while a call waits, and always with a team's server or without a
@@ -55,7 +54,7 @@ const POLL_MS = 100;
 // Clients end a hook after 15 minutes, and some then run the call.
 const LONGEST_HOOK_MS = 14.5 * 60_000;
 
-type Cause = Pick<RuleDecision, 'rule' | 'because'>;
+type Cause = Parameters<typeof toRecordedCall>[1];
 
 const RESTRICTED: Cause = {
   rule: 'configuration',
@@ -84,6 +83,7 @@ const isAttended = env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || attended === '
 let gonePid: number | undefined;
 let isServerBusy = false;
 let mustWait = false;
+let isVisitor = false;
 
 void answerHook().then(printAnswer);
 
@@ -99,18 +99,20 @@ async function answerHook(): Promise<string> {
     const message = readHookMessage(client, text);
     if (hasOwnHook(message)) return NO_OBJECTION;
     if (kind === 'event' && !('event' in message)) return noteEndOfCall(message);
-    if (isUserHook && !concernsUserHook(message, env['CLAUDE_PROJECT_DIR'], hookFolder)) return NO_OBJECTION;
+    const scope = isUserHook ? findUserHookScope(message, env['CLAUDE_PROJECT_DIR'], hookFolder) : 'session';
+    if (scope === undefined) return NO_OBJECTION;
+    isVisitor = scope === 'visit';
     if ('event' in message) markTurnEnd(hookFolder, message);
     const team = findTeamServer(hookFolder);
     if (team !== undefined) return await answerWithTeam(message, team);
     const answer = await fetchAnswer({ mayWait: 'event' in message || findTerminal() === undefined });
     if (answer !== undefined) return answer;
-    if (mustWait && !('event' in message)) return await askAttended(keepSessionProject(message, sessionFolder));
+    if (mustWait && !('event' in message)) return await askAttended(placeCall(message, { sessionFolder, isVisitor }));
     if ('event' in message) settleQuestions(hookFolder);
     if ('event' in message && message.event === 'session ended') saveSessionEnd(hookFolder, message);
     if (kind === 'event') return 'event' in message ? await answerEventHere(message, hookFolder) : NO_OBJECTION;
     if ('event' in message) throw new Error('the hook for calls has received another event');
-    return await judgeLocally(keepSessionProject(message, sessionFolder));
+    return await judgeLocally(placeCall(message, { sessionFolder, isVisitor }));
   } catch (error) {
     if (kind === 'event') return NO_OBJECTION;
     const why = error instanceof Error ? error.message : String(error);
@@ -126,7 +128,7 @@ async function answerWithTeam(message: HookCall | HookEvent, team: TeamServer): 
   if ('event' in message) return (await answerTeamEvent(message, hook)) || answerEventHere(message, hookFolder);
   if (isCheckCall(message)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, message);
-  return answerTeamCall(keepSessionProject(message, sessionFolder), hook);
+  return answerTeamCall(placeCall(message, { sessionFolder, isVisitor }), hook);
 }
 
 /** Records that a call has run. Claude Code reports this after each call. */
@@ -154,7 +156,7 @@ function isClaudeCode(): boolean {
 /** Asks about a call that the running Mandate has left to people. */
 async function askAttended(call: HookCall): Promise<string> {
   const judged = await judgeHere(call, hookFolder);
-  const question = await askInTerminal(call, judged.decision, findTerminal());
+  const question = await askInTerminal(call, judged.cause, findTerminal());
   return question ?? (await fetchAnswer({ isPatient: true })) ?? judgeLocally(call);
 }
 
@@ -180,6 +182,7 @@ async function fetchAnswer({ isPatient = false, mayWait = true }): Promise<strin
     message: text,
     sessionFolder,
     isAttended,
+    isVisitor,
     takesApproval: takesApproval(),
     mayWait,
     mayWake: mayStartServer(hookFolder),
@@ -206,16 +209,17 @@ async function judgeLocally(call: HookCall): Promise<string> {
   const copy = readDatabaseCopy(hookFolder);
   const stop = findCopiedStop(copy?.stops ?? [], { ...call, sessionId: toSessionId(call) });
   if (stop !== undefined) return deny(call, stop, stop.message, copy?.notifiesDenials);
-  const { rules, decision, denial, answerAllowed } = await judgeHere(call, hookFolder);
-  if (decision.verdict === 'deny') return deny(call, decision, denial, copy?.notifiesDenials);
+  const { rules, decision, cause, denial, isRestrictedElsewhere, answerAllowed } = await judgeHere(call, hookFolder);
+  if (decision.verdict === 'deny') return deny(call, cause, denial, copy?.notifiesDenials);
   if (decision.verdict === 'allow' && !mayBeRestricted(call)) {
     saveLocalCall(hookFolder, call);
     return answerAllowed();
   }
-  if (isBehindGateway(hookFolder, call)) return NO_OBJECTION;
-  const question = await askInTerminal(call, decision, findTerminal());
+  // A gateway knows only the rules of its own project.
+  if (!isRestrictedElsewhere && isBehindGateway(hookFolder, call)) return NO_OBJECTION;
+  const question = await askInTerminal(call, cause, findTerminal());
   if (question !== undefined) return question;
-  return askAfterStart(call, decision.verdict === 'ask' ? decision : RESTRICTED, rules.waitSeconds);
+  return askAfterStart(call, decision.verdict === 'ask' ? cause : RESTRICTED, rules.waitSeconds);
 }
 
 /** Refuses a call. Starts Mandate only if people want a notification about it. */

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { explainDenial, type RuleDecision } from '../../judge/hook/decide.ts';
 import { explainFaults } from '../../judge/hook/faults.ts';
-import { decideJointly, type FurtherRules } from '../../judge/hook/further-rules.ts';
+import { decideJointly, type FurtherRules, type JointDecision } from '../../judge/hook/further-rules.ts';
 import {
   canModelReceiveContext,
   formatKeepWorkingAnswer,
@@ -13,15 +13,27 @@ import {
 import { addMoves } from '../../judge/hook/moves.ts';
 import { findSessionStart } from '../../judge/hook/session-start.ts';
 import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../../judge/local-context.ts';
+import {
+  explainAllFaults,
+  NO_RULES,
+  surveyCall,
+  type ProjectRules,
+  type ProjectSource,
+} from '../../judge/projects/other-projects.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
-import { loadRulesThroughCache } from './cached-rules.ts';
+import { loadOtherRules, loadRulesThroughCache } from './cached-rules.ts';
 import { takeUntold } from './told-faults.ts';
 
 /** A call that the hook's own program has judged. */
 interface JudgedHere {
+  /** The project whose rules have decided: that of the session, or another one in which the call acts. */
   readonly project: string;
   readonly rules: RuleSet;
+  /** Whether another project asks about the call or denies it. */
+  readonly isRestrictedElsewhere: boolean;
   readonly decision: RuleDecision;
+  /** The decision as the ledger records it, with the version and the project of the rules that it cites. */
+  readonly cause: RuleDecision & { readonly source?: ProjectSource; readonly otherProject?: string | undefined };
   /** The further rules whose line the decision cites, if those of the session have not decided. */
   readonly decidedBy: FurtherRules | undefined;
   /** What the model reads if the call is denied. */
@@ -37,20 +49,30 @@ interface JudgeOptions {
   readonly further?: readonly FurtherRules[];
 }
 
-/** Judges a call by the rules of its project, without a server. */
+/** Judges a call by the rules of its session's project and of each other one in which it acts, without a server. */
 export async function judgeHere(call: HookCall, hookFolder: string, options: JudgeOptions = {}): Promise<JudgedHere> {
   const { isTeam = false, further = [] } = options;
   const local = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
   const session = await findSessionStart(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS));
   const context = { ...local, session };
-  const loaded = await loadRulesThroughCache(context.project, hookFolder);
-  const { approvers: _approvers, ...withoutApprovers } = loaded.rules;
-  const { decision, decidedBy } = decideJointly(call, context, isTeam ? withoutApprovers : loaded.rules, further);
-  const faults = explainFaults(loaded);
+  const { isVisitor } = call;
+  const loaded = isVisitor ? { rules: NO_RULES } : await loadRulesThroughCache(context.project, hookFolder);
+  const { commands, projects } = surveyCall(call, context, { hookFolder, isVisitor });
+  const others: ProjectRules[] = [];
+  for (const { folder, restrict } of projects) others.push(restrict(await loadOtherRules(folder, hookFolder)));
+  const decide = (own: RuleSet, ofProjects: readonly ProjectRules[]): JointDecision =>
+    decideJointly(call, context, own, [...ofProjects, ...further], commands);
+  const joint = isTeam ? decideForTeam(loaded.rules, others, decide) : decide(loaded.rules, others);
+  const { decision, decidedBy } = joint;
+  const other = findDecidingProject(joint, others);
+  const source = other ?? { folder: context.project, loaded };
+  const faults = explainAllFaults(loaded, others);
   return {
-    project: context.project,
-    rules: loaded.rules,
+    project: source.folder,
+    rules: source.loaded.rules,
+    isRestrictedElsewhere: joint.restricting.some((each) => each?.project !== undefined),
     decision,
+    cause: isByTeam(joint) ? decision : { ...decision, source, otherProject: other?.folder },
     decidedBy,
     denial: explainDenial(decision, call, faults),
     answerAllowed() {
@@ -62,6 +84,30 @@ export async function judgeHere(call: HookCall, hookFolder: string, options: Jud
       return NO_OBJECTION;
     },
   };
+}
+
+/** Leaves the approvers of a file to the server. It takes those of only one file, so those of several become terms. */
+function decideForTeam(
+  own: RuleSet,
+  others: readonly ProjectRules[],
+  decide: (own: RuleSet, others: readonly ProjectRules[]) => JointDecision,
+): JointDecision {
+  const dropApprovers = ({ approvers: _approvers, ...rules }: RuleSet): RuleSet => rules;
+  const withoutApprovers = others.map((each) => ({ ...each, rules: dropApprovers(each.rules) }));
+  const joint = decide(dropApprovers(own), withoutApprovers);
+  const files = joint.restricting.filter((each) => each === undefined || each.project !== undefined);
+  return files.length > 1 && joint.decision.verdict === 'ask' ? decide(own, others) : joint;
+}
+
+function isByTeam({ decidedBy }: JointDecision): boolean {
+  return decidedBy !== undefined && decidedBy.project === undefined;
+}
+
+/** Returns undefined for the project of the session. */
+function findDecidingProject(joint: JointDecision, others: readonly ProjectRules[]): ProjectRules | undefined {
+  // A line of the team leaves the approvers and the wait to the project that asks too.
+  const deciding = isByTeam(joint) ? joint.restricting[0] : joint.decidedBy;
+  return others.find(({ project }) => project === deciding?.project);
 }
 
 /** Returns the answer to an event. It reaches the clients that show their model nothing beside an allowed call. */

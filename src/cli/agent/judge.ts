@@ -3,6 +3,7 @@ import type { Command, CommanderError } from 'commander';
 import { z } from 'zod';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { RULES_FILE } from '../../rules/file.ts';
+import { decideInProjects } from '../../rules/decide-in-projects.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { readUserFile } from '../../files/read-file.ts';
 import { parseYaml } from '../../files/yaml.ts';
@@ -16,7 +17,15 @@ import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { STARTS_NOW } from '../../judge/hook/session-start.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
-import { atTime, DEFAULT_RULES, describeRulesOff, judgeCall, type Judgement } from '../../judge/rule-set.ts';
+import {
+  atTime,
+  DEFAULT_RULES,
+  describeRulesOff,
+  judgeCall,
+  judgeInTime,
+  type Judgement,
+  type LoadedRules,
+} from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
@@ -105,14 +114,22 @@ async function printJudgements(command: string | undefined, options: JudgeOption
     return;
   }
   const context = { ...addMoves(createLocalContext(process.cwd()), process.env), session: STARTS_NOW };
-  const loaded = tried?.loaded ?? loadHookRules(context.project, findDataFolder(process.env));
-  const { rules, faults } = atTime(loaded, now);
-  if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
+  const dataFolder = findDataFolder(process.env);
+  const load = (project: string): LoadedRules => {
+    const isOwn = project === context.project;
+    const loaded = (isOwn ? tried?.loaded : undefined) ?? loadHookRules(project, dataFolder);
+    if (loaded.faults === undefined) return atTime(loaded, now);
+    throw invalidInput(isOwn ? loaded.faults : `In the project ${project}:\n${loaded.faults}`, { field: RULES_FILE });
+  };
+  const call = { tool: 'Bash', input: { command: command ?? '' } };
+  const { decision, decidedBy, source } = decideInProjects(call, context, { dataFolder, load });
+  const { rules } = source.loaded;
   const off = describeRulesOff(rules);
   const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
-  const call = { tool: 'Bash', input: { command: command ?? '' } };
-  const judgement = judgeCall(call, context, rules);
-  const matching = explainCall(call, context, rules);
+  const judgement =
+    decidedBy === undefined ? judgeCall(call, context, rules) : { ...decision, project: decidedBy.folder };
+  const scope = decidedBy?.project;
+  const matching = explainCall(call, scope?.context ?? context, rules, scope?.select(judgeInTime(call, scope.context)));
   const notes = formatLineNotes(matching).map((note) => `  ${escapeControls(note)}`);
   printAnswer(
     json,

@@ -5,35 +5,38 @@ import { getUserHookFile } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { isCheckCall } from '../../judge/hook/check.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
+import { createLocalContext } from '../../judge/local-context.ts';
+import { surveyCall } from '../../judge/projects/other-projects.ts';
 
 /** The folder, within that of the hooks, with a file for each session that has acted in a hooked project from outside. */
 export const VISITORS_FOLDER = 'visitors';
 
 /**
- * Returns whether the hook in the user's settings of Claude Code answers a message. The hook's script settles the
- * usual cases by the same rules, without starting Node.
+ * Returns why the hook in the user's settings of Claude Code answers a message: its `session` is in a hooked project,
+ * or it belongs to a `visit` there. The hook's script settles the usual cases by the same rules, without starting Node.
  */
-export function concernsUserHook(
+export function findUserHookScope(
   message: HookCall | HookEvent,
   start: string | undefined,
   hookFolder: string,
-): boolean {
+): 'session' | 'visit' | undefined {
   const isEvent = 'event' in message;
-  if (!isEvent && isCheckCall(message)) return true;
+  if (!isEvent && isCheckCall(message)) return 'session';
   const userFile = getUserHookFile('claude', process.env, getHomeFolder());
-  if (start && hasProjectHook(start, userFile)) return false;
+  if (start && hasProjectHook(start, userFile)) return undefined;
   const isHooked = (folder: string | undefined): boolean =>
     Boolean(folder && findHookedProject(folder, hookFolder) !== undefined);
-  if (isHooked(start || message.folder)) return true;
+  if (isHooked(start || message.folder)) return 'session';
   const visit = join(hookFolder, VISITORS_FOLDER, `session-${message.session.replaceAll(/[^\w-]/g, '_')}`);
   if (isEvent) {
     const hasVisited = existsSync(visit);
     if (message.event === 'session ended') rmSync(visit, { force: true });
-    return hasVisited;
+    return hasVisited ? 'visit' : undefined;
   }
-  if (!isHooked(message.folder)) return false;
+  const { projects } = surveyCall(message, createLocalContext(message.folder, true), { hookFolder, isVisitor: true });
+  if (projects.length === 0) return undefined;
   noteVisit(visit);
-  return true;
+  return 'visit';
 }
 
 function noteVisit(file: string): void {

@@ -1,4 +1,5 @@
 import type { Context } from '../context.ts';
+import type { JudgedCommand } from '../judge.ts';
 import { isMcpTool } from '../mcp.ts';
 import { completeTerms } from '../terms.ts';
 import { judgeCall, type Judgement, type RuleSet } from '../rule-set.ts';
@@ -16,8 +17,13 @@ export interface RuleDecision extends Judgement {
  * Judges a call of an agent. A denied call with the comment `# ask: REASON` needs an approval instead. In shadow mode,
  * every call is allowed.
  */
-export function decideCall(call: ClientToolCall, context: Context, rules: RuleSet): RuleDecision {
-  const judgement = judgeCall(call, context, rules);
+export function decideCall(
+  call: ClientToolCall,
+  context: Context,
+  rules: RuleSet,
+  commands?: readonly JudgedCommand[],
+): RuleDecision {
+  const judgement = judgeCall(call, context, rules, commands);
   if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, because: judgement.because };
   const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
   const isRequested = judgement.verdict === 'deny' && judgement.isFinal !== true && reason !== undefined;

@@ -22,7 +22,10 @@ export function nameFallback({ isKept }: Pick<HookRules, 'isKept'>): string {
 }
 
 /** Returns what an agent reads about the mistakes in the rules file, if it has any. */
-export function explainFaults(loaded: Pick<HookRules, 'faults' | 'isKept'>): string | undefined {
+export function explainFaults(
+  loaded: Pick<HookRules, 'faults' | 'isKept'>,
+  name = 'The rules file',
+): string | undefined {
   if (loaded.faults === undefined) return undefined;
-  return `The rules file has mistakes, so ${nameFallback(loaded)}. Tell the person who runs you to correct them:\n${loaded.faults}`;
+  return `${name} has mistakes, so ${nameFallback(loaded)}. Tell the person who runs you to correct them:\n${loaded.faults}`;
 }

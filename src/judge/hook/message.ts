@@ -21,6 +21,8 @@ export interface HookCall extends Omit<ClientToolCall, 'client'>, HookSession {
   readonly folder: string;
   /** The name of the project, if the folder is on another machine. */
   readonly repository?: string;
+  /** Set if the session has no rules of its own, because its hook applies only to projects with `init`. */
+  readonly isVisitor?: true;
 }
 
 /** An event other than a call: the agent has finished its turn, or the session has ended. */

@@ -13,10 +13,13 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
       const before = scope.folder;
       scope.folder = folder === '-' ? scope.valueOfVariable('OLDPWD') : scope.resolvePath(folder);
       scope.variables.set('OLDPWD', before);
+      if (name === 'pushd') scope.folderStack = [before, ...scope.folderStack];
       return;
     }
     case 'popd':
-      scope.folder = scope.valueOfVariable('OLDPWD');
+      // An earlier call may have pushed the folder.
+      scope.folder = scope.folderStack[0] ?? scope.valueOfVariable('OLDPWD');
+      scope.folderStack = scope.folderStack.slice(1);
       return;
     case 'export':
     case 'declare':

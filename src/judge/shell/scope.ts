@@ -57,6 +57,8 @@ export class Scope {
   functions: Map<string, ShellFunction>;
   aliases: Map<string, string>;
   args: readonly string[] = [];
+  /** The folders to which `popd` returns, the next one first. */
+  folderStack: readonly string[] = [];
   /** Variables that the script has tested, so they are assumed not to be empty. */
   checked: Set<string>;
   readonly effects: Effects = {

@@ -58,6 +58,11 @@ interface CallJudgement {
   /** The digest of the rules file that decided. */
   readonly rulesVersion?: string | undefined;
   /**
+   * Set if a hook's call acts in another project than that of its session: the digests of all rules files that have
+   * judged it, by the folders of their projects. A session without rules of its own is not among them.
+   */
+  readonly rulesVersions?: Readonly<Record<string, string>> | undefined;
+  /**
    * The rules that have last changed the approvers of the open request. They judge its edits, but `show` stays that of
    * the first rules, so that an amount keeps its unit.
    */

@@ -10,6 +10,8 @@ export interface Hook {
   readonly client: AgentClient;
   /** The folder where the session started, if the message does not name it. */
   readonly sessionFolder: string | undefined;
+  /** Set if the session has no rules of its own, and only acts in a project that has some. */
+  readonly isVisitor?: boolean;
   /** Its variables that move the folders of clients. */
   readonly variables?: Env;
   /** Whether a person sits at the client's terminal. */
@@ -40,6 +42,7 @@ export function readHook({ req }: Context, pageUrl: string | undefined): Omit<Ho
     client,
     // Node reads headers as Latin-1.
     sessionFolder: folder && Buffer.from(folder, 'latin1').toString(),
+    isVisitor: req.header('X-Agent-Visitor') === '1',
     variables: parseVariables(req.header(VARIABLES_HEADER)),
     isAttended: req.header('X-Agent-Attended') === '1',
     takesApproval: req.header('X-Agent-Takes-Approval') === '1',

@@ -1,16 +1,18 @@
 import { join } from 'node:path';
 import { gitBytes } from '../../git/git.ts';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
+import { placeBudgets } from '../../calls/ruling.ts';
+import { decideInProjects, listSources, type ProjectsDecision } from '../../rules/decide-in-projects.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
-import type { AskGit, Context } from '../../judge/context.ts';
-import { decideCall } from '../../judge/hook/decide.ts';
+import type { AskGit } from '../../judge/context.ts';
 import { explainFaults, type HookRules } from '../../judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { findSessionStart, STARTS_NOW } from '../../judge/hook/session-start.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
+import { explainAllFaults, type ProjectSource } from '../../judge/projects/other-projects.ts';
 import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
 import type { AgentCallSettings } from '../routes.ts';
 
@@ -22,6 +24,8 @@ export interface JudgedCall {
   readonly rules: RuleSet;
   /** What the agent reads about the mistakes in the rules file. */
   readonly faults?: string | undefined;
+  /** Whether another project than that of the session asks about the call or denies it. */
+  readonly isRestrictedElsewhere?: boolean;
   /** Returns the decision by the rules as they are then, for a call that waits. */
   readonly judgeAgain: () => Promise<HookDecision>;
 }
@@ -40,15 +44,18 @@ export async function followRules(
   const judgeAgain = async (): Promise<HookDecision> => {
     const before = loaded;
     loaded = await load();
-    const isChanged =
-      loaded.version !== before.version || loaded.faults !== before.faults || loaded.goneFile !== before.goneFile;
-    if (isChanged || readsTime(loaded.rules)) decision = await decide();
+    if (mayJudgeDifferently(before, loaded)) decision = await decide();
     return decision;
   };
   return { decision, rules: loaded.rules, faults: explainFaults(loaded), judgeAgain };
 }
 
-/** Judges a call by the rules of its project. */
+function mayJudgeDifferently(before: HookRules, now: HookRules): boolean {
+  const isChanged = now.version !== before.version || now.faults !== before.faults || now.goneFile !== before.goneFile;
+  return isChanged || readsTime(now.rules);
+}
+
+/** Judges a call by the rules of its session's project, and of each other one in which it acts. */
 export async function judgeCallInProject(
   call: HookCall,
   { dataFolder, env = {} }: Pick<AgentCallSettings, 'dataFolder' | 'env'>,
@@ -62,17 +69,42 @@ export async function judgeCallInProject(
           runGit(folder, args, env, MAX_GIT_MS),
         );
   const context = { ...local, session };
-  return followRules(
-    () => loadHookRules(context.project, dataFolder),
-    async (loaded) => ({
-      ...(await decideWithGit(call, context, loaded.rules, env)),
-      source: { loaded, folder: context.project },
-    }),
-  );
+  const decide = (): Promise<ProjectsDecision> =>
+    decideWithGit(env, (askGit) =>
+      decideInProjects(call, { ...context, askGit }, { dataFolder, isVisitor: call.isVisitor }),
+    );
+  let judged = await decide();
+  const judgeAgain = async (): Promise<HookDecision> => {
+    const isOutdated = ({ folder, loaded }: ProjectSource): boolean =>
+      mayJudgeDifferently(loaded, loadHookRules(folder, dataFolder));
+    if (listSources(judged).some(isOutdated)) judged = await decide();
+    return toHookDecision(judged);
+  };
+  return {
+    decision: toHookDecision(judged),
+    rules: judged.source.loaded.rules,
+    faults: explainAllFaults(judged.own?.loaded, judged.others),
+    isRestrictedElsewhere: judged.restricting.some((each) => each !== undefined),
+    judgeAgain,
+  };
+}
+
+function toHookDecision(judged: ProjectsDecision): HookDecision {
+  const { decision, source, decidedBy, own, others } = judged;
+  // The budgets of other projects name their folder, so the rest belong to the session's.
+  const budget = decision.budget && placeBudgets(decision.budget, own);
+  return {
+    ...decision,
+    ...(budget && { budget }),
+    source,
+    isFaulty: listSources(judged).some(({ loaded }) => loaded.faults !== undefined),
+    sources: own === undefined || others.length > 0 ? listSources(judged) : undefined,
+    otherProject: decidedBy?.folder,
+  };
 }
 
 /** Other sessions must not wait for git, so it answers in the background, and the call is then judged again. */
-async function decideWithGit(call: HookCall, context: Context, rules: RuleSet, env: Env): Promise<HookDecision> {
+async function decideWithGit(env: Env, decide: (askGit: AskGit) => ProjectsDecision): Promise<ProjectsDecision> {
   const answers = new Map<string, string | undefined>();
   const open = new Map<string, Parameters<AskGit>>();
   const askGit: AskGit = (folder, args) => {
@@ -82,7 +114,7 @@ async function decideWithGit(call: HookCall, context: Context, rules: RuleSet, e
   };
   const deadline = Date.now() + MAX_GIT_MS;
   for (;;) {
-    const decision = decideCall(call, { ...context, askGit }, rules);
+    const decision = decide(askGit);
     if (open.size === 0 || Date.now() >= deadline) return decision;
     for (const [key, [folder, args]] of open) answers.set(key, await runGit(folder, args, env, deadline - Date.now()));
     open.clear();

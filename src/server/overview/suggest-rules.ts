@@ -72,6 +72,8 @@ async function suggestRule(
   const { requestId, question, draft } = state;
   const call = readRepeatedCall(state);
   if (call === undefined || question === undefined || draft?.call?.concern !== undefined) return undefined;
+  // A line in the session's file would not lift the question of another project.
+  if (draft?.call?.rulesVersions !== undefined) return undefined;
   const { action } = question.approval.terms;
   const { folder, isFromHook } = call;
   // A run keeps the rules of its start, and the rules of another machine cannot be read here.

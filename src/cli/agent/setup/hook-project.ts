@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { listHookedProjects, saveHookedProjects } from '../../../config/hooked-projects.ts';
+import { saveHookedProjects } from '../../../config/hooked-projects.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../judge/hook/folder.ts';
+import { listHookedProjects } from '../../../judge/hook/initialized.ts';
 import { findRepository } from '../../../judge/project.ts';
 import type { PlannedFile } from './installation.ts';
 

@@ -11,8 +11,7 @@ import {
   type AgentClient,
   type CodingClient,
 } from '../../../contract/coding-clients.ts';
-import { QUIET_RULES_FOLDER, QUIET_TOOLS, READ_MARKS_FOLDER } from '../../../judge/hook/quiet-tools.ts';
-import { RULES_FILE } from '../../../judge/project.ts';
+import { QUIET_RULES_FOLDER, QUIET_TOOLS } from '../../../judge/hook/quiet-tools.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
@@ -21,6 +20,7 @@ import { START_FILE, type StartFile } from '../start-in-background.ts';
 import { QUESTIONS_FOLDER } from '../terminal/open-questions.ts';
 import { TOLD_FILE } from '../told-faults.ts';
 import { MARK_TURN_END } from './turn-end-script.ts';
+import { QUIET_FUNCTIONS, TARGET_FUNCTIONS } from './quiet-script.ts';
 import { READ_SCOPE, USER_HOOK_SCRIPT } from './user-hook-script.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
@@ -90,30 +90,16 @@ case $1 in
 ${listBranches(({ sessionVariable }) => sessionVariable && `session=$${sessionVariable}`)}
 esac
 ${MARK_TURN_END}
+${TARGET_FUNCTIONS}
 ${USER_HOOK_SCRIPT}
-# Succeeds if a folder has no rules file, or one that is known to restrict no reading tool.
-is_quiet() {
-  case $1 in *\\\\* | [!/]*) return 1 ;; esac
-  at=$1
-  while :; do
-    if [ -e "$at/${RULES_FILE}" ] || [ -L "$at/${RULES_FILE}" ]; then
-      [ -f "$at/${RULES_FILE}" ] && cmp -s "$at/${RULES_FILE}" "$folder/${QUIET_RULES_FOLDER}$at.yaml"
-      return
-    fi
-    # The restrictions of a file that has vanished stay.
-    [ ! -e "$folder/${READ_MARKS_FOLDER}$at.mark" ] || return 1
-    # A worktree has the rules of its main checkout.
-    [ ! -f "$at/.git" ] || return 1
-    [ -n "$at" ] || return 0
-    at=\${at%/*}
-  done
-}
+${QUIET_FUNCTIONS}
 case $message in
   *'"tool_name"'*'"tool_name"'* | *'"cwd"'*'"cwd"'* | *'"workspace_roots"'* | *${TEAM_KEY_FILE}*) ;;
   ${QUIET_TOOLS.map((tool) => `*'"cwd":"/'*'"tool_name":"${tool}"'*`).join(' | ')})
     cwd=\${message#*'"cwd":"'}
     cwd=\${cwd%%'"'*}
-    if is_quiet "$cwd" && { [ "\${session:-$cwd}" = "$cwd" ] || is_quiet "$session"; }; then
+    if is_quiet "$cwd" && { [ "\${session:-$cwd}" = "$cwd" ] || is_quiet "$session"; } &&
+      for_each_target is_target_quiet; then
       printf %s "$allow"
       exit 0
     fi ;;

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Addition } from '../../../adapters/shared/json-hooks.ts';
-import { listHookedProjects } from '../../../config/hooked-projects.ts';
+import { listHookedProjects, PROJECTS_FILE } from '../../../judge/hook/initialized.ts';
 import { RULES_FILE } from '../../../rules/file.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
 import { readSettings } from './client-settings.ts';
@@ -28,12 +28,11 @@ export interface Installation {
 }
 
 const FILES = 'installed.json';
-const PROJECTS = 'projects.json';
 
 export function readInstallation(dataFolder: string): Installation {
   const read = (name: string): unknown => JSON.parse(readSettings(join(dataFolder, HOOK_FOLDER, name)) || 'null');
   const files = (read(FILES) ?? {}) as Installation['files'];
-  const recorded = (read(PROJECTS) as string[] | null) ?? deriveProjects(Object.keys(files));
+  const recorded = (read(PROJECTS_FILE) as string[] | null) ?? deriveProjects(Object.keys(files));
   // The hook itself adds the new path of a project that has moved.
   const hooked = listHookedProjects(join(dataFolder, HOOK_FOLDER));
   return { files, projects: [...new Set([...recorded, ...hooked])] };
@@ -53,7 +52,7 @@ export function saveInstallation(dataFolder: string, { files, projects }: Instal
   if (!existsSync(folder)) return;
   // Settings can contain credentials, so only this user may read the copies.
   writeFileSync(join(folder, FILES), JSON.stringify(files), { mode: 0o600 });
-  writeFileSync(join(folder, PROJECTS), JSON.stringify(projects), { mode: 0o600 });
+  writeFileSync(join(folder, PROJECTS_FILE), JSON.stringify(projects), { mode: 0o600 });
 }
 
 /** Records the changes for `--undo`, and writes the files. */

@@ -1,6 +1,6 @@
-import { HOOKED_PROJECTS_FILE } from '../../../config/hooked-projects.ts';
 import { CHECK_COMMAND } from '../../../judge/hook/check.ts';
 import { HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK, TEAM_HOOK, USER_HOOK } from '../../../judge/hook/folder.ts';
+import { HOOKED_PROJECTS_FILE } from '../../../judge/hook/initialized.ts';
 import { VISITORS_FOLDER } from '../user-hook.ts';
 
 /**
@@ -47,20 +47,41 @@ may_reach() {
   case $1 in "\${cwd%/}"/*) return ;; esac
   return 1
 }
+# Succeeds if a call names a folder above $1 as a whole, as in "grep -r KEY ~/code".
+names_parent() {
+  at=\${1%/*}
+  while [ -n "$at" ]; do
+    case $input in *"/\${at##*/}"$ends* | *"/\${at##*/}/"$ends*) return ;; esac
+    [ "$at" != "$HOME" ] || case $input in *'~'$ends* | *'~/'$ends* | *HOME$ends* | *HOME/$ends*) return ;; esac
+    at=\${at%/*}
+  done
+  return 1
+}
+ends='[!A-Za-z0-9/._-]'
+# Succeeds if the path of a file tool leads to no hooked project, and a search finds none below it.
+is_target_outside() {
+  ! is_hooked "$real" || return 1
+  case $message in *'"tool_name":"Grep"'*) [ -d "$target" ] || return 0 ;; *) return 0 ;; esac
+  case $newline$projects in *"$newline$real/"*) return 1 ;; esac
+}
 may_visit() {
   input=\${message#*'"tool_input":'}
   while read -r top; do
     [ -n "$top" ] || continue
-    may_reach "$top" && return
+    may_reach "$top" && unsure= && return
+    names_parent "$top" && unsure=1
     for file in "$top"/.git/worktrees/*/gitdir; do
-      [ -f "$file" ] && read -r git <"$file" && may_reach "\${git%/.git}" && return
+      [ -f "$file" ] && read -r git <"$file" && may_reach "\${git%/.git}" && unsure= && return
     done
   done <<PROJECTS
 $projects
 PROJECTS
   # These may lead into a project through a link or a wildcard. Without Node, such a call still runs.
-  case $input in '{"command":'*) ;; *) return 1 ;; esac
-  case $input in *'cd '* | *'pushd '* | *' -C '* | *..*) unsure=1 ;; *) return 1 ;; esac
+  case $input in
+    '{"command":'*) case $input in *'cd '* | *'pushd '* | *' -C '* | *..*) unsure=1 ;; esac ;;
+    *) for_each_target is_target_outside || unsure=1 ;;
+  esac
+  [ -n "$unsure" ]
 }
 unsure=
 if [ -n "$scope" ] && [ -z "$is_asked" ]; then
