@@ -419,6 +419,8 @@ export const ApiError = z.object({
   error: z.object({
     type: z.string(),
     message: z.string(),
+    /** Set if an operator has revoked the agent key, or has disabled its agent. */
+    isRevoked: z.literal(true).exactOptional(),
     /** Location of the first mistake. */
     field: z.string().exactOptional(),
     /** All mistakes in the request with their location. */

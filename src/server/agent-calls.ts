@@ -27,12 +27,13 @@ import {
 import { HOOK_FOLDER } from '../judge/hook/folder.ts';
 import { markTurnEnd } from '../judge/session/turn-log.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
-import { DEFAULT_RULES } from '../judge/rule-set.ts';
+import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import type { Store } from '../store/open.ts';
 import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';
 import { answerAskingCall, type AskingOptions } from './agent-calls/asking-call.ts';
 import { judgeCallInProject, type JudgedCall } from './agent-calls/judge-call.ts';
 import { readHook, type Hook } from './agent-calls/hook.ts';
+import { createLaptopSync } from './agent-calls/laptops.ts';
 import { answerAllowedCall, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createStatusReader } from './agent-calls/session-status.ts';
 import { hasInput, judgeTeamCall, readTeamSession } from './agent-calls/team-call.ts';
@@ -66,7 +67,7 @@ const MUST_WAIT = 202;
 type Answer = string | typeof UNAVAILABLE | typeof MUST_WAIT;
 
 interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page'> {
-  readonly store: Pick<Store, 'agentSessions' | 'gaps' | 'requests' | 'toolCalls' | 'usedApprovals'>;
+  readonly store: Pick<Store, 'agentSessions' | 'gaps' | 'laptops' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
 /** The request of an agent with a key. */
@@ -86,6 +87,9 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
   const { store } = options;
   const allowedCalls = createAllowedCallCounter(store);
   const readSessionStatus = createStatusReader(store);
+  const loadKeyRules = async (agent: string): Promise<LoadedRules> =>
+    (await options.calls?.loadRules(agent)) ?? { rules: DEFAULT_RULES };
+  const laptops = createLaptopSync(store, loadKeyRules);
   const inProgress = new Set<Promise<Answer>>();
   const reportedFaults = new Map<string, string>();
 
@@ -108,7 +112,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       await store.agentSessions.recordCall({
         ...toRecordedCall(call, decision),
         result: 'denied',
-        id: randomUUID(),
+        id: hook.denialId ?? randomUUID(),
       });
       return formatRefusalAnswer(hook.client, answer);
     };
@@ -171,6 +175,46 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     }
   };
 
+  const answerLaptop = async (
+    agent: string,
+    message: HookMessage,
+    connection: KeyConnection,
+    isOutdated: boolean,
+  ): Promise<HookAnswer> => {
+    const { call, event, isAttended } = message;
+    const result: HookAnswer = { agent, output: NO_OBJECTION, isWaiting: false };
+    const about = call ?? event;
+    if (about === undefined) return result;
+    const session = readTeamSession(agent, message);
+    if (call !== undefined && !hasInput(call) && needsGate(call, call.decision, options.calls))
+      return { ...result, output: formatRefusalAnswer(session.client, NO_INPUT), needsInput: true };
+    if (isOutdated) return { ...result, isOutdated };
+    const hook: Hook = {
+      client: session.client,
+      sessionFolder: undefined,
+      isAttended,
+      takesApproval: call?.takesApproval,
+      mayWait: call !== undefined,
+      totalWaitSeconds: call?.totalWaitSeconds,
+      denialId: call?.id,
+      ...connection,
+      pageUrl: options.page?.url ?? message.url,
+      notify: (notice) => (result.notice = notice),
+      onStillWaiting: () => (result.isWaiting = true),
+    };
+    const answering =
+      typeof about === 'string'
+        ? answerEvent({ ...session, event: about, folder: undefined }, hook)
+        : answerCall(
+            { ...session, tool: about.tool, input: about.input, folder: about.folder, repository: about.repository },
+            hook,
+            await judgeTeamCall({ ...about, client: session.client }, () => loadKeyRules(agent)),
+          );
+    const answer = await answering;
+    if (answer === UNAVAILABLE) throw new MandateError('Unavailable', 'The database is unavailable. Try again later.');
+    return answer === MUST_WAIT ? { ...result, isWaiting: true } : { ...result, output: answer };
+  };
+
   return {
     async answerHookRequest(context) {
       const given = context.req.header('Authorization') ?? '';
@@ -193,42 +237,8 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       });
     },
 
-    async answerTeamHook(agent, message, connection) {
-      const { call, event, isAttended } = message;
-      const result: HookAnswer = { agent, output: NO_OBJECTION, isWaiting: false };
-      const about = call ?? event;
-      if (about === undefined) return result;
-      const session = readTeamSession(agent, message);
-      if (call !== undefined && !hasInput(call) && needsGate(call, call.decision, options.calls))
-        return { ...result, output: formatRefusalAnswer(session.client, NO_INPUT), needsInput: true };
-      const hook: Hook = {
-        client: session.client,
-        sessionFolder: undefined,
-        isAttended,
-        takesApproval: call?.takesApproval,
-        mayWait: call !== undefined,
-        totalWaitSeconds: call?.totalWaitSeconds,
-        ...connection,
-        pageUrl: options.page?.url ?? message.url,
-        notify: (notice) => (result.notice = notice),
-        onStillWaiting: () => (result.isWaiting = true),
-      };
-      const answering =
-        typeof about === 'string'
-          ? answerEvent({ ...session, event: about, folder: undefined }, hook)
-          : answerCall(
-              { ...session, tool: about.tool, input: about.input, folder: about.folder, repository: about.repository },
-              hook,
-              await judgeTeamCall(
-                { ...about, client: session.client },
-                async () => (await options.calls?.loadRules(agent)) ?? { rules: DEFAULT_RULES },
-              ),
-            );
-      const answer = await answering;
-      if (answer === UNAVAILABLE)
-        throw new MandateError('Unavailable', 'The database is unavailable. Try again later.');
-      return answer === MUST_WAIT ? { ...result, isWaiting: true } : { ...result, output: answer };
-    },
+    answerTeamHook: (agent, message, connection) =>
+      laptops.exchange(agent, message, (isOutdated) => answerLaptop(agent, message, connection, isOutdated)),
 
     async warmUp() {
       const call = { client: 'claude', session: '', folder: tmpdir(), tool: 'Bash' } as const;
@@ -240,6 +250,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
 
     async drain() {
       await Promise.all(inProgress);
+      await laptops.drain();
       await allowedCalls.save();
     },
   };

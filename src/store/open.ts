@@ -1,6 +1,7 @@
 import { createAgents } from './agent/agents.ts';
 import { createCodingAgentSessions } from './agent/agent-sessions.ts';
 import { createHookCopy } from './agent/hook-copy.ts';
+import { createLaptops } from './agent/laptops.ts';
 import { createAgentLogs } from './agent/logs.ts';
 import { createAttestations } from './dispatch/attestations.ts';
 import { createCallAttemptLog } from './dispatch/calls.ts';
@@ -113,6 +114,7 @@ function createStore(
     agentLogs: createAgentLogs(database),
     agentSessions: createCodingAgentSessions(database),
     hookCopy: createHookCopy(database, where),
+    laptops: createLaptops(database),
     ledger: createLedger(database),
     findIds: (query: IdQuery) => findIds(database, query),
     searchLedger: createLedgerSearch(database),

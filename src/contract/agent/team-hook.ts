@@ -4,10 +4,12 @@ import { KnownId } from '../approval/principal.ts';
 import { JsonObject } from '../json.ts';
 import { PLATFORMS } from '../platform.ts';
 import { Text } from '../text.ts';
+import { CopyUpdate } from './team-copy.ts';
 
 const Short = Text.max(200);
 const Long = Text.max(10_000);
 const Count = z.int().min(0);
+const DenialId = z.string().regex(/^laptop-[\w-]{1,60}$/);
 
 const HookTerms = z.object({
   approvers: z
@@ -48,7 +50,23 @@ const HookDecision = z.object({
   budget: z.union([HookBudget, z.array(HookBudget).min(1).max(1_000)]).exactOptional(),
 });
 
-/** A message of a coding agent's hook to its team's server. Without `call` and `event`, it only checks the key. */
+/** A call that a laptop has refused while the server was unreachable. */
+export const LateDenial = z.object({
+  id: DenialId,
+  sessionId: Long,
+  time: z.iso.datetime(),
+  folder: Long,
+  call: Long,
+  rule: Long,
+  because: Long,
+  line: Count.exactOptional(),
+  rulesVersion: Short.exactOptional(),
+});
+
+/**
+ * A message of a coding agent's hook to its team's server. Without `call` and `event`, it only checks the key, or
+ * updates the laptop's copy. A server of 0.3.0 ignores the fields that it does not know.
+ */
 export const HookMessage = z.object({
   client: Short,
   session: Short,
@@ -57,6 +75,10 @@ export const HookMessage = z.object({
   event: z.enum(['turn ended', 'session ended']).exactOptional(),
   /** Whether a person sits at the client's terminal. */
   isAttended: z.boolean().default(false),
+  /** The version of the key's rules that the laptop has; empty for none. The answer then has `copy`. */
+  rulesVersion: Short.exactOptional(),
+  /** Denials that the server has missed. A repeated id is recorded once. */
+  denials: z.array(JsonObject).max(1_000).exactOptional(),
   call: z
     .object({
       tool: Short.min(1),
@@ -69,6 +91,14 @@ export const HookMessage = z.object({
       /** The platform of the hook's machine. A hook of 0.3.0 sends none. */
       platform: z.enum(PLATFORMS).exactOptional(),
       decision: HookDecision,
+      /** The decision without the key's rules, if the laptop has applied those. */
+      ofProject: HookDecision.exactOptional(),
+      /** The line of the key's rules that has decided. */
+      line: Count.exactOptional(),
+      /** Names the record of a denial, because the laptop sends it again if the answer is lost. */
+      id: DenialId.exactOptional(),
+      /** Set if the hook would rather judge again than have a decision by outdated rules count. */
+      mayJudgeAgain: z.literal(true).exactOptional(),
       /** The approvers of the hook's rules file. */
       approvers: z.array(KnownId).min(1).max(MAX_APPROVERS).exactOptional(),
       /** Set if an approval by people may spare the client's own question. */
@@ -92,5 +122,10 @@ export const HookAnswer = z.object({
   /** Set if the server restricts the tool of an allowed call, which the hook then sends again with its arguments. */
   needsInput: z.literal(true).exactOptional(),
   notice: z.object({ heading: z.string(), call: z.string(), link: z.string() }).exactOptional(),
+  copy: CopyUpdate.exactOptional(),
+  /** Set if the server has ignored the call, which the hook must judge again by the rules in `copy`. */
+  isOutdated: z.literal(true).exactOptional(),
+  /** Set if the `denials` of the message are in the ledger. */
+  hasRecorded: z.literal(true).exactOptional(),
 });
 export type HookAnswer = z.infer<typeof HookAnswer>;

@@ -27,6 +27,8 @@ export interface Hook {
   readonly signal: AbortSignal;
   /** Rejects if the agent key of a hook on another machine is no longer valid. */
   readonly checkKey?: () => Promise<void>;
+  /** The id under which a hook on another machine wants a denial recorded. */
+  readonly denialId?: string | undefined;
   /** Tells the hook that its call waits for a person. */
   readonly notify: (notice: WaitingNotice) => void;
   /** Called if the wait ends before a decision. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
@@ -29,8 +30,27 @@ export function hasInput({ decision, isWhole }: TeamCall): boolean {
 
 /** Judges the call of a hook on another machine, by its decision and by the rules of its agent. */
 export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<LoadedRules>): Promise<JudgedCall> {
-  const { decision, rules, judgeAgain } = await followRules(loadRules, (loaded) => adoptDecision(call, loaded));
+  let chosen: TeamCall | undefined;
+  const { decision, rules, judgeAgain } = await followRules(loadRules, (loaded) => {
+    chosen ??= chooseDecision(call, loaded);
+    return adoptDecision(chosen, loaded);
+  });
   return { decision, rules: { ...rules, waitSeconds: call.waitSeconds }, judgeAgain };
+}
+
+/**
+ * Prefers the decision of the laptop's project if the server's lines add the same to it here as they have there. An open
+ * request then follows when an operator changes these lines. Only the laptop sees what a line matches in a script.
+ */
+export function chooseDecision(call: TeamCall, loaded: LoadedRules): TeamCall {
+  const { ofProject, line: _line, ...rest } = call;
+  if (ofProject === undefined || !hasInput(call)) return call;
+  const plain = { ...rest, decision: ofProject };
+  const listRestrictions = (each: TeamCall): unknown => {
+    const { verdict, terms, budget, isIrreversible } = adoptDecision(each, loaded);
+    return [verdict, terms, budget, isIrreversible];
+  };
+  return isDeepStrictEqual(listRestrictions(plain), listRestrictions(call)) ? plain : call;
 }
 
 /**
@@ -39,14 +59,14 @@ export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<Loa
  */
 export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision {
   const { rules } = loaded;
-  const hook = readDecision(call);
+  const source = { loaded, folder: '' };
+  const hook = { ...readDecision(call), ...(call.line !== undefined && { line: call.line, source }) };
   if (!hasInput(call)) return hook;
   if (loaded.faults !== undefined) {
     const { rule, because } = judgeTool(call, loaded);
     return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
   }
   const example = toExampleCall(call);
-  const source = { loaded, folder: '' };
   const denial = findDenial(call, rules);
   if (denial !== undefined) return { ...denial, source };
   const lines = rules.lines.filter(({ line }) => line !== undefined);
@@ -77,7 +97,10 @@ function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): H
 function pickStricter(hook: HookDecision, own: HookDecision): HookDecision {
   if (hook.verdict === 'ask' && hook.budget === undefined) return hook;
   const { budget, ...asking } = { ...own, verdict: 'ask', because: `on your team's server, ${own.because}` } as const;
-  return budget === undefined ? asking : { ...asking, budget: [...(hook.budget ?? []), ...budget] };
+  if (budget === undefined) return asking;
+  // A laptop that has the server's lines has measured their budgets too.
+  const others = (hook.budget ?? []).filter((use) => !budget.some((each) => isDeepStrictEqual(each, use)));
+  return { ...asking, budget: [...others, ...budget] };
 }
 
 /**

@@ -21,6 +21,9 @@ export class LapsedKey extends MandateError {
   }
 }
 
+/** A key that an operator has ended. A laptop then refuses all calls, which it does not after an expiry. */
+export class RevokedKey extends LapsedKey {}
+
 /** Authenticates an agent by the key in a header. Throws `NotSignedIn` with a message for the agent's model. */
 export async function authenticateAgent(authorization: string | undefined, store: KeyStore): Promise<KeyHolder> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
@@ -44,13 +47,13 @@ async function findHolder(
   if (stored === undefined || !isGenuine(stored.publicKey))
     throw createRefusal('This Mandate does not know the agent key');
   const holder = { id: stored.principal, keyId };
-  if (stored.revokedAt !== null) throw new LapsedKey(holder, `Agent key ${keyId} was revoked at ${stored.revokedAt}`);
-  if (stored.expiresAt <= new Date().toISOString())
-    throw new LapsedKey(holder, `Agent key ${keyId} expired at ${stored.expiresAt}`);
+  if (stored.revokedAt !== null) throw new RevokedKey(holder, `Agent key ${keyId} was revoked at ${stored.revokedAt}`);
   if (stored.disabledAt !== null) {
     const fix = `An operator enables it with: mandate people enable ${holder.id}`;
-    throw new LapsedKey(holder, `The agent ${holder.id} was disabled at ${stored.disabledAt}`, fix);
+    throw new RevokedKey(holder, `The agent ${holder.id} was disabled at ${stored.disabledAt}`, fix);
   }
+  if (stored.expiresAt <= new Date().toISOString())
+    throw new LapsedKey(holder, `Agent key ${keyId} expired at ${stored.expiresAt}`);
   return holder;
 }
 

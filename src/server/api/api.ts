@@ -12,7 +12,7 @@ import { logToStderr } from '../log.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
 import { createAgentHandlers, type AgentRequest } from './agent-handlers.ts';
-import { checkAgentKey, LapsedKey, type KeyHolder } from './agent-key.ts';
+import { checkAgentKey, LapsedKey, RevokedKey, type KeyHolder } from './agent-key.ts';
 import { createApiHandlers, type ApiRequest } from './handlers.ts';
 import { requirePermission } from './caller.ts';
 import { createOpenApiDocument } from './document.ts';
@@ -224,6 +224,7 @@ function sendErrorResponse(context: Context, thrown: unknown): Response {
   const { type, faults } = error;
   if (type === 'NotSignedIn') context.header('WWW-Authenticate', 'Bearer');
   const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults: [...faults] };
-  const body: ApiError = { error: { type, message: error.message, ...where } };
+  const revoked = error instanceof RevokedKey && { isRevoked: true as const };
+  const body: ApiError = { error: { type, message: error.message, ...where, ...revoked } };
   return context.json(body, STATUS[type]);
 }

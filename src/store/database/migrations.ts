@@ -40,6 +40,7 @@ import { smallerIndexes } from './migrations/0048-smaller-indexes.ts';
 import { prunedProposals } from './migrations/0049-pruned-proposals.ts';
 import { requestKeys } from './migrations/0050-request-keys.ts';
 import { devicesAndVisits } from './migrations/0051-devices-and-visits.ts';
+import { laptops } from './migrations/0052-laptops.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -98,4 +99,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   // The requests of older programs would be missing from reports.
   '0050_request_keys': requestKeys,
   '0051_devices_and_visits': { ...devicesAndVisits, worksFrom: '0050_request_keys' },
+  '0052_laptops': { ...laptops, worksFrom: '0050_request_keys' },
 };

@@ -295,6 +295,14 @@ export const TABLES = {
     previousSeenAt: asNullable(text),
   },
 
+  /** The machines whose hooks use this server. */
+  laptops: {
+    agent: asKey(text),
+    seenAt: text,
+    /** The version of its key's rules that it had then. Empty: none. Null: its Mandate is too old to receive rules. */
+    rulesVersion: asNullable(text),
+  },
+
   /** The permanent id of a person at a sign-in provider. */
   identities: {
     issuer: asKey(text),

@@ -123,6 +123,8 @@ export function createPruning(database: Database) {
         and revoked_at is null and expires_at > ${new Date(options.nowMs).toISOString()})`;
       const idle = sql`started_at >= ${from} and last_call_at < ${before}
         and not exists (select 1 from requests where run = 'session/' || agent_sessions.id and ended = 0)`;
+      const unseen = sql`seen_at >= ${from} and seen_at < ${before}`;
+      await deleteRows({ table: 'laptops', key: 'agent', due: unseen }, options);
       return {
         sessions:
           (await deleteRows({ table: 'agent_sessions', due: idle }, options)) +

@@ -4,7 +4,7 @@ import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { describeUses } from '../../../src/judge/budget.ts';
 import { judgeExampleCalls } from '../../../src/judge/corpus.ts';
 import type { Judgement } from '../../../src/judge/rule-set.ts';
-import { adoptDecision } from '../../../src/server/agent-calls/team-call.ts';
+import { adoptDecision, chooseDecision } from '../../../src/server/agent-calls/team-call.ts';
 
 const LAPTOP = { approvers: [{ id: 'bo' }, { id: 'cy' }], quorum: 2 };
 
@@ -77,4 +77,32 @@ it.each([
   const rules = parseCodingAgentRules('rules.yaml', 'deny: [{ read: .env }]');
 
   expect(adoptDecision(call, { rules }).verdict).toBe(verdict);
+});
+
+it("counts a budget of the server's file once if the laptop has measured it too", () => {
+  const rules = parseCodingAgentRules('rules.yaml', allowWithin(1));
+  const call = { tool: 'Bash', input: { command: 'npm run deploy' }, folder: '/shop', repository: 'shop' };
+  const [decision] = judgeExampleCalls([call], rules);
+
+  expect(adoptDecision(HookMessage.shape.call.parse({ ...call, decision }), { rules }).budget).toHaveLength(1);
+});
+
+it.each([
+  ['cargo publish', [{ id: 'cy' }]],
+  ['sh ship.sh', [{ id: 'bo' }]],
+])("after the server's line passes from bo to cy, the open request about %s asks %j", (command, approvers) => {
+  const load = (name: string) => ({
+    rules: parseCodingAgentRules('rules.yaml', `ask: [{ run: cargo publish, approvers: [${name}] }]`),
+  });
+  const call = HookMessage.shape.call.parse({
+    tool: 'Bash',
+    input: { command },
+    isWhole: true,
+    folder: '/shop',
+    repository: 'shop',
+    decision: { verdict: 'ask', rule: 'cargo publish', because: '', terms: { approvers: [{ id: 'bo' }] } },
+    ofProject: { verdict: 'allow', rule: '', because: '' },
+  });
+
+  expect(adoptDecision(chooseDecision(call, load('bo')), load('cy')).terms).toEqual({ approvers });
 });
