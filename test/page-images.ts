@@ -21,6 +21,7 @@ import { openMandate } from './support/open-mandate.ts';
 import { fillCalls, spreadAges } from './support/page-calls.ts';
 import { fillPage } from './support/page-example.ts';
 import { fillHistory } from './support/page-history.ts';
+import { fillLaptops } from './support/page-laptops.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
 
 interface Look extends BrowserContextOptions {
@@ -102,7 +103,7 @@ try {
   if (into === undefined) {
     for (const [screen, look, file] of SHOWN) await take(browser, look, { [file]: screens[screen] ?? '/' }, images);
   } else {
-    await takeEachLook(screens, into);
+    await takeEachLook({ ...screens, ...(await fillLaptops(store)) }, into);
     const time = new Date().toISOString();
     await store.globalStops.stopEverything({ orderId: 'stop', by: 'ana', reason: 'A key has leaked', time });
     await takeEachLook({ stopped: '/stop', 'stopped-overview': '/overview' }, into);

@@ -228,6 +228,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
       '/unknown',
       '/agents',
       '/agents/x',
+      '/laptops',
       '/mandates',
       '/limits',
       '/rules',

@@ -7,6 +7,8 @@ import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
 import { AgentPage, toPeriodQuery } from './agent.tsx';
 import { agentPath, AgentsPage, listRunIds } from './agents.tsx';
 import { streamCsvFile } from './csv.ts';
+import { compareRules } from './laptop-state.ts';
+import { LaptopsPage } from './laptops.tsx';
 import { toPeriodWithBounds, parsePeriodQuery } from './period.tsx';
 import { recordExport } from './record-export.ts';
 import { toTimelineEvents } from './timeline-event.ts';
@@ -14,19 +16,27 @@ import { toTimelineEvents } from './timeline-event.ts';
 const PAGE = 50;
 const LATEST_SESSIONS = 5;
 
-/** Adds the list of agents and the page of each, where operators can revoke it. */
+/** Adds the lists of agents and laptops, and the page of each agent, where operators can revoke it. */
 export function addAgentRoutes(app: Page, options: ServerOptions): void {
   const { store } = options;
 
   app.get('/agents', async (context) => {
     const viewer = context.get('viewer');
-    const [{ rows, hasMore }, sessions] = await Promise.all([
+    const [{ rows, hasMore }, sessions, hasLaptops] = await Promise.all([
       store.roster.listByActivity({ nowMs: viewer.clock.nowMs, after: context.req.query('after'), limit: PAGE }),
       store.agentSessions.list({ limit: 1 }),
+      store.laptops.hasAny(),
     ]);
     const next = hasMore ? `/agents?after=${encodeURIComponent(rows.at(-1)?.agent ?? '')}` : undefined;
     const runs = await store.runs.readNames(listRunIds(rows));
-    return context.html(<AgentsPage {...{ viewer, rows, runs, next }} hasSessions={sessions.length > 0} />);
+    return context.html(<AgentsPage {...{ viewer, rows, runs, hasLaptops, next }} hasSessions={sessions.length > 0} />);
+  });
+
+  app.get('/laptops', async (context) => {
+    const found = await store.laptops.list({ after: context.req.query('after'), limit: PAGE + 1 });
+    const laptops = await compareRules(found.slice(0, PAGE), options);
+    const next = found.length > PAGE ? `/laptops?after=${encodeURIComponent(laptops.at(-1)?.agent ?? '')}` : undefined;
+    return context.html(<LaptopsPage viewer={context.get('viewer')} {...{ laptops, next }} />);
   });
 
   app.get('/agents/:id', (context) => showAgent(context));
@@ -57,13 +67,14 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     const shown = parsePeriodQuery(context.req.query(), viewer.clock, '7d');
     const period = toPeriodWithBounds(shown);
     const after = splitCursor(context.req.query('after'), TIMELINE_ORDER);
-    const [row, record, totals, calls, sessions, items] = await Promise.all([
+    const [row, record, totals, calls, sessions, items, [laptop]] = await Promise.all([
       store.roster.get(agent, viewer.clock.nowMs),
       store.trust.readTrackRecord(agent),
       store.agents.countActivity({ agent, period }),
       store.agentSessions.countCalls(agent, period),
       store.agentSessions.listOfAgent(agent, LATEST_SESSIONS).then((latest) => store.timelines.addNames(latest)),
       store.timelines.listOfAgent({ agent, period, limit: PAGE + 1, after }),
+      store.laptops.list({ agent, limit: 1 }).then((found) => compareRules(found, options)),
     ]);
     const events = toTimelineEvents(items.slice(0, PAGE));
     const runs = await store.runs.readNames([...listRunIds([row]), ...events.flatMap(({ runId }) => runId ?? [])]);
@@ -71,7 +82,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     const more = last && new URLSearchParams({ ...toPeriodQuery(shown), after: createCursor(last, TIMELINE_ORDER) });
     const next = more && `${agentPath(agent)}?${more.toString()}`;
     return context.html(
-      <AgentPage {...{ viewer, row, record, shown, totals, calls, sessions, events, runs, next, notice }} />,
+      <AgentPage {...{ viewer, row, record, shown, totals, calls, sessions, laptop, events, runs, next, notice }} />,
       status,
     );
   }

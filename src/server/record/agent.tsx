@@ -13,6 +13,8 @@ import type { Html } from '../frame/icon.tsx';
 import { SessionRows } from '../session/sessions.tsx';
 import { listActionCounts } from './agent-actions.ts';
 import { agentPath, CurrentWork } from './agents.tsx';
+import type { ShownLaptop } from './laptop-state.ts';
+import { LaptopSection } from './laptops.tsx';
 import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 import type { TimelineEvent } from './timeline-event.ts';
@@ -28,6 +30,8 @@ interface AgentProps {
   readonly calls: SessionTotals;
   /** Its latest sessions, regardless of the period. */
   readonly sessions: readonly ShownSession[];
+  /** Set if its key belongs to the hooks of another machine. */
+  readonly laptop: ShownLaptop | undefined;
   readonly events: readonly TimelineEvent[];
   readonly runs: ReadonlyMap<string, RunName>;
   /** The address of the next page of the timeline. */
@@ -37,7 +41,7 @@ interface AgentProps {
 
 /** Shows an agent: what it is doing, its calls and actions in a period, and a form to revoke or reinstate it. */
 export function AgentPage(props: AgentProps): Html {
-  const { viewer, row, record, sessions, runs, notice } = props;
+  const { viewer, row, record, sessions, laptop, runs, notice } = props;
   const { agent, activity, revocation } = row;
   const { clock } = viewer;
   const name = nameAgent(agent);
@@ -59,6 +63,7 @@ export function AgentPage(props: AgentProps): Html {
       <div class="agent-page">
         <AgentTimeline {...props} />
         <div class="agent-side">
+          {laptop !== undefined && <LaptopSection laptop={laptop} clock={clock} />}
           {sessions.length > 0 && (
             <section>
               <h2>

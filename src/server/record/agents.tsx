@@ -21,14 +21,15 @@ interface AgentsProps {
   readonly rows: readonly RosterRow[];
   readonly runs: RunNames;
   readonly hasSessions: boolean;
+  readonly hasLaptops: boolean;
   readonly next: string | undefined;
 }
 
 /** Lists the agents of all sorts with what they are doing. */
-export function AgentsPage({ viewer, rows, runs, hasSessions, next }: AgentsProps): Html {
+export function AgentsPage({ viewer, rows, runs, hasSessions, hasLaptops, next }: AgentsProps): Html {
   return (
     <Frame title="Agents" place="Agents" viewer={viewer}>
-      {hasSessions && <AgentTabs current="/agents" />}
+      {(hasSessions || hasLaptops) && <AgentTabs current="/agents" hasLaptops={hasLaptops} />}
       <div data-live="agents">
         {rows.length === 0 ? (
           <Empty icon="agent" title="No agents yet" commands={FIRST_COMMANDS}>
@@ -45,10 +46,17 @@ export function AgentsPage({ viewer, rows, runs, hasSessions, next }: AgentsProp
   );
 }
 
-export function AgentTabs({ current }: { current: '/agents' | '/sessions' }): Html {
+interface TabsProps {
+  readonly current: '/agents' | '/sessions' | '/laptops';
+  /** Only a team's server has any. */
+  readonly hasLaptops: boolean;
+}
+
+export function AgentTabs({ current, hasLaptops }: TabsProps): Html {
+  const tabs = { '/agents': 'Agents', '/sessions': 'Sessions', ...(hasLaptops && { '/laptops': 'Laptops' }) };
   return (
     <nav class="tabs" aria-label="Agents">
-      {Object.entries({ '/agents': 'Agents', '/sessions': 'Sessions' }).map(([href, label]) => (
+      {Object.entries(tabs).map(([href, label]) => (
         <a href={href} aria-current={href === current ? 'page' : undefined}>
           {label}
         </a>

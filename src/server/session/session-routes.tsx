@@ -21,7 +21,8 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     const sessions = await store.timelines.addNames(await store.agentSessions.list({ limit: PAGE, after }));
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
     const next = last && `/sessions?${new URLSearchParams({ after: createCursor(last, SESSIONS_ORDER) }).toString()}`;
-    return context.html(<CodingAgentSessionListPage {...{ viewer: context.get('viewer'), sessions, next }} />);
+    const shown = { viewer: context.get('viewer'), sessions, next, hasLaptops: await store.laptops.hasAny() };
+    return context.html(<CodingAgentSessionListPage {...shown} />);
   });
 
   app.get('/sessions/:client/:id', (context) => showCodingAgentSession(context));

@@ -15,14 +15,15 @@ import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
 interface SessionsProps {
   readonly viewer: Viewer;
   readonly sessions: readonly ShownSession[];
+  readonly hasLaptops: boolean;
   readonly next: string | undefined;
 }
 
 /** Lists the sessions of all agents, the newest first. */
-export function CodingAgentSessionListPage({ viewer, sessions, next }: SessionsProps): Html {
+export function CodingAgentSessionListPage({ viewer, sessions, hasLaptops, next }: SessionsProps): Html {
   return (
     <Frame title="Sessions" place="Agents" viewer={viewer} top={<h1>Agents</h1>}>
-      <AgentTabs current="/sessions" />
+      <AgentTabs current="/sessions" hasLaptops={hasLaptops} />
       <div data-live="sessions">
         {sessions.length === 0 ? (
           <Empty icon="agent" title="No sessions yet" commands={FIRST_COMMANDS.slice(1)}>

@@ -1,0 +1,113 @@
+import { shortenVersion } from '../../policy/rule-source.ts';
+import type { Clock } from '../frame/clock.ts';
+import { Empty } from '../frame/empty.tsx';
+import { escapeNonAscii } from '../frame/escape-text.tsx';
+import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { ResultBadge, ResultIcon, type ResultKind } from '../frame/result.tsx';
+import { agentPath, AgentTabs } from './agents.tsx';
+import type { RulesState, ShownLaptop } from './laptop-state.ts';
+
+interface LaptopsProps {
+  readonly viewer: Viewer;
+  readonly laptops: readonly ShownLaptop[];
+  readonly next: string | undefined;
+}
+
+const LOOKS: Readonly<Record<RulesState, readonly [ResultKind, string]>> = {
+  current: ['done', 'Current rules'],
+  outdated: ['open', 'Outdated rules'],
+  unsupported: ['unknown', 'Receives no rules'],
+  faulty: ['unknown', 'Rules have mistakes'],
+  none: ['idle', 'No team rules'],
+};
+
+/** Lists the machines whose hooks use this server, with the rules that each had when it was last seen. */
+export function LaptopsPage({ viewer, laptops, next }: LaptopsProps): Html {
+  return (
+    <Frame title="Laptops" place="Agents" viewer={viewer} top={<h1>Agents</h1>}>
+      <AgentTabs current="/laptops" hasLaptops />
+      <div data-live="laptops">
+        {laptops.length === 0 ? (
+          <Empty icon="agent" title="No laptops yet">
+            A laptop appears here after <code>mandate init</code> with this server's address and an agent key.
+          </Empty>
+        ) : (
+          <ul class="rows">
+            {laptops.map((laptop) => (
+              <LaptopRow laptop={laptop} clock={viewer.clock} />
+            ))}
+          </ul>
+        )}
+      </div>
+      {laptops.length > 0 && (
+        <p class="hint small">A laptop contacts this server only while a coding agent works on it.</p>
+      )}
+      <ShowMoreLink next={next} />
+    </Frame>
+  );
+}
+
+interface LaptopProps {
+  readonly laptop: ShownLaptop;
+  readonly clock: Clock;
+}
+
+function LaptopRow({ laptop, clock }: LaptopProps): Html {
+  const { agent, seenAt, state } = laptop;
+  const [kind, label] = LOOKS[state];
+  const barred = describeBar(laptop);
+  return (
+    <li class="row agent-row laptop-row">
+      <ResultIcon kind={barred === undefined ? kind : 'failed'} />
+      <p class="row-title">
+        <a href={agentPath(agent)}>{escapeNonAscii(agent)}</a>{' '}
+        {barred !== undefined && <span class="badge is-failed">{barred}</span>}
+      </p>
+      <div class="agent-now">
+        <p class={`is-${kind}`}>
+          <b>{label}</b> {explainRules(laptop)}
+        </p>
+      </div>
+      <time class="deadline" datetime={seenAt} title={`Last seen ${clock.formatDateTime(seenAt)}`}>
+        {clock.formatAge(seenAt)}
+      </time>
+    </li>
+  );
+}
+
+/** Shows the same on the page of the laptop's agent. */
+export function LaptopSection({ laptop, clock }: LaptopProps): Html {
+  const [kind, label] = LOOKS[laptop.state];
+  return (
+    <section>
+      <h2>
+        Laptop <a href="/laptops">All laptops</a>
+      </h2>
+      <div class="card" data-live="laptop">
+        <p>
+          <ResultBadge kind={kind}>{label}</ResultBadge> Last seen {clock.formatAge(laptop.seenAt)}
+        </p>
+        <p class="small">{explainRules(laptop)}</p>
+      </div>
+    </section>
+  );
+}
+
+function describeBar({ isRevoked, hasValidKey }: ShownLaptop): string | undefined {
+  if (isRevoked) return 'Revoked';
+  return hasValidKey ? undefined : 'No valid key';
+}
+
+function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop): string {
+  // A laptop whose copy is damaged reports a version that no file has.
+  const has = /^\w+$/.test(rulesVersion ?? '') ? `version ${shortenVersion(rulesVersion ?? '')}` : 'none';
+  const gets = currentVersion === '' ? 'drops them' : `gets ${shortenVersion(currentVersion)}`;
+  return {
+    current: `Has ${has}.`,
+    outdated: `Has ${has}, and ${gets} with its next call.`,
+    unsupported: 'Its Mandate is 0.3.0 or older. Update it, and run “mandate init” there.',
+    faulty: `Keeps ${has} until the file is corrected.`,
+    none: 'Only the rules of its projects apply.',
+  }[state];
+}
