@@ -9,8 +9,9 @@ import { currentUser, getTokenRejectingAsConflict } from './access/current-user.
 import { readEffectiveAccessSettings, refuseCommand } from './access/operator.ts';
 import { withMandate } from './access/connect.ts';
 import { createStoreForHooks, hasAccessToWorkersStore, withStore } from './access/store.ts';
+import { findTeamPage } from './access/team-laptop.ts';
 import { EXIT } from './errors.ts';
-import { printAnswer } from './output.ts';
+import { printAnswer, printToStderr } from './output.ts';
 import { localizeTimes } from './times.ts';
 
 export interface OrderOptions {
@@ -42,6 +43,8 @@ export async function giveOrder<T>(
   if (!hasAccessToWorkersStore(config)) {
     return WORKERS.connect((sender) => give(createOrders(sender, signer)));
   }
+  const teamPage = findTeamPage(config);
+  if (teamPage !== undefined) printToStderr(`This applies only to this machine, not to your team at ${teamPage}`);
   // Loads parts of Temporal, which the reading commands in the same files do not need.
   const { createDirectSender } = await import('../activities/order/direct-orders.ts');
   return withStore(async (store) => {

@@ -3,6 +3,7 @@ import { readConfig, type Config } from '../../config/config.ts';
 import { findEnvironment, hasTemporalDatabase, type TemporalEnvironment } from '../../dev/environment.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
+import { referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
 
 /** A client with its connection: a Temporal server or the API. */
@@ -52,6 +53,7 @@ async function startServerWithExistingData(config: Config): Promise<ConnectedCli
 /** Throws NothingHere if no embedded server has ever run. */
 export function requireTemporalData(config: Config): void {
   if (hasTemporalDatabase(config)) return;
+  referToTeam(config);
   const message = `No runs found in the data folder ${config.dataFolder}. Start a run with: mandate run PIPELINE`;
   throw new CommandError('NothingHere', message, {
     hint: 'To find existing runs, set MANDATE_DATA to their data folder, or TEMPORAL_ADDRESS to their server.',

@@ -15,6 +15,7 @@ import type { Store } from '../../store/open.ts';
 import { hasLocalCalls, importLocalCalls } from '../agent/import-calls.ts';
 import { requireDirectDatabaseAccess } from './api.ts';
 import { createCommandCopier } from './copier.ts';
+import { findTeamPage, referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 
@@ -25,6 +26,7 @@ export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<
   if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
   const missing = findMissingStorePath(config);
   if (missing !== undefined) {
+    referToTeam(config);
     const command = getStoreCreationCommand(process.env);
     throw new CommandError('NothingHere', `No database found at ${missing}. Create the database with: ${command}`, {
       hint: 'To use an existing database, set MANDATE_DATA or DATABASE_URL.',
@@ -51,6 +53,8 @@ export function hasAccessToWorkersStore(config: Config): boolean {
 /** Creates the local database where only hooks have run so far, because they need no server that would create it. */
 export async function createStoreForHooks(config: Config): Promise<void> {
   if (!isNoServerConfigured(process.env) || findMissingStorePath(config) === undefined) return;
+  // An operator would take a stop in this database for one of the whole team.
+  if (findTeamPage(config) !== undefined) return;
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
   // An empty database in place of a lost one would end its stops, and be in the way of a restore.
   const isLost = hasTemporalDatabase(config) || existsSync(join(hookFolder, DATABASE_COPY_FILE));

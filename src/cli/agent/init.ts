@@ -129,8 +129,10 @@ async function updateHooks(options: InitOptions): Promise<void> {
   const hasChanges = changes.length > 0 || replaced.length > 0;
   if (hasChanges && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".
-  const startsServer = options.start && team === undefined && !isTemporalConfigured(process.env);
-  installHookFiles(dataFolder, startsServer);
+  const mayStart = options.start && !isTemporalConfigured(process.env);
+  // The hooks of a team's laptop start nothing, but MCP servers that were wrapped before it joined do.
+  const startsServer = mayStart && team === undefined;
+  installHookFiles(dataFolder, mayStart);
   if (team !== earlierTeam) saveTeam(dataFolder, team);
   applyChanges(dataFolder, project, changes);
   hookProjects(dataFolder, hooked);

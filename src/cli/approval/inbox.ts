@@ -14,6 +14,7 @@ import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
+import { findTeamPage } from '../access/team-laptop.ts';
 import { requestSessionText } from '../run/sessions.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
 import { findStartingServerPid } from '../agent/start-in-background.ts';
@@ -150,6 +151,8 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
     const table = rows.length === 0 ? '' : formatInbox(rows, readWidth());
     return [table, formatBlocking(unknowns)].filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
   });
+  const teamPage = findTeamPage(readConfig(process.env));
+  if (teamPage !== undefined) printToStderr(`The requests of your coding agents are on your team's page: ${teamPage}`);
   if (found.length > limit) {
     printToStderr(
       `Showing the ${limit} most urgent requests. Use --limit for more, or filter with --mine, --group, --run or --priority.`,

@@ -20,6 +20,7 @@ import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
+import { refuseWrapForTeam } from '../access/team-laptop.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
 import { CLIENT_FORMATS, isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
@@ -61,6 +62,7 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
     if (wrapped.length === 0) print('Nothing to undo: no MCP server is wrapped in this project.');
     return;
   }
+  refuseWrapForTeam(dataFolder);
   for (const text of wrapped.flatMap(describeOutdated)) printFailure(text);
   const plans = CLIENT_FORMATS.flatMap((format) => format.files.flatMap((name) => planFile(format, name, project)));
   if (plans.length === 0) {

@@ -6,6 +6,7 @@ import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { currentUser } from '../access/current-user.ts';
 import { createStoreForHooks, findMissingStorePath } from '../access/store.ts';
+import { referToTeam } from '../access/team-laptop.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { formatBytes } from './bytes.ts';
@@ -30,6 +31,7 @@ export function addBackupCommand(program: Command): void {
       // The calls that hooks have saved are copied with the data folder.
       await createStoreForHooks(config);
       const missing = findMissingStorePath(config);
+      if (missing !== undefined) referToTeam(config);
       if (missing !== undefined)
         throw new CommandError('NothingHere', `No database found at ${missing}.`, {
           hint: 'Set MANDATE_DATA or DATABASE_URL.',
