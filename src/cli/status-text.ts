@@ -9,7 +9,7 @@ import { describePausedScope } from '../policy/pause.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { countText } from '../policy/review/phrases.ts';
 import type { CoverageGap } from './agent/check/coverage.ts';
-import { describeTeam, type TeamStatus } from './agent/setup/team.ts';
+import { listTeamRows, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
 import { shortenId } from './ids.ts';
 import type { Outage } from './operations/outages.ts';
@@ -99,7 +99,7 @@ export function statusText(status: ShownStatus): string {
     ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
   ];
   const rows: readonly Row[] = [
-    ['team', team && describeTeam(team)],
+    ...(team === undefined ? [] : listTeamRows(team)),
     // A member of a team needs no server of their own.
     ...(team !== undefined && server === 'stopped' ? [] : local),
     ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),

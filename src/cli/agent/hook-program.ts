@@ -35,6 +35,8 @@ import {
   getBackgroundLogPath,
   mayStartServer,
 } from './start-in-background.ts';
+import { runBackgroundUpdate, UPDATE_KIND } from './team-exchange.ts';
+import { QUIET_VARIABLE } from './team-folder.ts';
 import { answerTeamCall, answerTeamEvent } from './team-hook.ts';
 import { findTeamServer, type TeamServer } from './team-server.ts';
 import { askInTerminal, type Terminal } from './terminal/ask.ts';
@@ -75,7 +77,7 @@ const hookClient = CLIENT_IDS.find((each) => each === name) ?? 'claude';
 const copilot = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : undefined;
 // Grok Build runs those of Claude Code and Cursor.
 const client = env['GROK_HOOK_EVENT'] ? 'grok' : (copilot ?? hookClient);
-const text = readFileSync(0, 'utf8');
+const text = kind === UPDATE_KIND ? '' : readFileSync(0, 'utf8');
 const { answers, sessionVariable, attended } = CODING_CLIENTS[client];
 // Without a shell, PWD is missing or outdated.
 const sessionFolder = sessionVariable === 'PWD' ? process.cwd() : sessionVariable && env[sessionVariable];
@@ -85,7 +87,8 @@ let isServerBusy = false;
 let mustWait = false;
 let isVisitor = false;
 
-void answerHook().then(printAnswer);
+if (kind === UPDATE_KIND) void runBackgroundUpdate(hookFolder);
+else void answerHook().then(printAnswer);
 
 function printAnswer(answer: string): void {
   const printed = answer === NO_OBJECTION && kind !== 'event' ? (answers.allow ?? answer) : answer;
@@ -124,7 +127,16 @@ async function answerHook(): Promise<string> {
 }
 
 async function answerWithTeam(message: HookCall | HookEvent, team: TeamServer): Promise<string> {
-  const hook = { team, hookFolder, client, isAttended, takesApproval: takesApproval(), onWaiting: announceWait };
+  const updater = env[QUIET_VARIABLE] === '1' ? script : undefined;
+  const hook = {
+    team,
+    hookFolder,
+    client,
+    isAttended,
+    updater,
+    takesApproval: takesApproval(),
+    onWaiting: announceWait,
+  };
   if ('event' in message) return (await answerTeamEvent(message, hook)) || answerEventHere(message, hookFolder);
   if (isCheckCall(message)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, message);

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
+import type { ApiError } from '../../contract/api.ts';
 import { TEAM_KEY_FILE } from '../../judge/secrets.ts';
 import { loadClient, openTunnel, ProxyFailure } from './tunnel.ts';
 
@@ -15,7 +16,16 @@ export interface TeamFailure {
   readonly failure: 'refused' | 'down' | 'silent';
   /** One or more sentences, for people and models. */
   readonly message: string;
+  /** Set if Mandate itself has said that an operator has ended the key. The error page of a proxy never does. */
+  readonly isRevoked?: true;
 }
+
+interface ErrorBody {
+  readonly error?: Partial<ApiError['error']>;
+}
+
+// A server of 0.3.0 says this only in words.
+const REVOKED_TEXT = /^(?:Agent key \w+ was revoked|The agent .+ was disabled) at /;
 
 /** Returns the server that `mandate init` has connected the hooks to, if any. */
 export function findTeamServer(hookFolder: string): TeamServer | undefined {
@@ -44,12 +54,14 @@ export async function askTeam(
   try {
     const { status, text } = await post(team, JSON.stringify({ ...message, url: team.url }), signal);
     const body = parseBody(text);
-    if (status === 200 && typeof body.output === 'string') return body as HookAnswer;
+    if (status === 200 && typeof body.output === 'string' && typeof body.agent === 'string') return body as HookAnswer;
     const why = status === 404 ? undefined : body.error?.message;
     if (status >= 500 || status === 429)
       return { failure: 'down', message: `${name} is unavailable (status ${status}).` };
     const unknown = `${team.url} answers with status ${status}, not as a Mandate that accepts hooks. Check the address, or update that server.`;
-    return { failure: 'refused', message: why === undefined ? unknown : `${name} refuses the request: ${why}` };
+    if (typeof why !== 'string') return { failure: 'refused', message: unknown };
+    const isRevoked = status === 401 && (body.error?.isRevoked === true || REVOKED_TEXT.test(why));
+    return { failure: 'refused', message: `${name} refuses the request: ${why}`, ...(isRevoked && { isRevoked }) };
   } catch (error) {
     if (signal.aborted) return { failure: 'silent', message: `${name} does not answer.` };
     const cause = error instanceof ProxyFailure ? error.message : (error as NodeJS.ErrnoException).code;
@@ -62,7 +74,7 @@ export function checkTeam(team: TeamServer): Promise<HookAnswer | TeamFailure> {
   return askTeam(team, { client: '', session: '' }, 10_000);
 }
 
-function parseBody(text: string): Partial<HookAnswer> & { readonly error?: { readonly message?: string } } {
+function parseBody(text: string): Partial<HookAnswer> & ErrorBody {
   try {
     return Object(JSON.parse(text)) as object;
   } catch {

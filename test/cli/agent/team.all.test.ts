@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { statSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import { newId } from '../../../src/lib/new-id.ts';
@@ -7,6 +8,7 @@ import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
+import { runHosted } from '../support/hosts.ts';
 import { HookHome } from './hook-home.ts';
 
 const SETTINGS = 'home/.claude/settings.json';
@@ -72,7 +74,11 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
   await decide('cargo publish', 'bo', 'reject');
   expect(await rejected).toContain('as agreed');
 
-  await laptop.runHook(SETTINGS, 'SessionEnd', { hook_event_name: 'SessionEnd', session_id: 's1' });
+  await laptop.runHook(SETTINGS, 'SessionEnd', {
+    hook_event_name: 'SessionEnd',
+    session_id: 's1',
+    cwd: laptop.project,
+  });
   const session = await team.mandate.store.agentSessions.get('ana-laptop/s1');
   expect(session).toMatchObject({ allowed: 1, denied: 1, asked: 2, approved: 1, endedAt: expect.any(String) });
   expect(laptop.read('data/mandate.db')).toBeUndefined();
@@ -127,10 +133,117 @@ it('lets no asked call run while the server is down, or after its key was revoke
     time: new Date().toISOString(),
   });
   expect(await laptop.call('npm publish')).toMatch(/"deny".*was revoked/);
+  expect(await laptop.call('ls')).toMatch(/"deny".*was revoked/);
   expect((await laptop.doctor())['team']).toMatch(/^fail: .*was revoked/);
   const env = { MANDATE_URL: team.url, MANDATE_AGENT_KEY: laptop.key };
   expect(await laptop.init([], { env, all: true })).toContain('Nothing was changed');
 
   await laptop.init(['--no-team']);
   expect(laptop.read('data/judge/mandate-team.key')).toBeUndefined();
+  expect(await laptop.call('ls')).toBe('');
+  // The team never got these denials, so the laptop's own ledger does.
+  const sessions: unknown = JSON.parse(await laptop.mandate(['runs', '--sessions', '--json']));
+  expect(sessions).toContainEqual(expect.objectContaining({ sessionId: 'claude/s1', denied: 3 }));
+});
+
+/** Runs a command of an operator on the team's server. */
+async function operate(...args: readonly string[]): Promise<void> {
+  const { folder } = team.mandate;
+  const { exitCode, stderr } = await runHosted(
+    [...args, '--as', 'ana'],
+    { HOME: folder, MANDATE_DATA: folder },
+    folder,
+  );
+  expect({ exitCode, stderr }).toMatchObject({ exitCode: 0 });
+}
+
+async function apply(text: string): Promise<void> {
+  writeFileSync(join(team.mandate.folder, 'team.yaml'), text);
+  await operate('apply', 'team.yaml');
+}
+
+function readFile(laptop: HookHome, name: string): Promise<string> {
+  const call = { tool_name: 'Read', tool_input: { file_path: join(laptop.project, name) } };
+  return laptop.runHook(SETTINGS, 'PreToolUse', { ...laptop.message(''), ...call });
+}
+
+async function listDenials(sessionId: string): Promise<{ call: string; rule: string; time: string }[]> {
+  const { calls } = await team.client.agentSession(sessionId);
+  return calls.filter(({ result }) => result === 'denied');
+}
+
+it('takes three laptops through apply, an outage and a revocation', async () => {
+  const ana = await connect('ana-pc', 'allow: [make deploy]\ndeny: [make clean]');
+  const bo = await connect('bo-pc', 'mode: shadow');
+  const cy = await connect('cy-pc');
+  onTestFinished(() => operate('apply', '--undo'));
+  // Its first call lets the hook's script pass reading tools by itself from then on.
+  expect(await cy.call('make deploy')).toBe('');
+
+  await apply('# the password is hunter2\nallow: [make clean]\ndeny: [make deploy, { read: customers.csv }]\n');
+  expect(await ana.call('make deploy')).toContain("Denied by rule make deploy: on your team's server");
+  expect(await ana.call('make clean')).toContain('Denied by rule make clean');
+  expect(await bo.call('ls')).toBe('');
+  expect(await readFile(cy, 'README.md')).toBe('');
+  await until('the update in the background', () => cy.read('data/judge/team/stops.json')?.includes('customers.csv'));
+  expect(await readFile(cy, 'customers.csv')).toContain('Denied by rule customers.csv');
+  expect(ana.read('data/judge/team/stops.json')).not.toContain('hunter2');
+
+  await team.client.orderAgent({ agent: 'cy-pc', order: 'revoke', by: 'ana', reason: 'stolen' });
+  expect(await cy.call('ls')).toContain('has revoked your agent cy-pc: stolen');
+  expect(await ana.call('ls')).toBe('');
+  expect(ana.read('data/judge/team/stops.json')).not.toContain('stolen');
+
+  await team.stopServer();
+  const outageBegan = new Date().toISOString();
+  const commands = ['make deploy # ask: please', `rm -r ${bo.path('data/judge/team')}`, 'ls'];
+  const [deployed, removed, listed] = await Promise.all(commands.map((command) => bo.call(command)));
+  const read = await readFile(cy, 'README.md');
+  const status = await bo.mandate(['status']);
+  const outageEnded = new Date().toISOString();
+  await team.startServer();
+  expect(deployed).toContain('Denied by rule make deploy');
+  expect(removed).toContain('Denied by rule change-guardrails');
+  expect(listed).toBe('');
+  expect(read).toContain('has revoked your agent cy-pc');
+  expect(status).toContain('2 denied calls will follow');
+
+  await apply('deny: [make release]\n');
+  expect(await Promise.all([bo.call('make deploy'), bo.call('ls')])).toEqual(['', '']);
+  const late = await listDenials('bo-pc/s1');
+  expect(late.map(({ rule }) => rule).toSorted()).toEqual(['change-guardrails', 'make deploy']);
+  expect(late.every(({ time }) => time > outageBegan && time < outageEnded)).toBe(true);
+  expect(bo.read('data/judge/team/calls.jsonl')).toBeUndefined();
+
+  await team.client.orderAgent({ agent: 'cy-pc', order: 'reinstate', by: 'ana', reason: 'found' });
+  expect(await readFile(cy, 'customers.csv')).toBe('');
+});
+
+it("asks a line's approvers about a command that only the laptop can see in a script", async () => {
+  const laptop = await connect('scripted', 'wait: 1s');
+  laptop.write('shop/ship.sh', 'cargo publish\n');
+
+  expect(await laptop.call('sh ship.sh')).toContain('Waiting for approval');
+  expect(await tryToApprove('sh ship.sh', 'ana')).toBe('NotAnApprover');
+  await decide('sh ship.sh', 'bo');
+  expect(await laptop.call('sh ship.sh')).toBe('');
+});
+
+it("names the team's page in commands that find no database on a laptop", async () => {
+  const laptop = await connect('curious');
+  laptop.write('shop/.mcp.json', JSON.stringify({ mcpServers: { files: { command: 'true' } } }));
+  const commands = [
+    ['inbox'],
+    ['approve', '3Vw9hX2b'],
+    ['stop-all', '--reason', 'x'],
+    ['backup', 'copy'],
+    ['mcp', 'wrap'],
+  ];
+
+  expect(await laptop.mandate(['status'])).toMatch(new RegExp(`team's page +${team.url}`));
+  for (const args of commands) expect(await laptop.mandate(args, { all: true })).toContain(team.url);
+  expect(laptop.read('data/mandate.db')).toBeUndefined();
+  expect(laptop.read('shop/.mcp.json')).not.toContain('mandate');
+  // Servers that were wrapped before the laptop joined need this file to start their Mandate.
+  expect(laptop.read('data/judge/start.json')).toBeDefined();
 });

@@ -17,6 +17,7 @@ import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
 import { START_FILE, type StartFile } from '../start-in-background.ts';
+import { QUIET_MARK, QUIET_VARIABLE, TEAM_FOLDER, UPDATE_MARK } from '../team-folder.ts';
 import { QUESTIONS_FOLDER } from '../terminal/open-questions.ts';
 import { TOLD_FILE } from '../told-faults.ts';
 import { MARK_TURN_END } from './turn-end-script.ts';
@@ -93,13 +94,21 @@ ${MARK_TURN_END}
 ${TARGET_FUNCTIONS}
 ${USER_HOOK_SCRIPT}
 ${QUIET_FUNCTIONS}
+# Succeeds without a team, or if nothing of the team holds a reading tool and the copy of that is being updated.
+is_team_quiet() {
+  [ -f "$folder/${TEAM_KEY_FILE}" ] || return 0
+  export ${QUIET_VARIABLE}=1
+  [ -f "$folder/${TEAM_FOLDER}/${QUIET_MARK}" ] && read -r first last <"$folder/${TEAM_FOLDER}/${UPDATE_MARK}" &&
+    now=$(date +%s) && [ "$first" -le "$now" ] && [ "$now" -lt "$last" ]
+} 2>/dev/null
+unset ${QUIET_VARIABLE}
 case $message in
   *'"tool_name"'*'"tool_name"'* | *'"cwd"'*'"cwd"'* | *'"workspace_roots"'* | *${TEAM_KEY_FILE}*) ;;
   ${QUIET_TOOLS.map((tool) => `*'"cwd":"/'*'"tool_name":"${tool}"'*`).join(' | ')})
     cwd=\${message#*'"cwd":"'}
     cwd=\${cwd%%'"'*}
     if is_quiet "$cwd" && { [ "\${session:-$cwd}" = "$cwd" ] || is_quiet "$session"; } &&
-      for_each_target is_target_quiet; then
+      for_each_target is_target_quiet && is_team_quiet; then
       printf %s "$allow"
       exit 0
     fi ;;

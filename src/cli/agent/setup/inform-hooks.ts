@@ -3,10 +3,12 @@ import { getStoreLocation, isTrustedNamespace, type Config } from '../../../conf
 import { findMissingStorePath } from '../../access/store.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
 import { mayReplaceSettings, saveServerSettings } from '../server-settings.ts';
+import { fetchTeamCopy } from './team.ts';
 
 /** Gives new hooks the settings and the stops that they need while Mandate is not running. */
 export async function informHooks(config: Config): Promise<void> {
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
+  await fetchTeamCopy(hookFolder);
   // A server may have run with another configuration than this shell has.
   if (mayReplaceSettings(hookFolder, config)) saveServerSettings(hookFolder, config, isTrustedNamespace(config));
   // In a project's shell, DATABASE_URL often names the database of that project.

@@ -4,9 +4,15 @@ import type { Config } from '../../../config/config.ts';
 import { isSecureUrl } from '../../../config/page.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { parseAgentKey } from '../../../policy/approval/token.ts';
+import { countText } from '../../../policy/review/phrases.ts';
+import { shortenVersion } from '../../../policy/rule-source.ts';
 import { CommandError, usageError } from '../../errors.ts';
 import { failureWithFix, passedCheck, warningWithFix, type Diagnosis } from '../../setup/diagnosis.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
+import { countLateDenials, keepBacklogHere } from '../team-backlog.ts';
+import { readTeamCopy, type TeamCopy } from '../team-copy.ts';
+import { updateCopy } from '../team-exchange.ts';
+import { TEAM_FOLDER } from '../team-folder.ts';
 import { checkTeam, findTeamServer, formatTeamFile, type TeamServer } from '../team-server.ts';
 
 /** The connection of this machine's hooks to a team's server. It has either `agent` or `error`. */
@@ -14,6 +20,14 @@ export interface TeamStatus {
   readonly url: string;
   readonly agent?: string;
   readonly error?: string;
+  /** Set if the server has revoked the key. */
+  readonly isRevoked?: true;
+  /** What the hooks have received from the server. */
+  readonly rules: string;
+  /** What the agents of this machine read about each stop, pause or revocation that the hooks know. */
+  readonly stops: readonly string[];
+  /** The number of denials that the server has not received. */
+  readonly lateDenials: number;
 }
 
 /** Returns the server that the environment names for agents, after it has accepted the key. */
@@ -35,24 +49,64 @@ export async function verifyNamedTeam({ agent: { key, url } }: Config): Promise<
   });
 }
 
-/** Stores the key outside of every repository, for this user only. Without a team, removes it. */
+/** Stores the key outside of every repository, for this user only. Without a team, removes it and its copy. */
 export function saveTeam(dataFolder: string, team: TeamServer | undefined): void {
-  const file = join(dataFolder, HOOK_FOLDER, TEAM_KEY_FILE);
-  if (team === undefined) rmSync(file, { force: true });
-  else writeFileSync(file, formatTeamFile(team), { mode: 0o600 });
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  const file = join(hookFolder, TEAM_KEY_FILE);
+  if (team !== undefined) return writeFileSync(file, formatTeamFile(team), { mode: 0o600 });
+  rmSync(file, { force: true });
+  keepBacklogHere(hookFolder);
+  rmSync(join(hookFolder, TEAM_FOLDER), { force: true, recursive: true });
+}
+
+/** Gives new hooks the team's stops and rules, so that these hold from their first call. */
+export async function fetchTeamCopy(hookFolder: string): Promise<void> {
+  const team = findTeamServer(hookFolder);
+  if (team !== undefined) await updateCopy({ team, hookFolder });
 }
 
 export async function readTeamStatus(dataFolder: string): Promise<TeamStatus | undefined> {
-  const team = findTeamServer(join(dataFolder, HOOK_FOLDER));
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  const team = findTeamServer(hookFolder);
   if (team === undefined) return undefined;
   const answer = await checkTeam(team);
-  return { url: team.url, ...('failure' in answer ? { error: answer.message } : { agent: answer.agent }) };
+  const { copy } = readTeamCopy(hookFolder, team);
+  const connection =
+    'failure' in answer
+      ? { error: answer.message, ...(answer.isRevoked && { isRevoked: answer.isRevoked }) }
+      : { agent: answer.agent };
+  return {
+    url: team.url,
+    ...connection,
+    rules: describeCopy(copy),
+    stops: copy.stops.map(({ message }) => message),
+    lateDenials: countLateDenials(hookFolder),
+  };
 }
 
-export function describeTeam({ url, agent, error }: TeamStatus): string {
-  return error === undefined
-    ? `hooks ask through ${url} as ${agent}`
-    : `calls that need an approval are refused. ${error}`;
+function describeCopy({ isDamaged, isServed, agent, rules }: TeamCopy): string {
+  if (isDamaged) return 'the copy is damaged, so no call runs until the server answers';
+  if (rules.lines.length > 0) return `version ${shortenVersion(rules.version)} adds its restrictions to the project's`;
+  if (agent === '') return 'not received yet. Fetch them with: mandate init';
+  return isServed ? 'no restrictions' : 'none, because the server is too old to send its rules and stops';
+}
+
+export function describeTeam({ url, agent, error, isRevoked }: TeamStatus): string {
+  if (error === undefined) return `hooks ask through ${url} as ${agent}`;
+  return `${isRevoked ? 'all calls' : 'calls that need an approval'} are refused. ${error}`;
+}
+
+/** Returns the lines of `mandate status` about the team, with their labels. */
+export function listTeamRows(status: TeamStatus): (readonly [string, string | undefined])[] {
+  const { url, rules, stops, lateDenials } = status;
+  const late = `${countText(lateDenials, 'denied call')} will follow when the server accepts them`;
+  return [
+    ['team', describeTeam(status)],
+    ["team's page", `${url}. Open it with: mandate open`],
+    ["team's rules", rules],
+    ...stops.map((stop, index) => [index === 0 ? 'agents read' : '', stop.replaceAll('\n', ' ')] as const),
+    ['not recorded', lateDenials === 0 ? undefined : late],
+  ];
 }
 
 /** Returns the check of `mandate doctor`, if the hooks ask a team's server. */
