@@ -181,7 +181,7 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
     ...citeRuling(ruling),
     ...judged,
     ...compared,
-    ...omitUndefined({ rulesVersions }),
+    ...omitUndefined({ rulesVersions, isVisitor: ruling.isVisitor }),
     contextDigest: digestContext(call),
   };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };

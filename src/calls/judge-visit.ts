@@ -30,7 +30,7 @@ export function hasEditedRules(request: CallRequest, reader: RulesReader): boole
  */
 export function judgeStoredVisit(request: CallRequest, reader: RulesReader, deps: CallDeps): Ruling | undefined {
   const { draft, question } = request;
-  const { rulesVersions = {} } = draft.call;
+  const { rulesVersions = {}, isVisitor } = draft.call;
   const call = readRepeatedCall(request);
   if (call === undefined || !existsSync(call.folder)) return undefined;
   const isLost = ([folder, version]: [string, string]): boolean => {
@@ -42,7 +42,6 @@ export function judgeStoredVisit(request: CallRequest, reader: RulesReader, deps
   const isAppeal = question?.subject.context['reason'] !== undefined;
   const input = isAppeal ? { ...call.input, command: `${call.command} # ask: as before` } : call.input;
   const load = (project: string): HookRules => reader.ofFolder(project) ?? { rules: DEFAULT_RULES };
-  const isVisitor = !Object.hasOwn(rulesVersions, context.project);
   const judged = decideInProjects({ ...call, input }, context, {
     dataFolder: deps.dataFolder,
     isVisitor,

@@ -39,6 +39,7 @@ export interface Ruling extends Pick<
   | 'serverTool'
   | 'followsApplied'
   | 'hookTerms'
+  | 'isVisitor'
   | 'doneAt'
   | 'offersSession'
 > {

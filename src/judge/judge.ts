@@ -56,8 +56,6 @@ export interface JudgedCommand {
   readonly changes?: readonly FileChange[];
   /** The files whose content it shows or copies, with absolute paths. */
   readonly reads?: readonly FileRead[];
-  /** The folder that a program runs in. */
-  readonly folder?: string;
   /** Where it runs. Unset for the call of a tool that is no shell. */
   readonly site?: Site | undefined;
   /** The commands that have started this one, such as `npm test`. */
@@ -78,7 +76,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
-    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'folder'>,
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads'>,
   ): void => {
     const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
     judged.push({ words, findings, ...files, reads, site, callers: simulator.callers });
@@ -93,7 +91,6 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       record(invocation.writtenWords, findings, {
         changes: listChanges(invocation, context),
         reads,
-        folder: invocation.scope.folder,
       });
     },
     onFileWrite: (write) => {

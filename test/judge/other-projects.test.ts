@@ -181,6 +181,14 @@ it('lets no permission of another project lift a restriction of the session', as
   expect((await home.judge('cd .. && make mail', 'code/shop')).decision.verdict).toBe('deny');
 });
 
+it('holds for a session that has entered a subfolder through a link', async () => {
+  const home = new Home();
+  symlinkSync(home.path('code/shop/tools'), home.path('tools'));
+
+  expect((await home.judge('make release', 'tools')).decision.verdict).toBe('deny');
+  expect((await home.judge('make release', 'link')).isRestrictedElsewhere).toBe(false);
+});
+
 it('follows the shadow mode, the last good version and the vanished file of the project', async () => {
   const home = new Home();
   const judge = (): ReturnType<typeof judgeHere> => home.judge('cd shop && make release');

@@ -17,6 +17,7 @@ interface Sender {
   readonly session?: string;
   readonly secret?: string;
   readonly isAttended?: boolean;
+  readonly isVisitor?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -59,13 +60,17 @@ export class HookWorld {
   }
 
   /** Sends the text of a message, and returns the answer or the status of a failure. */
-  async send(text: string, { client = 'claude', secret = SECRET, isAttended, signal }: Sender = {}): Promise<string> {
+  async send(
+    text: string,
+    { client = 'claude', secret = SECRET, isAttended, isVisitor, signal }: Sender = {},
+  ): Promise<string> {
     const answer = await fetch(`http://127.0.0.1:${this.server.port}/agent-calls`, {
       method: 'POST',
       headers: {
         Authorization: `Bearer ${secret}`,
         'X-Agent-Client': client,
         ...(isAttended === true && { 'X-Agent-Attended': '1' }),
+        ...(isVisitor === true && { 'X-Agent-Visitor': '1' }),
       },
       body: text,
       ...(signal !== undefined && { signal }),

@@ -15,7 +15,7 @@ import { placeBudgets, type Ruling } from '../ruling.ts';
 
 /** The decision about a hook's call, with the state of the rules that made it. */
 export type HookDecision = RuleDecision &
-  Pick<Ruling, 'source' | 'isFaulty' | 'hookTerms' | 'sources'> & {
+  Pick<Ruling, 'source' | 'isFaulty' | 'hookTerms' | 'sources' | 'isVisitor'> & {
     /** The folder of the project whose line has decided, if that is not the project of the session. */
     readonly otherProject?: string | undefined;
   };
@@ -69,7 +69,19 @@ export function toPlace({ folder }: HookCall, { run }: Partial<CallQuestion>): J
 }
 
 function toHookRuling(decision: HookDecision): Ruling {
-  const { verdict, rule, line, lines, source, because, budget, hookTerms, sources, isFaulty = false } = decision;
+  const {
+    verdict,
+    rule,
+    line,
+    lines,
+    source,
+    because,
+    budget,
+    hookTerms,
+    sources,
+    isVisitor,
+    isFaulty = false,
+  } = decision;
   const { editable: _editable, ...terms } = decision.terms ?? {};
   return {
     // A hook passes a call with a budget on as one that asks, because only the server knows what is left.
@@ -83,6 +95,7 @@ function toHookRuling(decision: HookDecision): Ruling {
     budget: placeBudgets(budget, source),
     hookTerms,
     sources,
+    isVisitor,
     isFaulty,
   };
 }

@@ -111,7 +111,7 @@ function listCommands(call: HookCall, context: Context): readonly JudgedCommand[
 /** Returns the checkouts in which a call acts. A session may have started above them. */
 function listRoots(commands: readonly JudgedCommand[], context: Context): readonly string[] {
   const { project, folder = project, home, findRepository, resolveLinks = (path) => path } = context;
-  const folders = new Set([project, folder, ...commands.flatMap((command) => command.folder ?? [])]);
+  const folders = new Set([project, folder, ...commands.flatMap(({ site }) => site?.folders ?? [])]);
   const roots = [...folders].flatMap((each) => findRepository?.(resolveLinks(each))?.root ?? []);
   return [...new Set(roots)].filter((root) => root !== home).slice(0, MAX_ROOTS);
 }

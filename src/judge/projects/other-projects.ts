@@ -45,7 +45,7 @@ export function surveyCall(call: ClientToolCall, context: Context, options: Surv
   const { hookFolder, isVisitor = false } = options;
   const commands = judgeInTime(call, context);
   const map = new ProjectMap(hookFolder);
-  const own = isVisitor ? undefined : map.findProject(context.project);
+  const own = isVisitor ? undefined : map.findSessionProject(context.project);
   const found = new Map<string, Project>();
   for (const command of commands) {
     const { folders, reaches } = findFootprint(command, call, context);

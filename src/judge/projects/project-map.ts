@@ -4,7 +4,7 @@ import { PROJECT_MARK } from '../hook/folder.ts';
 import { listHookedProjects, listInitializedProjects } from '../hook/initialized.ts';
 import { hasKeptRules } from '../hook/kept-rules.ts';
 import { toPosixPath } from '../local-context.ts';
-import { findRepository, hasRulesFile, readRepository } from '../project.ts';
+import { findRepository, findRulesFile, hasRulesFile, readRepository } from '../project.ts';
 import { descend, matchesStep, splitAtWildcard, type ReachedPath } from './reach.ts';
 
 /** A folder to which a rules file applies. Its paths have no symbolic links. */
@@ -39,9 +39,12 @@ export class ProjectMap {
     this.#hookFolder = hookFolder;
   }
 
-  /** Returns the project in which a path really lies. */
-  findProject(path: string): Project | undefined {
-    return isAbsolute(path) ? this.#findAt(this.#resolveLinks(path)) : undefined;
+  /** Returns the project whose rules a session has. Through a link to a subfolder, it misses those of the real path. */
+  findSessionProject(folder: string): Project | undefined {
+    if (!isAbsolute(folder)) return undefined;
+    if (this.#resolveLinks(folder) === folder) return this.#findAt(folder);
+    const file = findRulesFile(folder);
+    return file === undefined ? undefined : this.#findAt(this.#resolveLinks(posix.dirname(toPosixPath(file))));
   }
 
   /** Returns each project that a reach touches. A link counts where it stands and where it leads. */

@@ -59,9 +59,11 @@ interface CallJudgement {
   readonly rulesVersion?: string | undefined;
   /**
    * Set if a hook's call acts in another project than that of its session: the digests of all rules files that have
-   * judged it, by the folders of their projects. A session without rules of its own is not among them.
+   * judged it, by the folders of their projects.
    */
   readonly rulesVersions?: Readonly<Record<string, string>> | undefined;
+  /** Set if the session of such a call has no rules of its own. */
+  readonly isVisitor?: true | undefined;
   /**
    * The rules that have last changed the approvers of the open request. They judge its edits, but `show` stays that of
    * the first rules, so that an amount keeps its unit.

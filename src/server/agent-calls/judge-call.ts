@@ -99,6 +99,7 @@ function toHookDecision(judged: ProjectsDecision): HookDecision {
     source,
     isFaulty: listSources(judged).some(({ loaded }) => loaded.faults !== undefined),
     sources: own === undefined || others.length > 0 ? listSources(judged) : undefined,
+    isVisitor: own === undefined || undefined,
     otherProject: decidedBy?.folder,
   };
 }

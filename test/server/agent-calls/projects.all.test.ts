@@ -49,6 +49,17 @@ it('judges a waiting call again when the rules of its project change', async () 
   expect(await answer).toMatch(/"deny".*make post.*in the project/);
 });
 
+it('judges a visitor without rules of its own, also after an edit', async () => {
+  const command = 'make pack; cd /; make wipe';
+  const message = { session_id: 's3', cwd: join(world.project, 'app'), tool_name: 'Bash', tool_input: { command } };
+  writeRules('app', 'wait: 1s\nask: [make pack]\ndeny: [make wipe]');
+  expect(await world.send(JSON.stringify(message), { isVisitor: true })).toContain('Waiting for approval');
+
+  writeRules('app', 'approvers: [ben]\nask: [make pack]\ndeny: [make wipe]');
+  await createCallsOn(world.mandate).recheck();
+  expect(await listApprovers(command)).toContainEqual({ id: 'ben' });
+});
+
 it('lets the request of an absent agent follow the rules of all its projects', async () => {
   const { recheck } = createCallsOn(world.mandate);
   const command = 'make -C docs post; make -C site build';
