@@ -82,7 +82,7 @@ export class ProjectMap {
 
   /** Returns the same for the projects to which the user's hook of Claude Code applies. */
   isHooked(project: Project): boolean {
-    return this.#hookFolder !== undefined && belongsTo(project, listHookedProjects(this.#hookFolder));
+    return belongsTo(project, this.#hookFolder === undefined ? [] : listHookedProjects(this.#hookFolder));
   }
 
   #listInitialized(): readonly string[] {

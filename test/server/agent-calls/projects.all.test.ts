@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { PROJECT_MARK } from '../../../src/judge/hook/folder.ts';
 import { writeFiles } from '../../judge/project.ts';
 import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
@@ -52,6 +53,7 @@ it('judges a waiting call again when the rules of its project change', async () 
 it('judges a visitor without rules of its own, also after an edit', async () => {
   const command = 'make pack; cd /; make wipe';
   const message = { session_id: 's3', cwd: join(world.project, 'app'), tool_name: 'Bash', tool_input: { command } };
+  writeFiles(world.project, { [`app/${PROJECT_MARK}`]: '*' });
   writeRules('app', 'wait: 1s\nask: [make pack]\ndeny: [make wipe]');
   expect(await world.send(JSON.stringify(message), { isVisitor: true })).toContain('Waiting for approval');
 
