@@ -74,7 +74,7 @@ it('protects a file that a person writes before Claude Code resumes, and lets it
     { tool: 'Edit', input: { file_path: cart, old_string: 'one', new_string: 'two' } },
     `node -e "fs.writeFileSync('mi' + 'ne.md', 'a')"`,
   ];
-  await workplace.session(first, { args: ['--session-id', id] });
+  await workplace.session(first, { args: ['--permission-mode', 'acceptEdits', '--session-id', id] });
   expect(readFileSync(cart, 'utf8')).toBe('two\n');
   expect(existsSync(join(project, 'mine.md'))).toBe(true);
   writeFileSync(join(project, 'plan.md'), 'plan\n');
