@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { STARTS_NOW } from '../../src/judge/hook/session-start.ts';
+import { STARTS_NOW } from '../../src/judge/session/log-call.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
 import { RULES } from '../../src/judge/rules.ts';

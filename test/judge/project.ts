@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { loadCodingAgentRules } from '../../src/rules/file.ts';
-import { STARTS_NOW } from '../../src/judge/hook/session-start.ts';
+import { STARTS_NOW } from '../../src/judge/session/log-call.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
 

@@ -11,7 +11,7 @@ import {
   type HookEvent,
 } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { findSessionStart } from '../../judge/hook/session-start.ts';
+import { logCall } from '../../judge/session/log-call.ts';
 import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../../judge/local-context.ts';
 import {
   explainAllFaults,
@@ -53,7 +53,7 @@ interface JudgeOptions {
 export async function judgeHere(call: HookCall, hookFolder: string, options: JudgeOptions = {}): Promise<JudgedHere> {
   const { isTeam = false, further = [] } = options;
   const local = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
-  const session = await findSessionStart(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS));
+  const session = await logCall(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS));
   const context = { ...local, session };
   const { isVisitor } = call;
   const loaded = isVisitor ? { rules: NO_RULES } : await loadRulesThroughCache(context.project, hookFolder);

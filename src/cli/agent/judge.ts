@@ -15,7 +15,7 @@ import { toBudgetFields } from '../../judge/budget.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
 import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { STARTS_NOW } from '../../judge/hook/session-start.ts';
+import { STARTS_NOW } from '../../judge/session/log-call.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import {
   atTime,

@@ -21,11 +21,11 @@ export function trackSources({ words, scope }: Invocation, reads: readonly FileR
   const firstRead = read.length;
   for (const { path } of reads.slice(0, MAX_SOURCES)) read.push(path, ...(sources.get(path) ?? []));
   const targets = name === 'tee' ? listOperands(args) : [getOptionValue(args, '-o', '--output') ?? []].flat();
-  for (const target of targets) setSources(scope.resolvePath(target), listSources(scope, firstRead), false, scope);
+  for (const target of targets) setSources(scope.resolvePath(target), listPassedFiles(scope, firstRead), false, scope);
 }
 
 /** Returns the files whose content a command has got through its pipe, or has read since that position of `read`. */
-export function listSources({ piped, effects }: Scope, firstRead: number): readonly string[] {
+export function listPassedFiles({ piped, effects }: Scope, firstRead: number): readonly string[] {
   return [...piped, ...effects.read.slice(firstRead, firstRead + MAX_SOURCES)].slice(0, MAX_SOURCES);
 }
 

@@ -24,6 +24,11 @@ export class Authors implements Authorship {
     return isTracked ? 'unknown' : 'agent';
   }
 
+  /** Returns whether a call of the current turn has searched a checkout for people's work. */
+  hasSearched(root: string): boolean {
+    return this.#turns.at(-1)?.calls.some(({ roots }) => roots?.includes(root)) === true;
+  }
+
   /** Returns whether a file was clean before the agent's recorded edits, and is unchanged since. */
   hasOnlyOwnEdits(path: string, context: Context): boolean {
     const edits = listEdits(this.#turns, path).filter(({ wasClean }) => wasClean);

@@ -9,7 +9,7 @@ import {
   type SyntaxNode,
   type Word,
 } from 'unbash';
-import { listSources, setSources } from '../loss/sources.ts';
+import { listPassedFiles, setSources } from '../loss/sources.ts';
 import { findWrappedCommands, findCarriedCommands, type NestedCommand } from './carriers.ts';
 import { forgetTestsAfter, isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
@@ -134,7 +134,7 @@ export class ScriptSimulator {
         const firstRead = scope.effects.read.length;
         for (const command of node.commands) {
           const own = isAlone ? scope : scope.fork();
-          own.piped = listSources(scope, firstRead);
+          own.piped = listPassedFiles(scope, firstRead);
           given = this.#simulateNode(command, own, given);
         }
         return given;
@@ -375,7 +375,7 @@ export class ScriptSimulator {
       const content = isErrors ? '' : rest;
       this.#visitor.onFileWrite({ path: target, appends, content, scope });
       this.#files.write(path, limitText(appends ? (this.#files.getWrittenText(path) ?? '') + content : content));
-      if (!isErrors) setSources(path, listSources(scope, firstRead), appends, scope);
+      if (!isErrors) setSources(path, listPassedFiles(scope, firstRead), appends, scope);
       if (!isErrors) rest = '';
     }
     return rest;

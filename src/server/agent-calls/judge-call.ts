@@ -10,7 +10,7 @@ import { explainFaults, type HookRules } from '../../judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { findSessionStart, STARTS_NOW } from '../../judge/hook/session-start.ts';
+import { logCall, STARTS_NOW } from '../../judge/session/log-call.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
 import { explainAllFaults, type ProjectSource } from '../../judge/projects/other-projects.ts';
 import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
@@ -65,7 +65,7 @@ export async function judgeCallInProject(
   const session =
     dataFolder === undefined
       ? STARTS_NOW
-      : await findSessionStart(call, local, join(dataFolder, HOOK_FOLDER), (folder, args) =>
+      : await logCall(call, local, join(dataFolder, HOOK_FOLDER), (folder, args) =>
           runGit(folder, args, env, MAX_GIT_MS),
         );
   const context = { ...local, session };

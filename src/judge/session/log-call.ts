@@ -1,18 +1,18 @@
 import type { Authorship, Context } from '../context.ts';
 import { isBelow } from '../detect/place.ts';
 import { createStatusQuery, parseStatus, STATES, type StatusEntry } from '../git/status.ts';
+import type { HookCall } from '../hook/message.ts';
 import type { JudgedCommand } from '../judge.ts';
 import { isGenerated } from '../loss/generated.ts';
 import { isMcpTool } from '../mcp.ts';
-import { Authors } from '../session/authors.ts';
-import { computeChecksum, predictText } from '../session/checksum.ts';
-import { appendEntry, getLogPath, openLog, readOtherLogs } from '../session/turn-log.ts';
-import { listTurns, type CallEntry, type Edit } from '../session/turns.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import { runWithin } from '../time-limit.ts';
 import { isShellTool, judgeToolCall } from '../tools.ts';
-import type { HookCall } from './message.ts';
+import { Authors } from './authors.ts';
+import { computeChecksum, predictText } from './checksum.ts';
+import { appendEntry, getLogPath, openLog, readOtherLogs } from './turn-log.ts';
+import type { CallEntry, Edit } from './turns.ts';
 
 /** For a call without a session, all that exists is a person's work. */
 export const STARTS_NOW: Authorship = { findAuthor: () => 'person' };
@@ -20,6 +20,9 @@ export const STARTS_NOW: Authorship = { findAuthor: () => 'person' };
 const SUBAGENT_TOOLS = /^(?:task|agent|(?:run_?|spawn_)?subagent|(?:spawn|invoke)_agent)$/i;
 // After these commands, a file that was clean before the call may have a person's work.
 const BRINGS_WORK = /^(?:patch|git\b.* (?:pop|apply|reset|mv))(?: |$)/;
+// Most commands name neither a file to change nor another folder, and are not worth a second reading.
+const NAMES_PLACES =
+  /(?<!2)>(?!&| ?\/dev\/null)|\b(?:cd|pushd|sed|perl|tee|sponge|truncate|dd|cp|mv|ln|workdir|cwd)\b|-(?:content|file|item|location)\b/i;
 // The limits for one call. A file beyond them only counts as not edited by the agent.
 const MAX_READING_MS = 100;
 const MAX_EDITS = 100;
@@ -36,10 +39,10 @@ interface Target {
 }
 
 /**
- * Adds a call to the log of its session, and returns the session. The first call of a turn also notes which files have
+ * Adds a call to the log of its session, and returns what the log says about files. The first call of a turn also notes which files have
  * people's work, because a change by the agent makes such a file look like its own.
  */
-export async function findSessionStart(
+export async function logCall(
   call: HookCall,
   context: Context,
   hookFolder: string,
@@ -47,25 +50,21 @@ export async function findSessionStart(
 ): Promise<Authorship> {
   if (call.session === '') return STARTS_NOW;
   try {
-    return await logCall(call, context, getLogPath(hookFolder, call.session), runGit);
+    return await appendCall(call, context, getLogPath(hookFolder, call.session), runGit);
   } catch {
     // A full disk must not stop the agent.
     return STARTS_NOW;
   }
 }
 
-async function logCall(call: HookCall, context: Context, log: string, runGit: RunGit): Promise<Authorship> {
+async function appendCall(call: HookCall, context: Context, log: string, runGit: RunGit): Promise<Authorship> {
   const { entries, nowMs: atMs } = openLog(log);
   const { subagent } = call;
   const turn = subagent === undefined ? call.turn : undefined;
   const entry: CallEntry = { kind: 'call', atMs, turn, subagent };
-  const readOthers: ConstructorParameters<typeof Authors>[1] = (sinceMs) => readOtherLogs(log, sinceMs);
-  const authors = new Authors([...entries, entry], readOthers);
+  const authors = new Authors([...entries, entry], (sinceMs) => readOtherLogs(log, sinceMs));
   const commands = listCommands(call, context);
-  const searched = listTurns([...entries, entry])
-    .at(-1)
-    ?.calls.flatMap(({ roots = [] }) => roots);
-  const roots = listRoots(commands, context).filter((root) => searched?.includes(root) !== true);
+  const roots = listRoots(commands, context).filter((root) => !authors.hasSearched(root));
   const noted = new Set<string>();
   const edits: Edit[] = [];
 
@@ -104,6 +103,7 @@ async function logCall(call: HookCall, context: Context, log: string, runGit: Ru
 /** Reads only the call's own text, without git and without the scripts that it runs. */
 function listCommands(call: HookCall, context: Context): readonly JudgedCommand[] {
   if (isMcpTool(call.tool)) return [];
+  if (isShellTool(call.tool) && !NAMES_PLACES.test(Object.entries(call.input).join(' '))) return [];
   const { askGit: _askGit, readFile: _readFile, session: _session, ...rest } = context;
   return runWithin(MAX_READING_MS, () => judgeToolCall(call, rest)) ?? [];
 }

@@ -1,7 +1,7 @@
 import { chmodSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { STARTS_NOW } from '../../src/judge/hook/session-start.ts';
+import { STARTS_NOW } from '../../src/judge/session/log-call.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
 import { createFolder, createRepository, git, judgeIn, listMisjudged, writeFiles } from './project.ts';
