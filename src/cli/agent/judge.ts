@@ -13,6 +13,7 @@ import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { toBudgetFields } from '../../judge/budget.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
+import { STRICTNESS } from '../../judge/cover.ts';
 import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { STARTS_NOW } from '../../judge/session/log-call.ts';
@@ -31,6 +32,7 @@ import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { loadFile, type LoadedSource } from '../rules/agent-rules.ts';
 import { printToolJudgement } from './judge-tool.ts';
+import { judgeByTeam } from './team-judge.ts';
 
 interface JudgeOptions {
   readonly at?: string;
@@ -126,11 +128,14 @@ async function printJudgements(command: string | undefined, options: JudgeOption
   const { rules } = source.loaded;
   const off = describeRulesOff(rules);
   const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
-  const judgement =
+  const ofProjects =
     decidedBy === undefined ? judgeCall(call, context, rules) : { ...decision, project: decidedBy.folder };
+  const ofTeam = tried === undefined ? await judgeByTeam(call, context, dataFolder, now) : undefined;
+  const isByTeam = ofTeam !== undefined && STRICTNESS[ofTeam.verdict] > STRICTNESS[ofProjects.verdict];
+  const judgement = isByTeam ? ofTeam : ofProjects;
   const scope = decidedBy?.project;
   const matching = explainCall(call, scope?.context ?? context, rules, scope?.select(judgeInTime(call, scope.context)));
-  const notes = formatLineNotes(matching).map((note) => `  ${escapeControls(note)}`);
+  const notes = formatLineNotes(isByTeam ? [] : matching).map((note) => `  ${escapeControls(note)}`);
   printAnswer(
     json,
     { ...judgement, ...toBudgetFields(judgement.budget), matching, ...(off !== undefined && { note: off }) },

@@ -183,6 +183,7 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
   await apply('# the password is hunter2\nallow: [make clean]\ndeny: [make deploy, { read: customers.csv }]\n');
   expect(await ana.call('make deploy')).toContain("Denied by rule make deploy: on your team's server");
   expect(await ana.call('make clean')).toContain('Denied by rule make clean');
+  expect(await ana.mandate(['judge', 'make deploy'])).toContain("Denied by rule make deploy: on your team's server");
   expect(await bo.call('ls')).toBe('');
   expect(await readFile(cy, 'README.md')).toBe('');
   await until('the update in the background', () => cy.read('data/judge/team/stops.json')?.includes('customers.csv'));
