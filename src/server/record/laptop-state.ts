@@ -13,7 +13,7 @@ export interface ShownLaptop extends ListedLaptop {
 
 export async function compareRules(
   laptops: readonly ListedLaptop[],
-  { loadRules }: Pick<ServerOptions, 'loadRules'>,
+  { calls, loadRules = calls?.loadRules }: Pick<ServerOptions, 'calls' | 'loadRules'>,
 ): Promise<ShownLaptop[]> {
   const shown: ShownLaptop[] = [];
   for (const laptop of laptops) {

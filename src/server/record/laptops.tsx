@@ -102,7 +102,7 @@ function describeBar({ isRevoked, hasValidKey }: ShownLaptop): string | undefine
 function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop): string {
   // A laptop whose copy is damaged reports a version that no file has.
   const has = /^\w+$/.test(rulesVersion ?? '') ? `version ${shortenVersion(rulesVersion ?? '')}` : 'none';
-  const gets = currentVersion === '' ? 'drops them' : `gets ${shortenVersion(currentVersion)}`;
+  const gets = currentVersion === '' ? 'drops it' : `gets ${shortenVersion(currentVersion)}`;
   return {
     current: `Has ${has}.`,
     outdated: `Has ${has}, and ${gets} with its next call.`,
