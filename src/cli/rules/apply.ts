@@ -30,7 +30,7 @@ interface ApplyOptions extends OrderOptions {
 
 const PAST_DAYS = 14;
 const REACH =
-  "Hooks, tasks and the MCP servers that a client starts keep their project's file. These rules do not reach a call that a hook allows.";
+  "Laptops with a key add these restrictions to their project's, within a minute of their next call; the page lists those that are too old for it. Other hooks, tasks and the MCP servers that a client starts keep their project's file.";
 
 export function addApplyCommand(program: Command): void {
   const command = program
@@ -70,7 +70,7 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
   const listFindings = await prepareFindings(config);
   const warnings = [
     ...listFindings(file, loaded),
-    ...listUnreachedLines(file, loaded.rules),
+    ...(inForce.agents.length === 0 ? listUnreachedLines(file, loaded.rules) : []),
     ...(agent === undefined ? listExemptAgents(inForce) : []),
   ];
   const difference = describeDifference(inForce, agent, text);
@@ -149,14 +149,14 @@ async function readStandardInput(): Promise<Buffer> {
   return bytes;
 }
 
-/** Names the restrictions that only a hook could enforce completely. */
+/** Names the restrictions that only the hooks of a laptop with a key enforce completely. */
 function listUnreachedLines(file: string, { lines }: RuleSet): string[] {
   return lines
     .filter((each) => each.verdict !== 'allow' && each.kind !== 'tool' && !DEFAULT_RULES.lines.includes(each))
     .flatMap(({ line, text }) =>
       line === undefined
         ? []
-        : `${file}:${line}: "${text}" holds only for calls that a hook sends to this server for approval; add it to the project's ${RULES_FILE} too`,
+        : `${file}:${line}: "${text}" reaches only hooks with an agent key, and there is none yet; for other hooks, add it to the project's ${RULES_FILE}`,
     );
 }
 

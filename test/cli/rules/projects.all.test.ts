@@ -143,7 +143,7 @@ it('applies a file for all agents until that is undone, and shows the difference
   expect(await refund('generous')).toBe('run');
 
   const applied = await mandate('home', ['apply', '-'], STRICT);
-  expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('a call that a hook allows') });
+  expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('Laptops with a key add') });
   expect(await refund('generous')).toBe('denied');
 
   for (const text of ['deny:\n  - { tool: refund, wehn: x }\n', '', '# nothing\n', `a: ${'x'.repeat(200_000)}`])
