@@ -20,6 +20,8 @@ interface ProjectsOptions {
   readonly isVisitor?: boolean | undefined;
   /** Returns the rules of a project. Default: those that a hook would load now. */
   readonly load?: (project: string) => HookRules;
+  /** Rules whose restrictions hold too, such as those of the team's operator. */
+  readonly further?: readonly ProjectRules[];
 }
 
 /** Judges a call by the rules of its session's project, and by those of each other project in which it acts. */
@@ -29,7 +31,7 @@ export function decideInProjects(call: ClientToolCall, context: Context, options
   const session = { folder: context.project, loaded: isVisitor ? { rules: NO_RULES } : load(context.project) };
   const { commands, projects } = surveyCall(call, context, { hookFolder, isVisitor });
   const others = projects.map(({ folder, restrict }) => restrict(load(folder)));
-  const joint = decideJointly(call, context, session.loaded.rules, others, commands);
+  const joint = decideJointly(call, context, session.loaded.rules, [...others, ...(options.further ?? [])], commands);
   const { folder, loaded } = joint.decidedBy ?? session;
   return { ...joint, source: { folder, loaded }, own: isVisitor ? undefined : session, others };
 }

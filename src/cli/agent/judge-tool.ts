@@ -1,5 +1,7 @@
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
+import { CLIENT_IDS } from '../../contract/coding-clients.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
 import { JsonObject } from '../../contract/json.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -19,6 +21,7 @@ import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer, formatFields } from '../output.ts';
 import { findSourceOfNewKey, readRulesInForce, requireAgent, type LoadedSource } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
+import { isClientTool, printHookJudgement } from './judge-hook.ts';
 
 const RESULTS = { allow: 'allowed', ask: 'a person decides', unmatched: 'a person decides', deny: 'denied' } as const;
 
@@ -35,21 +38,34 @@ interface ToolOptions {
   readonly json: boolean;
 }
 
-/** Prints what the server would do with an agent's call of a tool. */
+/** Prints what would happen to a call of a tool: at the server, or at the hook if a coding agent makes it. */
 export async function printToolJudgement(inputText: string, options: ToolOptions): Promise<void> {
-  const { tool, agent, context, tried, json } = options;
-  const call = { tool, input: parseObject(inputText, 'input'), context: parseObject(context ?? '{}', 'context') };
+  const { tool, agent, context, tried, now, json } = options;
+  const input = parseObject(inputText, 'input');
+  const call = { tool, input, context: parseObject(context ?? '{}', 'context') };
   const config = readConfig(process.env);
+  const machine = { dataFolder: config.dataFolder, env: process.env };
+  const findWrapped = (): ServerTool | undefined => findWrappedTool(tool, findProjectFolder(process.cwd()), machine);
+  // Only the tools of an agent with a key have facts.
+  const mayBeHooked = context === undefined && findWrapped() === undefined;
+  if (agent === undefined && mayBeHooked && isClientTool(tool)) {
+    await printHookJudgement({ tool, input }, { tried: tried?.loaded, now, json, mayMeanKey: true });
+    return;
+  }
+
   const inForce = tried === undefined ? await readRulesInForce(config) : { sources: [], agents: [] };
-  const source = tried ?? (agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
-  const loaded = atTime(source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, options.now);
+  const hasKey = inForce.agents.some((each) => each.agent === agent);
+  const client = CLIENT_IDS.find((each) => each === agent && !hasKey);
+  if (client !== undefined && mayBeHooked) {
+    await printHookJudgement({ tool, input, client }, { tried: tried?.loaded, now, json });
+    return;
+  }
+
+  const isLocal = agent === undefined || client !== undefined;
+  const source = tried ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
+  const loaded = atTime(source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
-  const { input } = call;
-  const project = findProjectFolder(process.cwd());
-  const wrapped =
-    agent === undefined
-      ? findWrappedTool(tool, project, { dataFolder: config.dataFolder, env: process.env })
-      : undefined;
+  const wrapped = isLocal ? findWrapped() : undefined;
   const judgement = wrapped ? judgeServerCall(wrapped, { given: input, input }, loaded) : judgeTool(call, loaded);
   const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
   const matching = explainTool(call, loaded.rules);

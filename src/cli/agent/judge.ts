@@ -1,38 +1,22 @@
 import { existsSync } from 'node:fs';
 import type { Command, CommanderError } from 'commander';
 import { z } from 'zod';
-import { findDataFolder } from '../../config/data-folder.ts';
 import { RULES_FILE } from '../../rules/file.ts';
-import { decideInProjects } from '../../rules/decide-in-projects.ts';
-import { loadHookRules } from '../../rules/hook-rules.ts';
 import { readUserFile } from '../../files/read-file.ts';
 import { parseYaml } from '../../files/yaml.ts';
+import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
 import { PLATFORMS } from '../../contract/platform.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { toBudgetFields } from '../../judge/budget.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
-import { STRICTNESS } from '../../judge/cover.ts';
-import { explainCall, formatLineNotes } from '../../judge/explain.ts';
-import { addMoves } from '../../judge/hook/moves.ts';
-import { STARTS_NOW } from '../../judge/session/log-call.ts';
-import { createLocalContext } from '../../judge/local-context.ts';
-import {
-  atTime,
-  DEFAULT_RULES,
-  describeRulesOff,
-  judgeCall,
-  judgeInTime,
-  type Judgement,
-  type LoadedRules,
-} from '../../judge/rule-set.ts';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { loadFile, type LoadedSource } from '../rules/agent-rules.ts';
+import { printHookJudgement } from './judge-hook.ts';
 import { printToolJudgement } from './judge-tool.ts';
-import { judgeByTeam } from './team-judge.ts';
 
 interface JudgeOptions {
   readonly at?: string;
@@ -52,9 +36,12 @@ export function addJudgeCommand(program: Command): void {
     .command('judge')
     .description('test a command against the rules for coding agents')
     .argument('[command]', 'shell command to test, which is never run; with --tool, the arguments as JSON')
-    .option('--tool <name>', 'test a call of this tool by an agent with a key (default: none)')
+    .option(
+      '--tool <name>',
+      'test a call of this tool, such as refund, Read or mcp__github__create_issue (default: none)',
+    )
     .option('--context <json>', 'with --tool, give the facts that lines read as context (default: none)')
-    .option('--agent <name>', "use this agent's rules and recorded calls (default: those of a key created here)")
+    .option('--agent <name>', 'judge as this agent with a key, or this client (default: a new key, or any client)')
     .option('--rules <file>', 'try this file instead of the rules that apply (default: none)')
     .option('--at <time>', 'judge the call at this time, such as 2030-12-24T18:00+01:00 (default: now)')
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
@@ -64,7 +51,7 @@ export function addJudgeCommand(program: Command): void {
     .option('--json', 'print JSON: {verdict, rule, because}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
+      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --tool Read '{"file_path": ".env"}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
     )
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;
@@ -90,8 +77,9 @@ async function printJudgements(command: string | undefined, options: JudgeOption
     throw usageError('--context needs --tool.', {
       hint: `For example: mandate judge --tool refund '{"order": 17}' --context '{"user": {"id": 7}}'`,
     });
-  if (agent !== undefined && tool === undefined && past === undefined)
-    throw usageError('--agent needs --tool or --past.', {
+  const client = CLIENT_IDS.find((each) => each === agent && corpus === undefined);
+  if (agent !== undefined && client === undefined && tool === undefined && past === undefined)
+    throw usageError('--agent needs --tool or --past, unless it names a client such as codex.', {
       hint: `For example: mandate judge --agent ${agent} --tool refund '{}'`,
     });
   if (past === undefined && (options.project ?? options.all) !== undefined)
@@ -115,33 +103,8 @@ async function printJudgements(command: string | undefined, options: JudgeOption
     await printPastJudgements(past, { folder, tried: tried?.loaded, file, agent, isFull, json });
     return;
   }
-  const context = { ...addMoves(createLocalContext(process.cwd()), process.env), session: STARTS_NOW };
-  const dataFolder = findDataFolder(process.env);
-  const load = (project: string): LoadedRules => {
-    const isOwn = project === context.project;
-    const loaded = (isOwn ? tried?.loaded : undefined) ?? loadHookRules(project, dataFolder);
-    if (loaded.faults === undefined) return atTime(loaded, now);
-    throw invalidInput(isOwn ? loaded.faults : `In the project ${project}:\n${loaded.faults}`, { field: RULES_FILE });
-  };
-  const call = { tool: 'Bash', input: { command: command ?? '' } };
-  const { decision, decidedBy, source } = decideInProjects(call, context, { dataFolder, load });
-  const { rules } = source.loaded;
-  const off = describeRulesOff(rules);
-  const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
-  const ofProjects =
-    decidedBy === undefined ? judgeCall(call, context, rules) : { ...decision, project: decidedBy.folder };
-  const ofTeam = tried === undefined ? await judgeByTeam(call, context, dataFolder, now) : undefined;
-  const isByTeam = ofTeam !== undefined && STRICTNESS[ofTeam.verdict] > STRICTNESS[ofProjects.verdict];
-  const judgement = isByTeam ? ofTeam : ofProjects;
-  const scope = decidedBy?.project;
-  const matching = explainCall(call, scope?.context ?? context, rules, scope?.select(judgeInTime(call, scope.context)));
-  const notes = formatLineNotes(isByTeam ? [] : matching).map((note) => `  ${escapeControls(note)}`);
-  printAnswer(
-    json,
-    { ...judgement, ...toBudgetFields(judgement.budget), matching, ...(off !== undefined && { note: off }) },
-    () => withNote([judgementText(judgement), ...notes].join('\n')),
-  );
-  process.exitCode = judgement.verdict === 'allow' ? EXIT.ok : EXIT.denied;
+  const call = { tool: 'Bash', input: { command: command ?? '' }, client };
+  await printHookJudgement(call, { tried: tried?.loaded, now, json });
 }
 
 function parseTime(text: string): number {
@@ -158,14 +121,6 @@ function loadTriedFile(file: string): LoadedSource {
   const source = loadFile('', 'file', file);
   if (source.faults !== null) throw invalidInput(source.faults.replaceAll(`${RULES_FILE}:`, `${file}:`), details);
   return source;
-}
-
-const VERBS = { allow: 'Allowed', ask: 'A person decides', deny: 'Denied' } as const;
-
-function judgementText({ verdict, rule, because, instead }: Judgement): string {
-  const by = rule === '' ? '' : ` by rule ${rule}`;
-  const lines = [`${VERBS[verdict]}${by}: ${because}.`, ...(instead === undefined ? [] : [`Instead: ${instead}`])];
-  return lines.map(escapeControls).join('\n');
 }
 
 function scoreCorpus(file: string, json: boolean): void {

@@ -1,21 +1,16 @@
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import type { HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/truncate.ts';
-import type { Context } from '../../judge/context.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
-import { decideJointly, type FurtherRules } from '../../judge/hook/further-rules.ts';
+import type { FurtherRules } from '../../judge/hook/further-rules.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { getLocalPlatform } from '../../judge/local-context.ts';
-import { NO_RULES } from '../../judge/projects/other-projects.ts';
-import { atTime, hasExpressions } from '../../judge/rule-set.ts';
-import type { ClientToolCall } from '../../judge/tools.ts';
+import { hasExpressions } from '../../judge/rule-set.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { judgeHere } from './judge-here.ts';
-import { readTeamCopy, toRuleSet, type TeamCopy } from './team-copy.ts';
-import { findTeamServer } from './team-server.ts';
+import { toRuleSet, type TeamCopy } from './team-copy.ts';
 
 export type TeamCall = NonNullable<HookMessageInput['call']>;
 
@@ -30,26 +25,11 @@ export interface JudgedForTeam extends Awaited<ReturnType<typeof judgeHere>> {
 const MAX_TEXT = 2_000;
 
 /** Returns the restrictions of the laptop's key, if it has any. */
-async function loadTeamRules({ rules }: TeamCopy): Promise<FurtherRules[]> {
+export async function loadTeamRules({ rules }: TeamCopy): Promise<FurtherRules[]> {
   if (rules.lines.length === 0) return [];
   const plain = toRuleSet(rules);
   const ready = hasExpressions(plain) ? (await import('../../judge/conditions.ts')).withConditions(plain) : plain;
   return [{ rules: ready, origin: "on your team's server", isFinal: true }];
-}
-
-/** Returns what the copy of the team's rules alone says about a call, or undefined without a team. */
-export async function judgeByTeam(
-  call: ClientToolCall,
-  context: Context,
-  dataFolder: string,
-  now: number | undefined,
-): Promise<RuleDecision | undefined> {
-  const hookFolder = join(dataFolder, HOOK_FOLDER);
-  const team = findTeamServer(hookFolder);
-  if (team === undefined) return undefined;
-  const further = await loadTeamRules(readTeamCopy(hookFolder, team).copy);
-  const timed = further.map((each) => ({ ...each, rules: atTime(each, now).rules }));
-  return decideJointly(call, context, NO_RULES, timed).decision;
 }
 
 export async function judgeForTeam(call: HookCall, hookFolder: string, copy: TeamCopy): Promise<JudgedForTeam> {

@@ -44,7 +44,7 @@ interface SurveyOptions {
 export function surveyCall(call: ClientToolCall, context: Context, options: SurveyOptions): Survey {
   const { hookFolder, isVisitor = false } = options;
   const commands = judgeInTime(call, context);
-  const map = new ProjectMap(hookFolder);
+  const map = new ProjectMap(hookFolder, context.platform ?? 'linux');
   const own = isVisitor ? undefined : map.findSessionProject(context.project);
   const found = new Map<string, Project>();
   for (const command of commands) {

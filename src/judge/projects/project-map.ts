@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import { isAbsolute, posix } from 'node:path';
+import type { Platform } from '../../contract/platform.ts';
 import { PROJECT_MARK } from '../hook/folder.ts';
 import { listHookedProjects, listInitializedProjects } from '../hook/initialized.ts';
 import { hasKeptRules } from '../hook/kept-rules.ts';
@@ -28,6 +29,7 @@ const MAX_NEIGHBOURS = 500;
 /** Finds the projects of paths. It remembers what it has seen, so it serves only one call. */
 export class ProjectMap {
   readonly #hookFolder: string | undefined;
+  readonly #mayIgnoreCase: boolean;
   readonly #realPaths = new Map<string, string>();
   /** The paths that are no folders. */
   readonly #leaves = new Set<string>();
@@ -35,7 +37,8 @@ export class ProjectMap {
   readonly #subfolders = new Map<string, readonly string[]>();
   #initialized: readonly string[] | undefined;
 
-  constructor(hookFolder: string | undefined) {
+  constructor(hookFolder: string | undefined, platform: Platform) {
+    this.#mayIgnoreCase = platform !== 'linux';
     this.#hookFolder = hookFolder;
   }
 
@@ -153,7 +156,7 @@ export class ProjectMap {
     try {
       const stats = this.#leaves.has(folder) ? undefined : lstatSync(path, { throwIfNoEntry: false });
       // Where the file system ignores case, only this call tells how a folder is really written.
-      const needsLook = stats?.isSymbolicLink() === true || (stats?.isDirectory() && process.platform !== 'linux');
+      const needsLook = stats?.isSymbolicLink() === true || (stats?.isDirectory() && this.#mayIgnoreCase);
       if (needsLook === true) return toPosixPath(realpathSync.native(path));
       if (stats?.isDirectory() === true) return path;
     } catch {

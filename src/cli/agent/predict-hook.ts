@@ -1,0 +1,94 @@
+import { join } from 'node:path';
+import { findDataFolder } from '../../config/data-folder.ts';
+import { readConfig } from '../../config/config.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { Context } from '../../judge/context.ts';
+import { findCopiedStop, readDatabaseCopy, type DatabaseCopy } from '../../judge/hook/database-copy.ts';
+import type { RuleDecision } from '../../judge/hook/decide.ts';
+import type { HookRules } from '../../judge/hook/faults.ts';
+import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
+import { addMoves } from '../../judge/hook/moves.ts';
+import { STARTS_NOW } from '../../judge/session/log-call.ts';
+import { createLocalContext } from '../../judge/local-context.ts';
+import { isMcpTool } from '../../judge/mcp.ts';
+import { atTime, type LoadedRules } from '../../judge/rule-set.ts';
+import type { ClientToolCall } from '../../judge/tools.ts';
+import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
+import { decideInProjects, listSources, type ProjectsDecision } from '../../rules/decide-in-projects.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
+import { readTeamCopy } from './team-copy.ts';
+import { loadTeamRules } from './team-judge.ts';
+import { findTeamServer } from './team-server.ts';
+
+export interface TrialOptions {
+  /** Rules to try instead of those of this project. */
+  readonly tried: LoadedRules | undefined;
+  /** The time of the call, in milliseconds. Default: now. */
+  readonly now: number | undefined;
+}
+
+export interface HookPrediction {
+  /** What the hook would do. */
+  readonly decision: RuleDecision;
+  /** What it would do without `mode: shadow`, if that differs. */
+  readonly enforced: RuleDecision | undefined;
+  /** What the lines say when they are enforced, and whose they are. */
+  readonly byLines: ProjectsDecision;
+  readonly context: Context;
+}
+
+/** Returns what a hook would do with the first call of a session that starts in this folder. Records nothing. */
+export async function predictHook(call: ClientToolCall, { tried, now }: TrialOptions): Promise<HookPrediction> {
+  const dataFolder = findDataFolder(process.env);
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  const local = addMoves(createLocalContext(process.cwd()), process.env, { MANDATE_DATA: dataFolder });
+  const context = { ...local, session: STARTS_NOW };
+  const load = (project: string): HookRules =>
+    atTime((project === context.project ? tried : undefined) ?? loadHookRules(project, dataFolder), now);
+  // A file on trial is judged by itself, whatever an operator has ordered.
+  const team = tried === undefined ? findTeamServer(hookFolder) : undefined;
+  const copy = team && readTeamCopy(hookFolder, team).copy;
+  const further = (copy === undefined ? [] : await loadTeamRules(copy)).map((each) => {
+    const loaded = atTime({ rules: each.rules }, now);
+    return { ...each, rules: loaded.rules, folder: context.project, loaded };
+  });
+  const actual = decideInProjects(call, context, { dataFolder, load, further });
+
+  const hasShadow = listSources(actual).some(({ loaded }) => loaded.rules.isShadow);
+  const loadEnforced = (project: string): HookRules => endShadow(load(project));
+  const byLines = hasShadow ? decideInProjects(call, context, { dataFolder, load: loadEnforced, further }) : actual;
+  const enforced = byLines.decision.verdict === actual.decision.verdict ? undefined : byLines.decision;
+  const prediction = { decision: actual.decision, enforced, byLines, context };
+  if (tried !== undefined) return prediction;
+
+  const stopOfTeam = copy && (findStop(call, copy, copy.agent) ?? findStop(call, copy));
+  const stop = findStop(call, readDatabaseCopy(hookFolder)) ?? stopOfTeam;
+  // The approval rules of a team are only on its server.
+  const overruling = stop ?? (team === undefined ? findRequiredApproval(call, actual.decision) : undefined);
+  return overruling === undefined ? prediction : { ...prediction, decision: overruling, enforced: undefined };
+}
+
+function endShadow(loaded: HookRules): HookRules {
+  return { ...loaded, rules: { ...loaded.rules, isShadow: false } };
+}
+
+/** Without an agent, only the stops and pauses for all agents count. */
+function findStop(
+  { tool, client }: ClientToolCall,
+  copy: DatabaseCopy | undefined,
+  agent: string = client ?? '',
+): RuleDecision | undefined {
+  const stop = findCopiedStop(copy?.stops ?? [], { client: agent, sessionId: '', tool });
+  return stop && { verdict: 'deny', rule: stop.rule, because: stop.because };
+}
+
+/** An operator's approval rule makes a call of an MCP tool ask, although the lines allow it. */
+function findRequiredApproval({ tool, client }: ClientToolCall, decision: RuleDecision): RuleDecision | undefined {
+  const mayRun = decision.verdict === 'allow' || decision.budget !== undefined;
+  if (!mayRun || decision.verdict === 'deny' || !isMcpTool(tool)) return undefined;
+  const action = { kind: TOOL_CALL, target: { tool, client: client ?? '' } };
+  const { allowNone, where } = minimumRuleForCall(readConfig(process.env).approvalRules, action);
+  return allowNone
+    ? undefined
+    : { verdict: 'ask', rule: '', because: `an approval is required by ${where.join(' and ')}` };
+}
