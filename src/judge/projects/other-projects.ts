@@ -49,8 +49,10 @@ export function surveyCall(call: ClientToolCall, context: Context, options: Surv
   const found = new Map<string, Project>();
   for (const command of commands) {
     const { folders, reaches } = findFootprint(command, call, context);
-    const entries = [...folders.map((path) => ({ path })), ...reaches].flatMap((reach) => map.listEntries(reach));
-    for (const { project } of entries) if (project.rulesFolder !== own?.rulesFolder) found.set(project.folder, project);
+    for (const reach of [...folders.map((path) => ({ path })), ...reaches]) {
+      const foreign = map.listEntries(reach).filter(({ project }) => project.rulesFolder !== own?.rulesFolder);
+      for (const { project } of foreign) found.set(project.folder, project);
+    }
   }
   const projects = [...found.values()]
     .filter((project) => !isVisitor || map.isHooked(project))

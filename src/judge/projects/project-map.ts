@@ -25,6 +25,7 @@ export interface ProjectEntry {
 
 // A folder with more entries is no collection of projects, and a look into each would hold the hook.
 const MAX_NEIGHBOURS = 500;
+const SHARE = /^\/\/[^/]+\/[^/]+\/?$/;
 
 /** Finds the projects of paths. It remembers what it has seen, so it serves only one call. */
 export class ProjectMap {
@@ -58,12 +59,18 @@ export class ProjectMap {
     const isLiteral = wild.length > 0 && existsSync(reach.path);
     const [start, rest] = isLiteral ? [reach.path, []] : [fixed, wild];
     const real = this.#resolveLinks(start);
-    const link = posix.join(this.#resolveLinks(findParent(start) ?? start), posix.basename(start));
-    const holders = link === real ? [real] : [real, posix.dirname(link)];
-    const projects = new Set(holders.flatMap((each) => this.#findAt(each) ?? []));
-    const inside = [...projects].map((project) => ({ project, path: reach.path, isFromAbove: false }));
+    const inside = this.#listHolders(start, real).map((project) => ({ project, path: reach.path, isFromAbove: false }));
     const goesDown = (reach.isTree === true || rest.length > 0) && !this.#leaves.has(real);
     return goesDown ? [...inside, ...this.#listEntriesBelow(reach, real, rest)] : inside;
+  }
+
+  #listHolders(path: string, real: string): Project[] {
+    const project = this.#findAt(real);
+    const projects = project === undefined ? [] : [project];
+    if (real === path) return projects;
+    const folder = this.#resolveLinks(findParent(path) ?? path);
+    const ofLink = findParent(real) === folder ? undefined : this.#findAt(folder);
+    return ofLink === undefined || ofLink === project ? projects : [...projects, ofLink];
   }
 
   /** Returns the path of a file from the top of a project, or undefined if it lies outside. */
@@ -145,14 +152,15 @@ export class ProjectMap {
     const known = this.#realPaths.get(path);
     if (known !== undefined) return known;
     const parent = findParent(path);
-    const real = parent === undefined ? path : this.#resolveName(this.#resolveLinks(parent), posix.basename(path));
+    const real = parent === undefined ? path : this.#resolveName(this.#resolveLinks(parent), path.slice(path.lastIndexOf('/') + 1));
     this.#realPaths.set(path, real);
     return real;
   }
 
   /** Notes what is no folder, so that the many words that only look like paths cost one look each. */
   #resolveName(folder: string, name: string): string {
-    const path = posix.join(folder, name);
+    if (name === '') return folder;
+    const path = folder.endsWith('/') ? folder + name : `${folder}/${name}`;
     try {
       const stats = this.#leaves.has(folder) ? undefined : lstatSync(path, { throwIfNoEntry: false });
       // Where the file system ignores case, only this call tells how a folder is really written.
@@ -174,9 +182,12 @@ function belongsTo({ folder }: Project, listed: readonly string[]): boolean {
   return listed.map(toPosixPath).some(isInside) || existsSync(posix.join(main, PROJECT_MARK));
 }
 
+/** Runs for each word of a command, and `posix.dirname` takes several times as long. A root is `/`, `c:/` or a share. */
 function findParent(path: string): string | undefined {
-  const parent = posix.dirname(path).replace(/^[a-z]:$/, '$&/');
-  return parent === path || parent === '.' ? undefined : parent;
+  if (path.startsWith('//') && SHARE.test(path)) return undefined;
+  const last = path.lastIndexOf('/');
+  if (last > path.indexOf('/')) return path.slice(0, last);
+  return last < 0 || last === path.length - 1 ? undefined : path.slice(0, last + 1);
 }
 
 function readSubfolders(folder: string): string[] {

@@ -27,6 +27,7 @@ export interface Footprint {
 // Their operands are texts, even if a folder has the same name.
 const PRINTERS = /^(?:echo|printf|export|:)$/;
 const PATH_FIELD = /path|file|dir|folder|repo|source|dest|target/i;
+const PLAIN_PATH = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
 const MAX_PATH_LENGTH = 1_000;
 // `for name in $(ls)` visits every entry of a folder.
 const LISTING_PROGRAMS = /^(?:ls|fd|dir)$/;
@@ -41,9 +42,14 @@ export function findFootprint(command: JudgedCommand, call: ClientToolCall, cont
     reaches: [
       ...changes.map(({ path, how }) => ({ path, isTree: how === 'delete' || how === 'edit' })),
       ...reads.map(({ path, search }) => ({ path, search, isTree: search !== undefined })),
-      ...named.map((path) => ({ path: resolvePath(start, path, context.platform) })),
+      ...named.map((path) => ({ path: resolveWord(start, path, context) })),
     ],
   };
+}
+
+function resolveWord(start: string, word: string, { platform }: Context): string {
+  // Most words are plain, and `resolvePath` would take longer for them than the judge's detectors.
+  return PLAIN_PATH.test(word) && !start.endsWith('/') ? `${start}/${word}` : resolvePath(start, word, platform);
 }
 
 /** Any word may be a path, as in `docker compose -f shop/compose.yml down`. Most lead to no other project. */

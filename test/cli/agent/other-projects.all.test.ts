@@ -33,7 +33,8 @@ it('restricts a session of Claude Code without init only where it acts in a proj
   home.write(RULES, STRICT);
   expect(await send(home, 'home', 'Grep', grep)).toContain('Denied by rule .env');
   expect(await send(home, 'home/code/blog', 'Read', { file_path: 'link/.env' })).toContain('Denied by rule .env');
-  expect(await run('home/code/blog', 'grep -r KEY ~/code')).toContain('Denied by rule .env');
+  for (const folder of ['~/code', '$HOME'])
+    expect(await run('home/code/blog', `grep -r KEY ${folder}`)).toContain('Denied by rule .env');
 });
 
 it('lets reading tools pass without the judge only while the projects that they reach allow it', async () => {

@@ -51,8 +51,8 @@ may_reach() {
 names_parent() {
   at=\${1%/*}
   while [ -n "$at" ]; do
-    case $input in *"/\${at##*/}"$ends* | *"/\${at##*/}/"$ends*) return ;; esac
-    [ "$at" != "$HOME" ] || case $input in *'~'$ends* | *'~/'$ends* | *HOME$ends* | *HOME/$ends*) return ;; esac
+    case $input in *"/\${at##*/}"$ends* | *"/\${at##*/}/"$ends*) return 0 ;; esac
+    [ "$at" != "$HOME" ] || case $input in *'~'$ends* | *'~/'$ends* | *HOME$ends* | *HOME/$ends*) return 0 ;; esac
     at=\${at%/*}
   done
   return 1
