@@ -152,7 +152,10 @@ export class ProjectMap {
     const known = this.#realPaths.get(path);
     if (known !== undefined) return known;
     const parent = findParent(path);
-    const real = parent === undefined ? path : this.#resolveName(this.#resolveLinks(parent), path.slice(path.lastIndexOf('/') + 1));
+    const real =
+      parent === undefined
+        ? path
+        : this.#resolveName(this.#resolveLinks(parent), path.slice(path.lastIndexOf('/') + 1));
     this.#realPaths.set(path, real);
     return real;
   }
