@@ -19,10 +19,20 @@ const HOOKS: JsonHooks = {
   ],
 };
 
+// These say whether a call ran after its question in the terminal. A team's settings lack them, because a colleague's
+// earlier release would take them for new calls.
+const USER_HOOKS: JsonHooks = {
+  hooks: [
+    ...HOOKS.hooks,
+    { event: 'PostToolUse', matcher: '.*', entry: { timeout: 10 } },
+    { event: 'PostToolUseFailure', matcher: '.*', entry: { timeout: 10 } },
+  ],
+};
+
 export const hook: HookAdapter = {
   listFiles(folders) {
     const { project, home, dataFolder, isShared } = folders;
-    const users = createUserFile('claude', HOOKS, folders, (_folder, _client, kind) =>
+    const users = createUserFile('claude', USER_HOOKS, folders, (_folder, _client, kind) =>
       createClaudeUserCommand(kind, folders),
     );
     const teamFile = join(project, TEAM_HOOK);

@@ -9,6 +9,7 @@ import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/co
 import { errorMessage } from '../../contract/text.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { readOptionalText } from '../../files/read-file.ts';
+import { QUESTION_PLACES, type QuestionPlace } from '../../judge/hook/ask-in.ts';
 import { containsMandateHook, PERSONAL_HOOK } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
@@ -35,6 +36,7 @@ import { hookProjects, listPersonalHookProjects, planMark } from './setup/hook-p
 import { installHookFiles } from './setup/hook-script.ts';
 import { informHooks } from './setup/inform-hooks.ts';
 import { applyChanges, type PlannedFile } from './setup/installation.ts';
+import { describeQuestionPlace, saveQuestionPlace } from './setup/question-place.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
 import { removePersonalHook, undoInstallation } from './setup/undo.ts';
@@ -49,6 +51,8 @@ interface InitOptions {
   readonly team: boolean;
   /** Absent keeps the earlier choice. */
   readonly notify?: boolean;
+  /** Absent keeps the earlier choice. */
+  readonly askIn?: QuestionPlace;
   readonly undo?: boolean;
   readonly forgetRules?: boolean;
 }
@@ -69,6 +73,11 @@ export function addInitCommand(program: Command): void {
     )
     .option('--shadow', 'create rules that allow everything')
     .option('--shared', "write the hook of Claude Code to the team's settings")
+    .addOption(
+      new Option('--ask-in <place>', 'choose where Claude Code asks you (default: as before, at first terminal)')
+        .choices(QUESTION_PLACES)
+        .conflicts('undo'),
+    )
     .option('--no-start', 'do not start Mandate in the background when a call needs a person')
     .option('--no-team', "stop asking through a team's server, and delete its key")
     .option('--notify', 'show a desktop notification when a call waits for approval (default: as before, at first on)')
@@ -142,9 +151,11 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (options.notify !== undefined) print(`Desktop notifications are ${options.notify ? 'on' : 'off'}.`);
   if (team !== undefined) print(`The hooks of this user ask through ${team.url}. The key is stored in ${hookFolder}.`);
   else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
+  if (hooksClaude || options.askIn !== undefined) saveQuestionPlace(hookFolder, options.askIn);
   await informHooks(config);
   if (!hasChanges) print('Nothing to change: the hooks and the rules file are in place.');
   const { rules } = await reviewRules(project, config, options.yes === true);
+  print(describeQuestionPlace(hookFolder, project, rules, hooksClaude));
   const changed = clients.filter((client) => changesByClient.get(client)?.length);
   if (hasChanges) printNextSteps(folders, rules, startsServer, changed);
   for (const gap of gaps) print(gap);
@@ -206,7 +217,7 @@ function printNextSteps(
   print('Remove the hooks with: mandate init --undo');
   if (startsServer)
     print(
-      'Mandate starts in the background when a call first needs a person, and installs Temporal if necessary. To do that now and see the page, run: mandate open',
+      'Mandate starts in the background when a question first needs the inbox, and installs Temporal if necessary. To do that now and see the page, run: mandate open',
     );
   for (const advice of changed.flatMap((client) => ADAPTERS[client].hook.advise?.(folders) ?? [])) print(advice);
 }

@@ -8,10 +8,8 @@ import type { CopiedRequest, InboxCopy } from '../../judge/hook/database-copy.ts
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { toQuestionKey } from '../../policy/call/question-key.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
-import { pauseKey } from '../../policy/pause.ts';
 import type { Tables } from '../database/tables.ts';
 import { readGap } from '../gaps.ts';
-import { EFFECTS_PAUSE } from '../run/stops.ts';
 
 // Only Claude Code asks in its terminal.
 const CLIENT = 'claude';
@@ -37,7 +35,6 @@ async function findCause(db: Kysely<Tables>): Promise<string | undefined> {
   const linked = await people.where('id', 'in', db.selectFrom('addresses').select('person')).executeTakeFirst();
   if (linked !== undefined) return `${linked.id} has linked a phone`;
   if (await hasStandingApproval(db)) return 'a standing approval may cover the calls';
-  if (await hasPause(db)) return 'actions are paused';
   return (await readGap(db)) === undefined ? undefined : 'the database was restored from a backup';
 }
 
@@ -50,13 +47,6 @@ async function hasStandingApproval(db: Kysely<Tables>): Promise<boolean> {
     .whereRef('uses', '<', 'maxUses')
     .execute();
   return rows.some(({ scope }) => (JSON.parse(scope) as StandingApprovalScope).agents.includes(CLIENT));
-}
-
-/** These pauses hold only approved calls, so the copy of the stops lacks them. */
-async function hasPause(db: Kysely<Tables>): Promise<boolean> {
-  const pauses = await db.selectFrom('pauses').select('what').execute();
-  const ofSession = pauseKey({ scope: 'run', run: SESSIONS });
-  return pauses.some(({ what }) => what === EFFECTS_PAUSE || what.startsWith(ofSession));
 }
 
 async function listRequestsInForce(db: Kysely<Tables>): Promise<CopiedRequest[]> {

@@ -7,7 +7,7 @@ import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 
 // The global stop pauses effects and runs separately, because it is lifted step by step.
-export const EFFECTS_PAUSE: GlobalStopStep = 'effects';
+const EFFECTS_PAUSE: GlobalStopStep = 'effects';
 const RUNS_PAUSE: GlobalStopStep = 'runs';
 
 /** The reason why an agent's effects may not start. */

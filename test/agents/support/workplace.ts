@@ -18,6 +18,7 @@ import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../../cli/support/built.ts';
 import { writeHome, type CodingAgent } from './coding-agents.ts';
 import { startModel } from './model.ts';
+import { openScreen, type Screen } from './screen.ts';
 
 type Action = () => void | Promise<void>;
 
@@ -37,6 +38,8 @@ interface SessionOptions {
   readonly folder?: string;
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Starts the client in a terminal, where this function acts as its user. */
+  readonly attend?: (screen: Screen) => Promise<void>;
 }
 
 /** A command or another call of the model, or something else that happens before its next reply. */
@@ -52,7 +55,7 @@ interface Turn {
 export interface Workplace {
   readonly project: string;
   readonly home: string;
-  /** Runs a session without a terminal. Returns what the model was told about each command. */
+  /** Runs a session, by default without a terminal. Returns what the model was told about each command. */
   session(steps: readonly Step[], options?: SessionOptions): Promise<readonly string[]>;
   /** What the client has printed in the last session. */
   output(): string;
@@ -118,7 +121,7 @@ export async function openWorkplace(
     mandate,
     output: () => output,
 
-    async session(steps, { folder = '', args = [], env } = {}) {
+    async session(steps, { folder = '', args = [], env, attend } = {}) {
       const cwd = join(project, folder);
       mkdirSync(cwd, { recursive: true });
       const turns = toTurns(steps);
@@ -129,6 +132,16 @@ export async function openWorkplace(
         return call === undefined ? { text: 'done' } : { id: `call_${replies}`, ...call };
       });
       writeModelUrl(model.url);
+      if (attend !== undefined) {
+        const screen = openScreen([program, ...args, 'Do it.'], cwd, { ...clean, ...agent.env(model.url), ...env });
+        try {
+          await attend(screen);
+        } finally {
+          screen.close();
+          model.close();
+        }
+        return model.results();
+      }
       const running = execa(program, [...args, ...agent.args, 'Do it.'], {
         ...options,
         cwd,

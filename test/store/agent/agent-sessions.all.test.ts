@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { toTimelineEvents } from '../../../src/server/record/timeline-event.ts';
 import type { AllowedCalls, RecordedCall } from '../../../src/store/agent/agent-sessions.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { openOn } from '../../support/requests.ts';
@@ -43,6 +44,29 @@ describeOnEachDatabase('sessions of coding agents', (fresh) => {
         approved: 0,
       },
     ]);
+  });
+
+  it('list a question in the terminal once, with its answer', async () => {
+    const { agentSessions, timelines } = await openFresh(fresh);
+    const asked = aCall({ result: 'asked', askedIn: 'terminal' });
+    const answer = { ...asked, time: at(9), hasRun: false };
+    await agentSessions.recordCalls([
+      asked,
+      answer,
+      { ...answer, hasRun: true },
+      { ...asked, id: 'call-2', time: at(20) },
+    ]);
+
+    const lists = [
+      await timelines.listOfSession({ sessionId: 'claude/s1', stage: undefined, limit: 10 }),
+      await timelines.listOfAgent({ agent: 'claude', period: { from: at(0), to: at(59) }, limit: 10 }),
+    ];
+    for (const items of lists)
+      expect(toTimelineEvents(items)).toMatchObject([
+        { result: 'Asked in the terminal', kind: 'idle', href: undefined },
+        { result: 'Asked in the terminal, did not run', kind: 'rejected' },
+      ]);
+    expect(await agentSessions.get('claude/s1')).toMatchObject({ asked: 2, approved: 0, denied: 0 });
   });
 
   it('count calls by result, with each recorded call once', async () => {

@@ -2,9 +2,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { INVITATION } from '../../../src/contract/approval/principal.ts';
+import { ASK_IN_FILE } from '../../../src/judge/hook/ask-in.ts';
 import { DATABASE_COPY_FILE, findCopiedStop, readDatabaseCopy } from '../../../src/judge/hook/database-copy.ts';
 import { explainPause, explainStop } from '../../../src/policy/call/stop-text.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
+import { closeGap, openGap } from '../../support/gap.ts';
+import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
 
 const CALLS = [
   { client: 'claude', sessionId: 'claude/s1', tool: 'Bash' },
@@ -73,4 +77,28 @@ it('repairs a damaged copy, and leaves that of another database alone', async ()
   writeFileSync(join(hookFolder, DATABASE_COPY_FILE), JSON.stringify(other));
   await store.hookCopy.refresh();
   expect(readDatabaseCopy(hookFolder)).toEqual(other);
+});
+
+it('tells hooks as soon as their questions need the inbox', async () => {
+  const { store, hookFolder } = await open();
+  const readCause = () => readDatabaseCopy(hookFolder)?.inbox?.cause;
+  const person = { kind: 'person', groups: [], email: null } as const;
+  writeFileSync(join(hookFolder, ASK_IN_FILE), 'terminal');
+  await store.principals.add({ ...person, id: 'ada' }, order());
+  await grantIn(store, aMandate());
+  expect(readDatabaseCopy(hookFolder)?.inbox).toEqual({ requests: [] });
+
+  await openGap(store);
+  expect(readCause()).toBe('the database was restored from a backup');
+  await closeGap(store);
+  const { id } = await grantIn(store, aMandate({}, { agents: ['claude'] }));
+  await store.hookCopy.refresh();
+  expect(readCause()).toBe('a standing approval may cover the calls');
+  await withdraw(store, id);
+  expect(readCause()).toBeUndefined();
+  const phone = { channel: 'ntfy', person: 'ada', address: 'topic', mayDecideIrreversible: false };
+  await store.addresses.setForActivePerson(phone, order());
+  expect(readCause()).toBe('ada has linked a phone');
+  await store.principals.add({ ...person, id: 'ben', signedUpWith: INVITATION }, order());
+  expect(readCause()).toBe('ben can decide too');
 });

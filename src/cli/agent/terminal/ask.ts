@@ -37,7 +37,8 @@ export async function askInTerminal(
   return formatQuestionAnswer(explainQuestion(decision));
 }
 
-function explainQuestion({ rule, because, isIrreversible }: RuleDecision): string {
+function explainQuestion({ rule, because, line, isIrreversible }: RuleDecision): string {
   const reason = escapeControls(redactSecrets(`Mandate asks because of rule ${rule}: ${because}.`));
-  return isIrreversible === true ? `${reason} This cannot be undone.` : reason;
+  // The reasons of the built-in rules say this themselves.
+  return isIrreversible === true && line !== undefined ? `${reason} This cannot be undone.` : reason;
 }

@@ -1,0 +1,27 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ASK_IN_FILE, readQuestionPlace, type QuestionPlace } from '../../../judge/hook/ask-in.ts';
+import type { RuleSet } from '../../../judge/rule-set.ts';
+import { escapeControls } from '../../../policy/plain-text.ts';
+import { findTeamServer } from '../team-server.ts';
+import { findInboxCause } from '../terminal/inbox-cause.ts';
+
+/** Saves where Claude Code asks. Without a choice, the earlier one stays. */
+export function saveQuestionPlace(hookFolder: string, chosen: QuestionPlace | undefined): void {
+  writeFileSync(join(hookFolder, ASK_IN_FILE), chosen ?? readQuestionPlace(hookFolder) ?? 'terminal');
+}
+
+/** Returns the sentences that tell a person where the questions about a project will appear. */
+export function describeQuestionPlace(hookFolder: string, project: string, rules: RuleSet, hasClaude: boolean): string {
+  const team = findTeamServer(hookFolder);
+  if (team !== undefined) return `Questions appear in your team's inbox: ${team.url}`;
+  if (!hasClaude) return 'Questions appear in the inbox. List them with: mandate inbox';
+  if (readQuestionPlace(hookFolder) === 'inbox')
+    return "Questions appear in the inbox. To answer in Claude Code's terminal, run: mandate init --ask-in terminal";
+  const cause = rules.approvers === undefined ? findInboxCause(hookFolder, [project]) : 'the rules name approvers';
+  if (cause !== undefined) return `Questions appear in the inbox, because ${escapeControls(cause)}.`;
+  return [
+    'Claude Code asks you in its terminal, unless a line names approvers or a budget. All other questions appear in the inbox.',
+    'To get every question in the inbox, run: mandate init --ask-in inbox',
+  ].join('\n');
+}
