@@ -248,3 +248,14 @@ it("names the team's page in commands that find no database on a laptop", async 
   // Servers that were wrapped before the laptop joined need this file to start their Mandate.
   expect(laptop.read('data/judge/start.json')).toBeDefined();
 });
+
+it('keeps the restrictions of a project for a session that has started above it', async () => {
+  const laptop = await connect('dora-laptop', 'ask: [{ run: make mail, approvers: [bo] }]\n');
+  const message = { ...laptop.message('make -C shop mail'), cwd: laptop.root };
+  const answer = laptop.runHook(SETTINGS, 'PreToolUse', message, { cwd: '.' });
+
+  expect(await findRequests('make -C shop mail')).toMatchObject([{ repository: 'shop' }]);
+  expect(await tryToApprove('make -C shop mail', 'ana')).toBe('NotAnApprover');
+  await decide('make -C shop mail', 'bo');
+  expect(await answer).not.toContain('deny');
+});
