@@ -82,7 +82,7 @@ it('repairs a damaged copy, and leaves that of another database alone', async ()
 it('tells hooks as soon as their questions need the inbox', async () => {
   const { store, hookFolder } = await open();
   const readCause = () => readDatabaseCopy(hookFolder)?.inbox?.cause;
-  const person = { kind: 'person', groups: [], email: null } as const;
+  const person = { kind: 'person' as const, groups: [], email: null };
   writeFileSync(join(hookFolder, ASK_IN_FILE), 'terminal');
   await store.principals.add({ ...person, id: 'ada' }, order());
   await grantIn(store, aMandate());
