@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
+import { listTeamRules } from '../agent/setup/team.ts';
 import { printAnswer } from '../output.ts';
 import { formatApprovalRules, listApprovalRules, formatConfiguredRules } from './approval-rules.ts';
 import { formatCallRules, listCallRules, summarizeOtherRules } from './call-rules.ts';
@@ -43,16 +44,23 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
   const isBrief = !all && process.stdout.isTTY;
   const shown = isBrief ? callRules.slice(0, 1) : callRules;
   const others = summarizeOtherRules(callRules.slice(shown.length));
+  const ofTeam = listTeamRules(config.dataFolder);
   if (calls) {
     const rest = others.length === 0 ? [] : [...others, 'Show all rules for calls with: mandate rules --calls --all'];
-    return printAnswer(json, callRules, () => joinParts([formatCallRules(shown, true)], [TEST_HINT, ...rest]));
+    return printAnswer(json, callRules, () => joinParts([formatCallRules(shown, true)], ofTeam, [TEST_HINT, ...rest]));
   }
   const approvalRules = await listApprovalRules(config);
   return printAnswer(json, approvalRules, () => {
     const files = formatCallRules(shown, false);
-    if (!isBrief) return joinParts([files], [TEST_HINT, CALLS_HINT], [formatApprovalRules(approvalRules, config)]);
+    if (!isBrief)
+      return joinParts([files], ofTeam, [TEST_HINT, CALLS_HINT], [formatApprovalRules(approvalRules, config)]);
     const allHint = `Show ${others.length === 0 ? '' : 'the other rules and '}all approval rules with: mandate rules --all`;
-    return joinParts([files], [formatConfiguredRules(approvalRules)], [...others, allHint, CALLS_HINT, TEST_HINT]);
+    return joinParts(
+      [files],
+      ofTeam,
+      [formatConfiguredRules(approvalRules)],
+      [...others, allHint, CALLS_HINT, TEST_HINT],
+    );
   });
 }
 

@@ -184,6 +184,7 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
   expect(await ana.call('make deploy')).toContain("Denied by rule make deploy: on your team's server");
   expect(await ana.call('make clean')).toContain('Denied by rule make clean');
   expect(await ana.mandate(['judge', 'make deploy'])).toContain("Denied by rule make deploy: on your team's server");
+  expect(await ana.mandate(['rules'])).toContain('deny read: customers.csv');
   expect(await bo.call('ls')).toBe('');
   expect(await readFile(cy, 'README.md')).toBe('');
   await until('the update in the background', () => cy.read('data/judge/team/stops.json')?.includes('customers.csv'));

@@ -3,6 +3,9 @@ import { join } from 'node:path';
 import type { Config } from '../../../config/config.ts';
 import { isSecureUrl } from '../../../config/page.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
+import { describeLine } from '../../../judge/rule-line.ts';
+import { isWritten } from '../../../judge/special-case.ts';
+import { escapeControls } from '../../../policy/plain-text.ts';
 import { parseAgentKey } from '../../../policy/approval/token.ts';
 import { countText } from '../../../policy/review/phrases.ts';
 import { shortenVersion } from '../../../policy/rule-source.ts';
@@ -89,6 +92,21 @@ function describeCopy({ isDamaged, isServed, agent, rules }: TeamCopy): string {
   if (rules.lines.length > 0) return `version ${shortenVersion(rules.version)} adds its restrictions to the project's`;
   if (agent === '') return 'not received yet. Fetch them with: mandate init';
   return isServed ? 'no restrictions' : 'none, because the server is too old to send its rules and stops';
+}
+
+/** Returns the lines with which `mandate rules` shows what the team's server adds on this machine. */
+export function listTeamRules(dataFolder: string): string[] {
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  const team = findTeamServer(hookFolder);
+  const rules = team && readTeamCopy(hookFolder, team).copy.rules;
+  if (rules === undefined || rules.lines.length === 0) return [];
+  const builtIn = rules.lines.filter(({ verdict, line }) => line === undefined && verdict !== 'allow');
+  const written = rules.lines.filter(isWritten).map((each) => `  ${each.verdict} ${each.kind}: ${describeLine(each)}`);
+  return [
+    `Your team's server adds the restrictions of these lines (version ${shortenVersion(rules.version)}):`,
+    ...written.map(escapeControls),
+    ...(builtIn.length === 0 ? [] : [`  and of ${countText(builtIn.length, 'built-in rule')}`]),
+  ];
 }
 
 export function describeTeam({ url, agent, error, isRevoked }: TeamStatus): string {
