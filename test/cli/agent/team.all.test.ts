@@ -12,6 +12,7 @@ import { runHosted } from '../support/hosts.ts';
 import { HookHome } from './hook-home.ts';
 
 const SETTINGS = 'home/.claude/settings.json';
+const APPROVED = '"permissionDecision":"allow"';
 
 let team: CallWorld;
 beforeAll(async () => {
@@ -67,7 +68,7 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
   await team.stopServer();
   await team.startServer();
   await decide('npm publish', 'ana');
-  expect(await approved).toBe('');
+  expect(await approved).toContain(APPROVED);
 
   const rejected = laptop.call('cargo publish');
   expect(await tryToApprove('cargo publish', 'ana')).toBe('NotAnApprover');
@@ -95,7 +96,7 @@ it('keeps an approval for the laptop that has asked, and reports it at the end o
 
   expect(await turnEnd).toContain('Make exactly the same call again');
   expect(await call(second)).toContain('Waiting for approval');
-  expect(await call(first)).toBe('');
+  expect(await call(first)).toContain(APPROVED);
   expect(await call(first)).toContain('Waiting for approval');
 });
 
@@ -228,7 +229,7 @@ it("asks a line's approvers about a command that only the laptop can see in a sc
   expect(await laptop.call('sh ship.sh')).toContain('Waiting for approval');
   expect(await tryToApprove('sh ship.sh', 'ana')).toBe('NotAnApprover');
   await decide('sh ship.sh', 'bo');
-  expect(await laptop.call('sh ship.sh')).toBe('');
+  expect(await laptop.call('sh ship.sh')).toContain(APPROVED);
 });
 
 it("names the team's page in commands that find no database on a laptop", async () => {
