@@ -2,6 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { getClientFolder, type Env } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
+import { findRepository, listParents } from '../../judge/project.ts';
 
 // A hook for the event PermissionRequest can answer Claude Code's question in place of the person.
 
@@ -22,7 +23,7 @@ const PS_TIMEOUT_MS = 2_000;
 /** Returns the file, option or plugin through which another hook could answer a question about a call in `folders`. */
 export function findAnsweringHook(folders: readonly string[], env: Env): string | undefined {
   const userFolder = getClientFolder('claude', env);
-  const own = [userFolder, ...folders.map((folder) => join(folder, '.claude'))];
+  const own = [...new Set([userFolder, ...folders.flatMap(listProjectFolders)])];
   const settings = [
     ...own.flatMap((folder) => SETTINGS.map((name) => join(folder, name))),
     join(userFolder, 'remote-settings.json'),
@@ -38,6 +39,12 @@ export function findAnsweringHook(folders: readonly string[], env: Env): string 
   const unknown = plugins.find(({ paths }) => paths.length === 0);
   const option = BRINGS_HOOKS.exec(readCommandLine(env['CLAUDE_PID'] ?? ''))?.[1];
   return file ?? (unknown && `the plugin ${unknown.name}`) ?? (option && `the option ${option}`);
+}
+
+/** Claude Code also reads the skills and agents of the folders above, and in a worktree the main checkout's settings. */
+function listProjectFolders(folder: string): string[] {
+  const main = findRepository(folder)?.main ?? folder;
+  return [...listParents(folder), main].map((each) => join(each, '.claude'));
 }
 
 function declaresHook(file: string): boolean {

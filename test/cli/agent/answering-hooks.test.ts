@@ -30,9 +30,20 @@ it.each([
   ['shop/.claude/settings.json', `\uFEFF${HOOKS}`],
   ['shop/.claude/settings.local.json', HOOKS],
   ['home/.claude/skills/ship/SKILL.md', SKILL],
+  ['.claude/skills/ship/SKILL.md', SKILL],
   ['shop/.claude/agents/ship.md', SKILL.replaceAll('\n', '\r\n')],
 ])('finds a hook that can answer in %s', (file, text) => {
   expect(find({ [file]: text })).toBe(file);
+});
+
+it('finds a hook in the main checkout of a worktree', () => {
+  const files = {
+    'shop/.git': 'gitdir: ROOT/main/.git/worktrees/shop',
+    'main/.git/worktrees/shop/HEAD': 'ref: refs/heads/fix',
+    'main/.git/worktrees/shop/commondir': '../..',
+    'main/.claude/settings.local.json': HOOKS,
+  };
+  expect(find(files)).toBe('main/.claude/settings.local.json');
 });
 
 it('ignores other hooks, and a text about the event', () => {

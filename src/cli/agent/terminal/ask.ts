@@ -2,7 +2,6 @@ import { formatQuestionAnswer, type CallDetails } from '../../../adapters/claude
 import { toRecordedCall } from '../../../agent-runtime/calls/describe-call.ts';
 import type { RuleDecision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
-import { findProjectFolder } from '../../../judge/project.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { isBacklogFull } from '../local-calls.ts';
@@ -26,7 +25,7 @@ export async function askInTerminal(
   if (callId === undefined || isBacklogFull(hookFolder)) return undefined;
   try {
     if (await needsInbox(hookFolder, call, decision)) return undefined;
-    if (findInboxCause(hookFolder, [sessionFolder, findProjectFolder(sessionFolder)]) !== undefined) return undefined;
+    if (findInboxCause(hookFolder, [sessionFolder, call.folder]) !== undefined) return undefined;
     const id = `terminal-${Date.now()}-${process.pid}`;
     const asked = { ...toRecordedCall(call, decision), id, result: 'asked', askedIn: 'terminal' } as const;
     openQuestion(hookFolder, asked, callId, transcript);
