@@ -66,6 +66,14 @@ export type RouteName = z.infer<typeof RouteName>;
 /** Routes in the configuration file. A route that was changed at runtime takes precedence over the one here. */
 export type ConfiguredRoutes = { readonly [name in RouteName]?: readonly string[] };
 
+/** Returns a channel other than the log to which these routes send requests. */
+export function findRequestChannel(routes: ConfiguredRoutes): string | undefined {
+  return RouteName.options
+    .filter((route) => isDecisionNeeded(getNotificationClass(route)))
+    .flatMap((route) => routes[route] ?? [])
+    .find((channel) => channel !== LOG_CHANNEL);
+}
+
 export function getNotificationClass(route: RouteName): NotificationClass {
   return route.split('/')[0] as NotificationClass;
 }

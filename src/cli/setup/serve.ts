@@ -18,7 +18,7 @@ import type { ServedRequest } from '../../server/routes.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
 import { followLocalCalls } from '../agent/import-calls.ts';
-import { saveServerSettings } from '../agent/server-settings.ts';
+import { saveServerSettings } from '../agent/setup/save-settings.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { findLoginName } from '../access/current-user.ts';

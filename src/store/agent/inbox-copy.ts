@@ -3,6 +3,7 @@ import { ALLOWED_FOR, DECISION_VALID_MS, ONE_CALL } from '../../contract/agent/a
 import { INVITATION } from '../../contract/approval/principal.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import { findRequestChannel } from '../../contract/notification.ts';
 import type { StandingApprovalScope } from '../../contract/standing-approval.ts';
 import type { CopiedRequest, InboxCopy } from '../../judge/hook/database-copy.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -10,6 +11,7 @@ import { toQuestionKey } from '../../policy/call/question-key.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import type { Tables } from '../database/tables.ts';
 import { readGap } from '../gaps.ts';
+import { readChangedRoutes } from '../notification/routes.ts';
 
 // Only Claude Code asks in its terminal.
 const CLIENT = 'claude';
@@ -34,6 +36,9 @@ async function findCause(db: Kysely<Tables>): Promise<string | undefined> {
   if (invited !== undefined) return `${invited.id} can decide too`;
   const linked = await people.where('id', 'in', db.selectFrom('addresses').select('person')).executeTakeFirst();
   if (linked !== undefined) return `${linked.id} has linked a phone`;
+  const routes = await readChangedRoutes(db);
+  const channel = findRequestChannel(Object.fromEntries(routes.map(({ route, channels }) => [route, channels])));
+  if (channel !== undefined) return `requests go to the channel ${channel}`;
   if (await hasStandingApproval(db)) return 'a standing approval may cover the calls';
   return (await readGap(db)) === undefined ? undefined : 'the database was restored from a backup';
 }

@@ -96,6 +96,10 @@ it('tells hooks as soon as their questions need the inbox', async () => {
   expect(readCause()).toBe('a standing approval may cover the calls');
   await withdraw(store, id);
   expect(readCause()).toBeUndefined();
+  const route = { route: 'approval_required', channels: ['slack'], draftId: 'd1', time: order().time } as const;
+  await store.routes.changeRoute(route, () => []);
+  await store.hookCopy.refresh();
+  expect(readCause()).toBe('requests go to the channel slack');
   const phone = { channel: 'ntfy', person: 'ada', address: 'topic', mayDecideIrreversible: false };
   await store.addresses.setForActivePerson(phone, order());
   expect(readCause()).toBe('ada has linked a phone');
