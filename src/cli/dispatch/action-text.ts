@@ -1,6 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { adviseOnUnused, explainUnused } from '../../policy/call/unused-approval.ts';
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -32,12 +33,20 @@ export function actionResultText(action: DispatchOutcome, { status }: Pick<Inbox
   return isDecisionOnly ? '' : formatFields(resultRows(action));
 }
 
-function resultRows({ draftId, status, deferred, error, isInterrupted, unused, receipt = {} }: DispatchOutcome): Rows {
+function describeResult(action: DispatchOutcome): string {
+  if (action.isInterrupted) return STATUS_LABELS.interrupted.toLowerCase();
+  // A hook only lets a call pass. The client may still refuse it.
+  if (action.status === 'completed' && isHookCall(action)) return STATUS_LABELS.allowed.toLowerCase();
+  return actionStatusText(action.status);
+}
+
+function resultRows(action: DispatchOutcome): Rows {
+  const { draftId, status, deferred, error, isInterrupted, unused, receipt = {} } = action;
   const { url, ...rest } = receipt;
   const hasLink = typeof url === 'string';
   const reconcile = `mandate reconcile ${escapeControls(draftId)}`;
   return [
-    ['result', isInterrupted ? STATUS_LABELS.interrupted.toLowerCase() : actionStatusText(status)],
+    ['result', describeResult(action)],
     [
       'waits',
       deferred && !unused

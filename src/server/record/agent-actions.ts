@@ -18,14 +18,17 @@ const LABELS: readonly (readonly [OutcomeGroup, string])[] = [
   ['open', 'not finished'],
 ];
 
-/** Returns the number of actions by result. */
-export function listActionCounts({ actions }: AgentTotals): ResultCount[] {
+/** Returns the number of actions by result. The hook of a coding agent only lets a call pass, so it is not known as done. */
+export function listActionCounts({ actions }: AgentTotals, isCodingAgent: boolean): ResultCount[] {
   const counts = new Map<OutcomeGroup, number>();
   for (const [status, count = 0] of Object.entries(actions)) {
     const { group } = getDraftOutcome({ status: status as keyof typeof actions });
     counts.set(group, (counts.get(group) ?? 0) + count);
   }
-  return LABELS.map(([group, label]) => [group, counts.get(group) ?? 0, label]);
+  return LABELS.map(([group, label]) => {
+    const isOnlyAllowed = isCodingAgent && group === 'done';
+    return [group, counts.get(group) ?? 0, isOnlyAllowed ? 'allowed' : label];
+  });
 }
 
 export const CSV_HEAD = ['Time', 'Action', 'Kind', 'Run', 'Decided by', 'Result', 'Link'];

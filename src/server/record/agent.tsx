@@ -87,7 +87,7 @@ function AgentTimeline(props: AgentProps): Html {
   const { agent } = row;
   const path = agentPath(agent);
   const query = new URLSearchParams(toPeriodQuery(shown));
-  const actions = listActionCounts(totals);
+  const actions = listActionCounts(totals, row.activity.sorts.includes('coding'));
   const inRuns = totals.runs === 0 ? '' : ` in ${countText(totals.runs, 'run')}`;
   return (
     <section aria-labelledby="timeline">

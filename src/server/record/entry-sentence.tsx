@@ -103,7 +103,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'call.denied': ['{agent} was not allowed to call {call}', 'rejected'],
   'call.asked': ['{agent} needed approval to call {call}', 'open'],
   'call.answered': ['{call} did not run after the question in the terminal', 'rejected'],
-  'call.approved': ['{agent} called {call} with approval', 'done'],
+  'call.approved': ['{agent} was allowed to call {call} with approval', 'done'],
   'mail.refused': ['An incoming mail was refused', 'rejected'],
   'message.refused': ['An incoming message was refused', 'rejected'],
   'data.pruned': ['Old data was removed'],
@@ -117,6 +117,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
 };
 
 const PERMITTED_CALL = ['{agent} called {call}', 'done'] as const;
+// A hook only lets a call pass. The client may still refuse it.
+const PASSED_CALL = ['{agent} was allowed to call {call}', 'done'] as const;
 const TERMINAL_QUESTION = ['{agent} asked in its terminal about {call}', 'idle'] as const;
 const TERMINAL_RUN = ['{call} ran after the question in the terminal', 'done'] as const;
 
@@ -170,7 +172,8 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
   const status = texts.get('status') ?? '';
   const isUnapprovedRun = entry.type === 'run.ended' && status === 'rejected';
   const [verb = 'ended', result] = isUnapprovedRun ? NOT_APPROVED : (ownValue(VERBS, status) ?? []);
-  const [template = entryTitle(entry.type), fixed] = permission ? PERMITTED_CALL : findSentence(entry);
+  const permitted = request?.row.outcome === 'allowed' ? PASSED_CALL : PERMITTED_CALL;
+  const [template = entryTitle(entry.type), fixed] = permission ? permitted : findSentence(entry);
   const isTask = names.runs.get(entry.run)?.isTask === true;
   const filled = (isTask ? template.replace('run {run}', 'task {run}') : template)
     .split(/\{(\w+)\}/)
@@ -180,7 +183,7 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
       return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
     });
   const isComplete = filled.every(({ text }) => text !== undefined);
-  const parts = isComplete ? filled : [{ text: permission ? 'A call ran' : entryTitle(entry.type) }];
+  const parts = isComplete ? filled : [{ text: permission ? 'A call was allowed' : entryTitle(entry.type) }];
   if (permission !== undefined) parts.push({ text: ` ${permission.text}` });
   if (removal !== undefined) parts.push({ text: `, but ${removal}` });
   const detail = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';

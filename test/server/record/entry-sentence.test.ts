@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../../src/contract/ledger.ts';
 import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
+import type { ListedRequest } from '../../../src/store/approval/request-table.ts';
 
 const NAMES = { runs: new Map(), titles: new Map([['r1', 'Refund 7']]) };
 
@@ -25,4 +26,15 @@ it.each<[LedgerEntryType, JsonObject, string, string]>([
   const described = describeEntry(entry, NAMES);
 
   expect([described.kind, String(await described.sentence).replaceAll(/<[^>]*>/g, '')]).toEqual([kind, text]);
+});
+
+it.each([
+  ['allowed', 'Claude Code was allowed to call make release with approval'],
+  ['done', 'Claude Code called make release with approval'],
+])('says of an approved call with the outcome %s only what is known', (outcome, text) => {
+  const body: JsonObject = { call: 'make release', request: 'r2' };
+  const entry = { type: 'call.approved', run: 'session/claude/3f2a', agent: null, body } as LedgerEntry;
+  const request = { row: { answer: 'approved', outcome, decisions: [] }, state: {} } as unknown as ListedRequest;
+
+  expect(describeEntry(entry, { ...NAMES, requests: new Map([['r2', request]]) }).text).toBe(text);
 });
