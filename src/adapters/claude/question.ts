@@ -1,9 +1,10 @@
+import { join } from 'node:path';
 import { readLines } from '../../files/read-file.ts';
 
 /** What Claude Code says about a call, besides its tool and arguments. */
 export interface CallDetails {
   readonly callId: string | undefined;
-  /** The file in which Claude Code records the session. */
+  /** The file in which Claude Code records the call: that of the session, or of its subagent. */
   readonly transcript: string | undefined;
   /** False in the modes in which Claude Code refuses calls without a question. An approval must not overrule those. */
   readonly takesApproval: boolean;
@@ -15,14 +16,24 @@ interface TranscriptLine {
   readonly permissionDecision?: { readonly decision?: unknown };
 }
 
-export function readCallDetails(message: string): CallDetails {
+const ASKING_MODES: readonly string[] = ['default', 'acceptEdits', 'auto', 'bypassPermissions'];
+
+/** Returns undefined for a message without a permission mode. It comes from another program that runs Claude Code's hooks. */
+export function readCallDetails(message: string): CallDetails | undefined {
   const fields = JSON.parse(message.replace(/^\uFEFF/, '')) as Readonly<Record<string, unknown>>;
-  const { tool_use_id: id, transcript_path: transcript, permission_mode: mode } = fields;
+  const { tool_use_id: id, transcript_path: transcript, agent_id: subagent, permission_mode: mode } = fields;
+  if (typeof mode !== 'string') return undefined;
   return {
     callId: typeof id === 'string' && /^[\w-]{1,100}$/.test(id) ? id : undefined,
-    transcript: typeof transcript === 'string' ? transcript : undefined,
-    takesApproval: mode !== 'plan' && mode !== 'dontAsk',
+    transcript: typeof transcript === 'string' ? locateTranscript(transcript, subagent) : undefined,
+    takesApproval: ASKING_MODES.includes(mode),
   };
+}
+
+/** The message of a subagent names the transcript of its session, which lacks the subagent's calls. */
+function locateTranscript(ofSession: string, subagent: unknown): string {
+  if (typeof subagent !== 'string') return ofSession;
+  return join(ofSession.replace(/\.jsonl$/, ''), 'subagents', `agent-${subagent}.jsonl`);
 }
 
 /** Returns the answer with which Claude Code shows a reason and asks for Yes or No. */

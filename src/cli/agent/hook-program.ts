@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { readCallDetails } from '../../adapters/claude/question.ts';
+import { readCallDetails, type CallDetails } from '../../adapters/claude/question.ts';
 import { toSessionId, type toRecordedCall } from '../../agent-runtime/calls/describe-call.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
@@ -145,24 +145,28 @@ async function answerWithTeam(message: HookCall | HookEvent, team: TeamServer): 
 
 /** Records that a call has run. Claude Code reports this after each call. */
 function noteEndOfCall(call: HookCall): string {
-  const { callId } = readCallDetails(text);
+  const callId = readCallDetails(text)?.callId;
   if (callId !== undefined) markRun(hookFolder, toSessionId(call), callId);
   return NO_OBJECTION;
 }
 
 /** Returns the terminal of the session, if the hook may ask there. Codex would take a question for a yes. */
 function findTerminal(): Terminal | undefined {
-  if (!isClaudeCode() || !isAttended || readQuestionPlace(hookFolder) !== 'terminal') return undefined;
-  return { ...readCallDetails(text), hookFolder, sessionFolder };
+  const details = readAttendedCall();
+  return details && readQuestionPlace(hookFolder) === 'terminal'
+    ? { ...details, hookFolder, sessionFolder }
+    : undefined;
 }
 
+/** Without a person, an approval would spare no question. It would lift a refusal, such as that of `--allowedTools`. */
 function takesApproval(): boolean {
-  return isClaudeCode() && readQuestionPlace(hookFolder) !== undefined && readCallDetails(text).takesApproval;
+  return readAttendedCall()?.takesApproval === true && readQuestionPlace(hookFolder) !== undefined;
 }
 
 /** Cursor runs the hooks of Claude Code too, and only its messages show that. */
-function isClaudeCode(): boolean {
-  return client === 'claude' && readHookMessage(client, text).client === 'claude';
+function readAttendedCall(): CallDetails | undefined {
+  const isClaudeCode = client === 'claude' && readHookMessage(client, text).client === 'claude';
+  return isClaudeCode && isAttended ? readCallDetails(text) : undefined;
 }
 
 /** Asks about a call that the running Mandate has left to people. */

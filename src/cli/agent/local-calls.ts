@@ -45,6 +45,12 @@ export function isBacklogFull(hookFolder: string): boolean {
   return (statSync(join(hookFolder, BACKLOG_FILE), { throwIfNoEntry: false })?.size ?? 0) > MAX_BYTES;
 }
 
+function getMaxBytes(entry: LocalCall): number {
+  // Each answer belongs to a question that has found room.
+  if ('hasRun' in entry) return Infinity;
+  return 'id' in entry ? MAX_BYTES : MAX_BYTES_FOR_ALLOWED;
+}
+
 function append(hookFolder: string, entry: LocalCall): void {
   const file = join(hookFolder, BACKLOG_FILE);
   const isRecord = 'id' in entry;
@@ -52,7 +58,7 @@ function append(hookFolder: string, entry: LocalCall): void {
     const descriptor = openSync(file, 'a', 0o600);
     const { size, ino } = fstatSync(descriptor);
     // The line break comes first, in case the last line is incomplete.
-    if (size <= (isRecord ? MAX_BYTES : MAX_BYTES_FOR_ALLOWED)) writeSync(descriptor, `\n${JSON.stringify(entry)}`);
+    if (size <= getMaxBytes(entry)) writeSync(descriptor, `\n${JSON.stringify(entry)}`);
     const isTaken = isRecord && statSync(file, { throwIfNoEntry: false })?.ino !== ino;
     closeSync(descriptor);
     // An import may have read the file before this line. It records a repeated entry once.

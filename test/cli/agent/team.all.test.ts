@@ -12,7 +12,6 @@ import { runHosted } from '../support/hosts.ts';
 import { HookHome } from './hook-home.ts';
 
 const SETTINGS = 'home/.claude/settings.json';
-const APPROVED = '"permissionDecision":"allow"';
 
 let team: CallWorld;
 beforeAll(async () => {
@@ -68,7 +67,7 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
   await team.stopServer();
   await team.startServer();
   await decide('npm publish', 'ana');
-  expect(await approved).toContain(APPROVED);
+  expect(await approved).toBe('');
 
   const rejected = laptop.call('cargo publish');
   expect(await tryToApprove('cargo publish', 'ana')).toBe('NotAnApprover');
@@ -96,7 +95,7 @@ it('keeps an approval for the laptop that has asked, and reports it at the end o
 
   expect(await turnEnd).toContain('Make exactly the same call again');
   expect(await call(second)).toContain('Waiting for approval');
-  expect(await call(first)).toContain(APPROVED);
+  expect(await call(first)).toBe('');
   expect(await call(first)).toContain('Waiting for approval');
 });
 
@@ -229,7 +228,9 @@ it("asks a line's approvers about a command that only the laptop can see in a sc
   expect(await laptop.call('sh ship.sh')).toContain('Waiting for approval');
   expect(await tryToApprove('sh ship.sh', 'ana')).toBe('NotAnApprover');
   await decide('sh ship.sh', 'bo');
-  expect(await laptop.call('sh ship.sh')).toContain(APPROVED);
+  const attended = { ...laptop.message('sh ship.sh'), permission_mode: 'default' };
+  const env = { CLAUDE_CODE_SESSION_ATTENDED: '1' };
+  expect(await laptop.runHook(SETTINGS, 'PreToolUse', attended, { env })).toContain('"permissionDecision":"allow"');
 });
 
 it("names the team's page in commands that find no database on a laptop", async () => {

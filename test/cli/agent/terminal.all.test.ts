@@ -1,5 +1,6 @@
 import { appendFileSync, existsSync, readdirSync, truncateSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { announceServerToHooks } from '../../../src/cli/agent/hook-server.ts';
 import type { ShownStatus } from '../../../src/cli/status-text.ts';
 import type { AgentSessionView } from '../../../src/contract/agent/session.ts';
 import { until } from '../../support/until.ts';
@@ -65,14 +66,20 @@ it('asks in the terminal, starts nothing, and records whether each call ran', as
   expect([await end('call_1'), await end('failed', 'PostToolUseFailure'), await end('other')]).toEqual(['', '', '']);
   writeResult('no', { toolDenialBeforeRun: true });
   writeResult('interrupted', { toolCallEnded: 'stopped_during_run' });
+  // A later call has the same id.
+  await end('no');
+  const refusal = { message: { content: [{ tool_use_id: 'inner' }] }, permissionDecision: { decision: 'reject' } };
+  expect(await call(home, './release.sh inner', { tool_use_id: 'inner', agent_id: 'a1' })).toBe('ask');
+  home.write('s1/subagents/agent-a1.jsonl', `${JSON.stringify(refusal)}\n`);
 
   const session = await read<AgentSessionView>(home, 'show', 'claude/s1');
-  expect(session).toMatchObject({ asked: 5, approved: 0, allowed: 0, denied: 0 });
+  expect(session).toMatchObject({ asked: 6, approved: 0, allowed: 0, denied: 0 });
   expect(Object.fromEntries(session.calls.map((each) => [each.call, each.hasRun]))).toStrictEqual({
     './wipe.sh': true,
     './release.sh failed': true,
     './release.sh no': false,
     './release.sh interrupted': true,
+    './release.sh inner': false,
     './release.sh killed': undefined,
   });
   expect(await home.mandate(['show', 'claude/s1'])).toMatch(/asked in the terminal, did not run .*release\.sh no/);
@@ -97,6 +104,7 @@ it('leaves to the inbox what the terminal cannot decide', async () => {
     isForInbox(home, './release.sh', {}, ATTENDED, 'home/.codex/hooks.json'),
     isForInbox(home, './release.sh', {}, { ...ATTENDED, COPILOT_PROJECT_DIR: home.project }),
     isForInbox(home, './release.sh', { workspace_roots: [home.project] }),
+    isForInbox(home, './release.sh', { permission_mode: undefined }),
     isForInbox(home, './release.sh', {}, { ...ATTENDED, MANDATE_CONFIG: home.path('shop/mandate.rules.yaml') }),
   ]);
   expect(answers).toEqual(answers.map(() => true));
@@ -117,6 +125,7 @@ it('leaves to the inbox what the terminal cannot decide', async () => {
 
 it.each([
   ['a channel', 'approvals: { notify: [slack] }', 'because requests go to the channel slack'],
+  ['a route', 'routes: { approval_required/P2: [slack] }', 'because requests go to the channel slack'],
   ['an approval rule', 'approvals: { rules: { "tool:Bash": { needsReason: true } } }', 'asks you in its terminal'],
 ])('leaves a call to the inbox if the configuration has %s', async (_, text, told) => {
   const home = createHome();
@@ -126,22 +135,36 @@ it.each([
   expect(await call(home, './release.sh')).toContain('Mandate is not running');
 });
 
+it('leaves all calls to the inbox while a server of version 0.3.0 runs, which copies no rejection', async () => {
+  const home = createHome();
+  home.write('data/judge/settings.json', '{"restricted":[],"notifiesDenials":false}');
+  const withdraw = announceServerToHooks(home.path('data'), 'http://127.0.0.1:1/agent-calls', 'secret');
+  const told = await home.init().finally(withdraw);
+
+  expect(told).toContain('because Mandate has not been restarted since its upgrade');
+  expect(await call(home, './release.sh')).toContain('Mandate is not running');
+  await home.init();
+  expect(await call(home, './release.sh')).toBe('ask');
+});
+
 it('keeps a call in the inbox while its request is in force, and asks once after an approval', async () => {
   const home = createHome();
   await home.init();
   await home.mandate(['dev', '--detach']);
-  const decide = async (command: string, ...args: string[]): Promise<void> => {
+  const decide = async (command: string, ...args: string[]): Promise<string> => {
     expect(await call(home, command, {}, {})).toContain('Waiting for approval');
     const { requestId } = await until('a request', async () => (await read<ShownStatus>(home, 'status')).requests[0]);
     expect(await call(home, command, { session_id: 's2' })).toContain(`request ${requestId}`);
     await home.mandate([...args, requestId, '--reason', 'why']);
+    return requestId;
   };
 
-  await decide('./release.sh 1', 'approve');
+  const approved = await decide('./release.sh 1', 'approve');
   expect(await call(home, './release.sh 2')).toBe('ask');
   expect(await call(home, './release.sh 1')).toBe('allow');
   expect(await call(home, './release.sh 1')).toBe('ask');
   expect(await home.mandate(['show', 'claude/s1'])).toMatch(/allowed after approval .*release\.sh 1/);
+  expect(await home.mandate(['show', approved])).toMatch(/^result +allowed to run$/m);
   expect(await read(home, 'report', '--requests', '--since', '1d')).toMatchObject({
     requests: [{ answer: 'approved', outcome: 'allowed' }],
   });
@@ -149,6 +172,8 @@ it('keeps a call in the inbox while its request is in force, and asks once after
   await decide('./release.sh 3', 'approve', '--session');
   expect(await call(home, './release.sh 3')).toBe('allow');
   expect(await call(home, './release.sh 3', { permission_mode: 'plan' })).toBe('');
+  // As in "claude --print", whose list of allowed tools must hold.
+  expect(await call(home, './release.sh 3', {}, {})).toBe('');
   expect(await call(home, './release.sh 3', { session_id: 's2' })).toBe('ask');
   expect(await call(home, './build.sh')).toBe('');
 
@@ -162,10 +187,12 @@ it('keeps a call in the inbox while its request is in force, and asks once after
 it('stops recording at the bound of the backlog, and says so', async () => {
   const home = createHome();
   await home.init();
-  home.write('data/judge/calls.jsonl', '');
+  expect(await call(home, './release.sh')).toBe('ask');
   truncateSync(home.path('data/judge/calls.jsonl'), 10_000_001);
 
   expect(await call(home, 'git commit --no-verify -m x')).toMatch(/skip-checks[^]*no room left/);
   expect(await call(home, './release.sh')).toContain('Mandate is not running');
   expect(home.read('data/judge/calls.jsonl')?.length).toBe(10_000_001);
+  await home.runHook(SETTINGS, 'PostToolUse', toMessage(home, './release.sh', { hook_event_name: 'PostToolUse' }));
+  expect(home.read('data/judge/calls.jsonl')?.slice(10_000_001)).toContain('"hasRun":true');
 });

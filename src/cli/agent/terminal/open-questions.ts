@@ -33,14 +33,15 @@ export function openQuestion(hookFolder: string, asked: RecordedCall, callId: st
 export function markRun(hookFolder: string, sessionId: string, callId: string): void {
   const file = getQuestionPath(hookFolder, sessionId, callId);
   const question = readQuestion(file);
-  if (question !== undefined) closeQuestion(hookFolder, file, question, true);
+  // After a No, this may be the end of a later call with the same id.
+  if (question !== undefined) closeQuestion(hookFolder, file, question, findRun(question) ?? true);
 }
 
 /** Records the answers that Claude Code's transcripts have by now. */
 export function settleQuestions(hookFolder: string): void {
   for (const file of listQuestionFiles(hookFolder)) {
     const question = readQuestion(file);
-    const hasRun = question && findRunInTranscript(question.transcript, question.start, question.callId);
+    const hasRun = question && findRun(question);
     if (question !== undefined && hasRun !== undefined) closeQuestion(hookFolder, file, question, hasRun);
     else if (isOld(file)) rmSync(file, { force: true });
   }
@@ -48,6 +49,10 @@ export function settleQuestions(hookFolder: string): void {
 
 export function hasOpenQuestions(hookFolder: string): boolean {
   return listQuestionFiles(hookFolder).length > 0;
+}
+
+function findRun({ transcript, start, callId }: OpenQuestion): boolean | undefined {
+  return findRunInTranscript(transcript, start, callId);
 }
 
 function listQuestionFiles(hookFolder: string): string[] {
