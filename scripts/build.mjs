@@ -87,7 +87,7 @@ await compile([...PROGRAMS, ...libraries], {
 });
 await compile(STANDALONE, { splitting: false });
 // `mandate init` copies these files to the data folder. A hook starts them for each call while Mandate is not running.
-await compile(['cli/agent/hook'], { splitting: false, format: 'cjs', minify: true });
+await compile(['cli/agent/hook', 'cli/agent/launcher/launch'], { splitting: false, format: 'cjs', minify: true });
 // It runs as a script, which V8 can cache.
 const banner = { js: 'const require = process.getBuiltinModule;' };
 await compile(['cli/agent/hook-program'], { splitting: false, format: 'cjs', minify: true, banner });

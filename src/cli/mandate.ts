@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { CODE_FOLDER } from '../code-folder.ts';
 import { ownValue } from '../contract/own-value.ts';
+import { renewLauncher } from './agent/launcher/renew.ts';
 
 // Written by the build, because loading the commands is slow.
 const HELP = new URL('cli/help.json', CODE_FOLDER);
@@ -13,6 +14,7 @@ export async function mandate(): Promise<void> {
     process.exit();
   });
 
+  await renewLauncher();
   const words = process.argv.slice(2);
   const key = toStoredKey(words);
   const text = key === undefined ? undefined : ownValue(await loadStoredOutputs(), key);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, renameSync, statSync, utimesSync, writeFileS
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { judgeHere } from '../../src/cli/agent/judge-here.ts';
-import { installHookFiles } from '../../src/cli/agent/setup/hook-script.ts';
+import { installHookFiles } from '../../src/cli/agent/launcher/install.ts';
 import { readHookCall, readHookMessage, type HookEvent } from '../../src/judge/hook/message.ts';
 import { markTurnEnd, TURNS_FOLDER } from '../../src/judge/session/turn-log.ts';
 import { judgeCallInProject } from '../../src/server/agent-calls/judge-call.ts';

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { HOOK_FOLDER, STOPPED_FILE } from '../../src/cli/agent/hook-server.ts';
@@ -13,6 +13,7 @@ import { createLocalContext } from '../../src/judge/local-context.ts';
 import { DEFAULT_RULES, judgeCall } from '../../src/judge/rule-set.ts';
 import { tryCall } from '../../src/server/rules/try-call.ts';
 import { createRedactor } from '../../src/mcp/credentials.ts';
+import { HookHome } from '../cli/agent/hook-home.ts';
 import { built } from '../cli/support/built.ts';
 import { until } from '../support/until.ts';
 import { BANK, McpWorld } from './support/mcp-world.ts';
@@ -102,6 +103,62 @@ describe('mandate mcp wrap', () => {
     expect(await project.run(['mcp', 'wrap', '--undo'])).toMatchObject({ exitCode: 0 });
     for (const [name, bytes] of originals) expect(readFileSync(join(project.folder, name))).toEqual(bytes);
     expect(listWrappedFiles(world.cli.folder)).toEqual([]);
+  });
+
+  it('leaves a committed .mcp.json as it is, and warns before it modifies the committed file of another client', async () => {
+    const home = new HookHome('.claude');
+    const bank = { command: process.execPath, args: [BANK] };
+    const committed = JSON.stringify({ mcpServers: { bank, declined: bank } });
+    const state = { userID: 'ana', projects: { [home.project]: { disabledMcpjsonServers: ['declined'] } } };
+    home.write('home/.claude.json', JSON.stringify(state));
+    home.write('shop/.mcp.json', committed);
+    home.write('shop/.cursor/mcp.json', JSON.stringify({ mcpServers: { bank } }));
+    home.git('-C', 'shop', 'add', '.');
+    const listLocal = (project: string): string[] =>
+      Object.keys(JSON.parse(home.read('home/.claude.json') ?? '').projects[home.path(project)].mcpServers);
+
+    expect(await home.mandate(['mcp', 'wrap'])).toMatch(
+      /\.cursor\/mcp\.json is committed, and will be modified.*mandate init/,
+    );
+    home.git('-C', 'shop', 'rm', '--quiet', '-rf', '.cursor');
+    expect(await home.mandate(['mcp', 'wrap', '--yes'])).toMatch(/not behind Mandate:\n.*\.mcp\.json: declined\n/);
+    expect(home.read('shop/.mcp.json')).toBe(committed);
+    expect(listLocal('shop')).toEqual(['bank', 'mandate']);
+    expect(await home.mandate(['mcp', 'wrap', '--yes'])).toContain('Nothing to change');
+    expect(await home.mandate(['status'])).not.toContain('bank');
+    const context = createLocalContext(home.project, true);
+    for (const command of ['echo {} > .mcp.json', 'claude mcp remove bank -s local'])
+      expect(judgeCall({ tool: 'Bash', input: { command } }, context).rule).toBe('change-guardrails');
+
+    renameSync(home.project, home.path('store'));
+    const moved = { cwd: 'store' };
+    expect(await home.mandate(['status'], moved)).toMatch(/bank in .* is no longer behind Mandate/);
+    await home.mandate(['mcp', 'wrap', '--yes'], moved);
+    expect([listLocal('shop'), listLocal('store')]).toEqual([[], ['bank', 'declined', 'mandate']]);
+    await home.mandate(['mcp', 'wrap', '--undo'], moved);
+    expect(listLocal('store')).toEqual([]);
+    expect(home.read('store/.mcp.json')).toBe(committed);
+    expect(JSON.parse(home.read('home/.claude.json') ?? '')).toMatchObject(state);
+    mkdirSync(home.project);
+  });
+
+  it('moves entries that version 0.3.0 has wrapped to the launcher', async () => {
+    const project = world.addProject();
+    const original = JSON.stringify({ mcpServers: { bank: { command: 'node', args: [BANK] } } });
+    project.write('.mcp.json', original);
+    await project.run(['mcp', 'wrap', '--yes']);
+    const current = project.read('.mcp.json') ?? '';
+    const { bank, mandate } = JSON.parse(current).mcpServers;
+    const earlier = {
+      bank: { ...bank, command: 'mandate' },
+      mandate: { ...mandate, command: '/gone/node', args: ['/gone/mandate/bin/mandate.js', 'mcp'] },
+    };
+    project.write('.mcp.json', JSON.stringify({ mcpServers: earlier }));
+
+    await project.run(['mcp', 'wrap', '--yes']);
+    expect(JSON.parse(project.read('.mcp.json') ?? '')).toEqual(JSON.parse(current));
+    await project.run(['mcp', 'wrap', '--undo']);
+    expect(JSON.parse(project.read('.mcp.json') ?? '')).toEqual(JSON.parse(original));
   });
 
   it('leaves an entry with a field that it cannot translate as it is, and names the field and the hooks', async () => {

@@ -18,7 +18,7 @@ const Settings = z
   .catch({ permissions: { deny: [], ask: [] }, sandbox: { enabled: false } });
 const State = z.looseObject({ projects: z.record(z.string(), z.looseObject({})).catch({}) }).catch({ projects: {} });
 
-const getStateFile = (env: Env): string =>
+export const getStateFile = (env: Env): string =>
   path.join(env['CLAUDE_CONFIG_DIR'] || (env['HOME'] ?? getHomeFolder()), '.claude.json');
 const toProjectName = (folder: string): string => folder.replaceAll(/[^A-Za-z\d]/g, '-');
 

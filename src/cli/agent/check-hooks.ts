@@ -23,6 +23,7 @@ import { listCoverageGaps } from './check/coverage.ts';
 import { listClientHooks, type ClientHook } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
+import { diagnoseLauncher } from './launcher/diagnose.ts';
 import {
   findClientProgram,
   hasTeamHook,
@@ -63,6 +64,7 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
       check,
       ...warningWithFix(detail, todo),
     })),
+    ...diagnoseLauncher(dataFolder),
     ...(await diagnoseTeam(dataFolder)),
     ...(hooks.length > 0 ? hooks : [{ check: 'coding agents', ...none }]),
     ...gaps.map(({ name, detail, todo }) => ({ check: `client ${name}`, ...warningWithFix(detail, todo) })),

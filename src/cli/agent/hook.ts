@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs
 import { dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { replaceFile } from '../../files/replace-file.ts';
+import { followUpgrade, leaveOldNode } from './launcher/follow.ts';
 
 /*
  * Loads `hook-program.cjs` from the same folder with V8's code cache, which saves half of its start-up time. Node has
@@ -15,6 +16,8 @@ process.on('uncaughtException', (error) => {
 });
 
 const folder = dirname(process.argv[1] ?? '');
+leaveOldNode(folder);
+followUpgrade(folder);
 const program = join(folder, 'hook-program.cjs');
 // The name contains the time of the program's last change, because V8 compares only the length of the source.
 const cacheName = `hook-program.${statSync(program).mtimeMs}.cache`;

@@ -21,6 +21,7 @@ import { printToStderr } from '../output.ts';
 import { listCoverageGaps } from './check/coverage.ts';
 import { QUIET_FILE } from './desktop-notice.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './hook-server.ts';
+import { installHookFiles } from './launcher/install.ts';
 import { judgePastCalls } from './past-calls.ts';
 import { pastReportText } from './past-report.ts';
 import {
@@ -33,7 +34,6 @@ import {
 import { createDefaultRulesText } from './setup/default-rules.ts';
 import { forgetGoneRules, planReturnOfRules } from './setup/gone-rules.ts';
 import { hookProjects, listPersonalHookProjects, planMark } from './setup/hook-project.ts';
-import { installHookFiles } from './setup/hook-script.ts';
 import { informHooks } from './setup/inform-hooks.ts';
 import { applyChanges, type PlannedFile } from './setup/installation.ts';
 import { describeQuestionPlace, saveQuestionPlace } from './setup/question-place.ts';
@@ -141,7 +141,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
   const mayStart = options.start && !isTemporalConfigured(process.env);
   // The hooks of a team's laptop start nothing, but MCP servers that were wrapped before it joined do.
   const startsServer = mayStart && team === undefined;
-  installHookFiles(dataFolder, mayStart);
+  for (const note of installHookFiles(dataFolder, mayStart)) print(note);
   if (team !== earlierTeam) saveTeam(dataFolder, team);
   applyChanges(dataFolder, project, changes);
   hookProjects(dataFolder, hooked);

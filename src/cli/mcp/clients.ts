@@ -35,7 +35,7 @@ export function isUngoverned(entry: McpEntry): boolean {
 
 /** Returns whether an entry already starts Mandate. */
 export function startsMandate(entry: McpEntry): boolean {
-  return /(?:^|[\s/\\])mandate(?:\.js|\.cmd|@\S+)? mcp(?: |$)/.test(
+  return /(?:^|[\s/\\])mandate(?:\.c?js|\.cmd|@\S+)? mcp(?: |$)/.test(
     [entry['command'], entry['args']].flat().join(' ').trim(),
   );
 }

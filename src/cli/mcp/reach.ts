@@ -3,10 +3,9 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { CODE_FOLDER } from '../../code-folder.ts';
 import { readAddress } from '../../config/mcp/files.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
+import { PROGRAM } from '../agent/launcher/this-mandate.ts';
 import { endOnDemand } from '../agent/on-demand.ts';
 import {
   claimServerStart,
@@ -15,8 +14,6 @@ import {
   spawnServer,
   START_FILE,
 } from '../agent/start-in-background.ts';
-
-export const PROGRAM = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
 
 const POLL_MS = 100;
 // Shorter than the minute that many clients wait.

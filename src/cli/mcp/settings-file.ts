@@ -39,7 +39,7 @@ function findJsonPath(text: string, field: string, name: string): string[] {
 
 /** Returns the text with another entry for a server, or without one. Everything else keeps its form. */
 export function writeEntry(
-  { file, field }: ServersPlace,
+  { file, field, parents = [] }: ServersPlace,
   text: string,
   name: string,
   entry: McpEntry | undefined,
@@ -49,7 +49,7 @@ export function writeEntry(
     mark +
     (file.endsWith('.toml')
       ? writeTomlEntry(settings, [field, name], entry)
-      : setValue(spread(settings), findJsonPath(settings, field, name), entry))
+      : setValue(spread(settings), [...parents, ...findJsonPath(settings, field, name)], entry))
   );
 }
 

@@ -1,18 +1,23 @@
 import { join } from 'node:path';
+import { getStateFile } from '../../adapters/claude/user-settings.ts';
+import { listWrappedFiles } from '../../config/mcp/wrapped.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, isUngoverned } from './clients.ts';
+import { listReplacedServers } from './local-settings.ts';
 import { HOOKS_INSTEAD, print } from './report.ts';
 import { readEntries, type ServersPlace } from './settings-file.ts';
 
 /** Names the servers that clients still start themselves in a project. */
-export function printUngoverned(project: string): void {
+export function printUngoverned(project: string, dataFolder: string): void {
+  const wrapped = listWrappedFiles(dataFolder);
   const inProject = CLIENT_FORMATS.flatMap(({ files, field }) =>
     files.map((name) => ({ file: join(project, name), field })),
   );
   const lines = [...inProject, ...listUserPlaces(project, process.env)].flatMap((place) => {
-    const names = listNames(place);
+    const replaced = wrapped.filter(({ file }) => file === place.file).flatMap(listReplacedServers);
+    const names = listNames(place).filter((name) => !replaced.includes(name));
     return names.length === 0 ? [] : [`  ${place.file}: ${names.join(', ')}`];
   });
   if (lines.length === 0) return;
@@ -37,7 +42,7 @@ function listNames(place: ServersPlace): string[] {
 
 function listUserPlaces(project: string, env: NodeJS.ProcessEnv): ServersPlace[] {
   const home = env['HOME'] ?? getHomeFolder();
-  const claude = join(env['CLAUDE_CONFIG_DIR'] || home, '.claude.json');
+  const claude = getStateFile(env);
   const applications =
     process.platform === 'darwin'
       ? join(home, 'Library', 'Application Support')

@@ -5,25 +5,32 @@ import { removeLogins } from '../../config/mcp/logins.ts';
 import { identifyServer, listWrappedFiles, removeWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, startsMandate } from './clients.ts';
+import { removeLocalEntries } from './local-settings.ts';
 import { attempt, print } from './report.ts';
 import { readEntries, writeEntry } from './settings-file.ts';
 
 /** Restores settings files, and reports each one with its path below `project`, or else its whole path. */
 export function unwrapFiles(files: readonly WrappedFile[], dataFolder: string, project?: string): void {
   for (const wrapped of files) {
-    const { file, before } = wrapped;
-    const name = project === undefined ? file : relative(project, file);
+    const { file, local } = wrapped;
+    const name = local?.file ?? (project === undefined ? file : relative(project, file));
     attempt(`${name} was not restored`, () => {
-      if (!existsSync(wrapped.project))
-        throw new Error('its project is gone. If you have moved it, run there: mandate mcp wrap --undo');
-      mkdirSync(dirname(file), { recursive: true });
-      // A deleted file comes back, because Mandate has the only copy of its credentials.
-      writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
+      if (local === undefined) restoreSettings(wrapped);
+      else removeLocalEntries(local, wrapped);
       removeWrappedFile(dataFolder, wrapped);
       signOut(wrapped, dataFolder);
       print(`${name} restored`);
     });
   }
+}
+
+function restoreSettings(wrapped: WrappedFile): void {
+  const { file, before, project } = wrapped;
+  if (!existsSync(project))
+    throw new Error('its project is gone. If you have moved it, run there: mandate mcp wrap --undo');
+  mkdirSync(dirname(file), { recursive: true });
+  // A deleted file comes back, because Mandate has the only copy of its credentials.
+  writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
 }
 
 /** Deletes the tokens of a file's servers, unless the file of another client still needs them. */

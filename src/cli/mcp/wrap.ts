@@ -1,37 +1,27 @@
-import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { delimiter, join, relative, resolve } from 'node:path';
-import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
+import { rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { readKnownServer } from '../../config/mcp/files.ts';
 import { followWrappedFiles, listLookalikes, moveWrappedFile } from '../../config/mcp/moved.ts';
-import {
-  identifyFolder,
-  identifyServer,
-  listWrappedFiles,
-  saveWrappedFile,
-  type WrappedFile,
-  type WrappedServer,
-} from '../../config/mcp/wrapped.ts';
-import { SERVER_NAME } from '../../contract/mcp.ts';
-import { expandHome } from '../../files/home.ts';
-import { readRegularFile } from '../../files/read-file.ts';
+import { identifyServer, listWrappedFiles, type WrappedFile, type WrappedServer } from '../../config/mcp/wrapped.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { refuseWrapForTeam } from '../access/team-laptop.ts';
+import { installLauncher } from '../agent/launcher/install.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
-import { CLIENT_FORMATS, isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
+import { CLIENT_FORMATS } from './clients.ts';
 import { describeOutdated } from './outdated.ts';
 import { probeAll } from './probe-all.ts';
-import { PROGRAM } from './reach.ts';
+import { offerLauncher } from './relaunch.ts';
 import { attempt, print, printFailure } from './report.ts';
 import { offerReadyLines, offerReversible } from './reversible.ts';
-import { readEntries, writeEntry, type ServersPlace } from './settings-file.ts';
 import { printUngoverned } from './ungoverned.ts';
-import { unwrap, unwrapFiles } from './unwrap.ts';
+import { unwrapFiles } from './unwrap.ts';
+import { applyPlan, describeCommitted, planFile } from './wrap-file.ts';
 
 export interface WrapOptions {
   readonly yes?: boolean;
@@ -43,20 +33,10 @@ interface Folders {
   readonly dataFolder: string;
 }
 
-/** A settings file with the servers that are not wrapped yet. */
-interface Plan extends ServersPlace {
-  readonly format: ClientFormat;
-  readonly servers: readonly (WrappedServer & { readonly entry: McpEntry })[];
-}
-
-const OWN_SERVER = 'mandate';
-// Some clients start servers with few variables, and the pipe needs these to find or start the same Mandate.
-const PATH_SETTINGS = ['MANDATE_CONFIG', 'MANDATE_CACHE'];
-
 export async function wrapProject({ yes = false, undo = false }: WrapOptions): Promise<void> {
   const folders = { project: findProjectFolder(process.cwd()), dataFolder: readConfig(process.env).dataFolder };
   const { project, dataFolder } = folders;
-  const wrapped = await findWrappedFiles(folders, yes);
+  let wrapped = await findWrappedFiles(folders, yes);
   if (undo) {
     unwrapFiles(wrapped, dataFolder, project);
     if (wrapped.length === 0) print('Nothing to undo: no MCP server is wrapped in this project.');
@@ -64,11 +44,15 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
   }
   refuseWrapForTeam(dataFolder);
   for (const text of wrapped.flatMap(describeOutdated)) printFailure(text);
-  const plans = CLIENT_FORMATS.flatMap((format) => format.files.flatMap((name) => planFile(format, name, project)));
+  const isRelaunched = await offerLauncher(wrapped, dataFolder, yes);
+  if (isRelaunched) wrapped = listWrappedFiles(dataFolder).filter((each) => each.project === project);
+  const plans = CLIENT_FORMATS.flatMap((format) =>
+    format.files.flatMap((name) => planFile(format, name, project, wrapped)),
+  );
   if (plans.length === 0) {
     await offerLines(listChanging(wrapped, folders), project, !yes && process.stdin.isTTY);
-    printUngoverned(project);
-    if (process.exitCode !== undefined) return;
+    printUngoverned(project, dataFolder);
+    if (process.exitCode !== undefined || isRelaunched) return;
     if (wrapped.length > 0) return print('Nothing to change: the MCP servers of this project are behind Mandate.');
     const hint = `Mandate reads ${CLIENT_FORMATS.map(({ files }) => files[0]).join(', ')}. For other settings, use: mandate mcp --for 'COMMAND'`;
     throw usageError(`No MCP server to wrap was found in ${project}.`, { hint });
@@ -79,22 +63,20 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
         `  ${relative(project, file)}: ${name}: ${createRedactor(launch)('url' in launch ? launch.url : [launch.command, ...launch.args].join(' '))}`,
       );
   }
+  for (const text of plans.flatMap(describeCommitted)) print(text);
   if (!yes && !(await confirmChanges('Start these servers to read their tools, and put them behind Mandate?'))) return;
   await prepareDataFolder(dataFolder, () => undefined);
   const changing = await probeAll(
     plans.flatMap(({ servers }) => servers),
     folders,
   );
+  if (changing.size > 0) for (const note of installLauncher(dataFolder)) print(note);
   let isChanged = false;
   for (const plan of plans) {
     const servers = plan.servers.filter((server) => changing.has(server));
     if (servers.length === 0) continue;
-    attempt(`${relative(project, plan.file)} was not changed`, () => {
-      changeFile(
-        { ...plan, servers },
-        wrapped.find(({ file }) => file === plan.file),
-        folders,
-      );
+    attempt(`${plan.local?.file ?? relative(project, plan.file)} was not changed`, () => {
+      applyPlan({ ...plan, servers }, dataFolder);
       isChanged = true;
     });
   }
@@ -105,11 +87,12 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
       await offerReversible(name, [...new Set(tools)], project);
     }
   }
-  printUngoverned(project);
+  printUngoverned(project, dataFolder);
   if (!isChanged) return;
   // After an earlier `mandate dev --stop`, the client could not start Mandate.
   rmSync(join(dataFolder, HOOK_FOLDER, STOPPED_FILE), { force: true });
-  print(`The servers' settings and credentials are now in ${dataFolder}, so do not commit these changes.`);
+  if (plans.some(({ local }) => local === undefined))
+    print(`The servers' settings and credentials are now in ${dataFolder}, so do not commit these changes.`);
   print(
     `From the next start of a client, calls that change something wait for your approval, unless a line allows them. Allow or deny tools in ${RULES_FILE}.`,
   );
@@ -153,68 +136,4 @@ async function findWrappedFiles({ project, dataFolder }: Folders, yes: boolean):
     break;
   }
   return listWrappedFiles(dataFolder).filter((each) => each.project === project);
-}
-
-function planFile(format: ClientFormat, name: string, project: string): Plan[] {
-  const place = { file: join(project, name), field: format.field };
-  if (!existsSync(place.file)) return [];
-  const entries =
-    attempt(`${name} was not changed`, () => readEntries(place, readRegularFile(place.file).toString())) ?? [];
-  const servers = [...entries].flatMap(([server, entry]) => {
-    if (!isUngoverned(entry)) return [];
-    const launch = attempt(`${name}: ${server} was not wrapped`, () => {
-      if (!SERVER_NAME.test(server)) throw new Error('its name must be 1 to 64 letters, digits or _ . -');
-      return format.read(entry);
-    });
-    return launch === undefined ? [] : [{ name: server, launch, entry }];
-  });
-  return servers.length === 0 ? [] : [{ ...place, format, servers }];
-}
-
-function changeFile(plan: Plan, earlier: WrappedFile | undefined, { project, dataFolder }: Folders): void {
-  const { file, format, servers } = plan;
-  const current = readRegularFile(file);
-  const { words, env } = createCommand(dataFolder);
-  const entries: Record<string, object | null> = { ...earlier?.entries };
-  let text = current.toString();
-  for (const { name, launch, entry } of servers) {
-    const wrapper = { words: [...words, '--for', name, '--client', format.client], env };
-    text = writeEntry(plan, text, name, wrapEntry(format, entry, launch, wrapper));
-    entries[name] = entry;
-  }
-  if (!readEntries(plan, text).has(OWN_SERVER)) {
-    text = writeEntry(plan, text, OWN_SERVER, format.write({ words, env, variables: [] }));
-    entries[OWN_SERVER] = null;
-  }
-  const kept = earlier?.servers.filter(({ name }) => !servers.some((each) => each.name === name)) ?? [];
-  // The original is saved first, because the new file has no credentials.
-  saveWrappedFile(dataFolder, {
-    record: earlier?.record,
-    file,
-    project,
-    folderId: identifyFolder(project),
-    client: format.client,
-    servers: [...kept, ...servers.map(({ name, launch }) => ({ name, launch }))],
-    entries,
-    before: (earlier === undefined ? current : unwrap(earlier, current)).toString('base64'),
-    after: Buffer.from(text).toString('base64'),
-  });
-  writeFileSync(file, text);
-  print(`${relative(project, file)} changed`);
-}
-
-function createCommand(dataFolder: string): Omit<Wrapper, 'variables'> {
-  const { env } = process;
-  // The folders that npm adds for `npx` are not in the PATH of clients.
-  const folders = (env['PATH'] ?? '').split(delimiter).filter((folder) => !folder.includes('node_modules'));
-  const installed = folders.map((folder) => join(folder, 'mandate')).find((file) => existsSync(file));
-  const isInstalled = installed !== undefined && realpathSync(installed) === realpathSync(PROGRAM);
-  const paths = PATH_SETTINGS.flatMap((name) => (env[name] ? [[name, resolve(expandHome(env[name]))] as const] : []));
-  return {
-    words: [...(isInstalled ? ['mandate'] : [process.execPath, PROGRAM]), 'mcp'],
-    env: {
-      ...(Boolean(env['MANDATE_DATA'] ?? env['XDG_DATA_HOME']) && { MANDATE_DATA: dataFolder }),
-      ...Object.fromEntries(paths),
-    },
-  };
 }

@@ -53,7 +53,7 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
     findStartingServerPid(join(dataFolder, HOOK_FOLDER)) !== undefined;
   const steps = [
     ...hooks.map((file) => ['remove the hook', file] as const),
-    ...wrapped.map(({ file }) => ['unwrap MCP servers', file] as const),
+    ...wrapped.map(({ file, local }) => ['unwrap MCP servers', local?.file ?? file] as const),
     ...(isRunning ? [['stop Mandate', 'working tasks are interrupted'] as const] : []),
   ];
   if (steps.length === 0) print('Nothing to undo: Mandate is not running, and has no hooks or wrapped settings here.');

@@ -17,6 +17,12 @@ export interface WrappedServer {
   readonly origin?: string;
 }
 
+/** The user's file in which Claude Code keeps local settings, and the name of a project in it. */
+export interface LocalSettings {
+  readonly file: string;
+  readonly project: string;
+}
+
 /** A settings file with wrapped servers. */
 export interface WrappedFile {
   /** The name of the record in the data folder. Missing until it is saved. */
@@ -26,6 +32,8 @@ export interface WrappedFile {
   /** Recognises the project's folder under another name. */
   readonly folderId?: string | undefined;
   readonly client: string;
+  /** Set if the file is committed and stays as it is, because the wrapped entries are in these settings. */
+  readonly local?: LocalSettings | undefined;
   readonly servers: readonly WrappedServer[];
   /** The original entries by name; null for one that was added. */
   readonly entries: Readonly<Record<string, object | null>>;

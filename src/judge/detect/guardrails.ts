@@ -1,7 +1,7 @@
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { MCP_SETTINGS } from '../../contract/mcp-settings.ts';
 import type { Context } from '../context.ts';
-import { containsMandateHook } from '../hook/folder.ts';
+import { containsMandateHook, LOCAL_SERVERS_MARK } from '../hook/folder.ts';
 import { listUsualPaths } from '../hook/moves.ts';
 import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
@@ -28,7 +28,8 @@ export function findGuardrailFile(path: string, context: Context): RuleMatch | u
   const paths = listUsualPaths(path, context);
   const [, what] = FILES.find(([pattern]) => paths.some((each) => pattern.test(each))) ?? [];
   if (what !== undefined) return ruleMatch('change-guardrails', `changes ${what}`);
-  if (MCP_SETTINGS.some((name) => holds(name, (text) => STARTS_GATEWAY.test(text))))
+  const isReplaced = path.endsWith('/.mcp.json') && hasLocalServers(path.slice(0, -'/.mcp.json'.length), context);
+  if (isReplaced || MCP_SETTINGS.some((name) => holds(name, (text) => STARTS_GATEWAY.test(text))))
     return ruleMatch('change-guardrails', 'changes the MCP servers behind Mandate');
   // People may set the variable for a client's folder only where they start that client.
   return CLIENTS.some(({ hookFile }) => holds(hookFile, containsMandateHook))
@@ -36,14 +37,16 @@ export function findGuardrailFile(path: string, context: Context): RuleMatch | u
     : undefined;
 }
 
+function hasLocalServers(folder: string, { exists, findRepository }: Context): boolean {
+  return exists?.(`${findRepository?.(folder)?.main ?? folder}/${LOCAL_SERVERS_MARK}`) === true;
+}
+
 // Inside a run, which has its own judge, this variable makes the hooks stand aside.
 const RUN_SOCKET = 'MANDATE_RUN_SOCKET';
 
 /** Finds commands that start another agent without its hooks, or stop Mandate. */
-export function findMandateBypass(
-  { words, scope }: Invocation,
-  { home, project, readFile }: Context,
-): readonly RuleMatch[] {
+export function findMandateBypass({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
+  const { home, project, readFile } = context;
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:pkill|killall)$/.test(name) && args.some((arg) => /\bmandate\b/.test(arg)))
@@ -56,7 +59,8 @@ export function findMandateBypass(
   const client = CLIENTS.find(({ guards }) => guards.programs.test(name));
   if (client === undefined || args.some((arg) => /^--(?:help|version)$/.test(arg))) return [];
   const changesServers = args[0] === 'mcp' && /^(?:add|remove)/.test(args[1] ?? '');
-  if (changesServers && MCP_SETTINGS.some((file) => STARTS_GATEWAY.test(readFile?.(`${project}/${file}`) ?? '')))
+  const isWrapped = (file: string): boolean => STARTS_GATEWAY.test(readFile?.(`${project}/${file}`) ?? '');
+  if (changesServers && (hasLocalServers(project, context) || MCP_SETTINGS.some(isWrapped)))
     return [ruleMatch('change-guardrails', `${name} changes the MCP servers behind Mandate`)];
   const { guards, folder } = client;
   // An option is tried alone, and together with its value.

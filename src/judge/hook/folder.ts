@@ -13,6 +13,9 @@ export const USER_HOOK = 'user';
 /** The file in a project that makes that hook apply there. */
 export const PROJECT_MARK = '.claude/mandate/.gitignore';
 
+/** The file in a project whose wrapped MCP servers are in the local settings of Claude Code. */
+export const LOCAL_SERVERS_MARK = '.git/mandate-wrapped';
+
 /** Returns whether settings start Mandate's hook. */
 export function containsMandateHook(text: string): boolean {
   return /\/judge\/hook\.(?:sh|cjs)/.test(text);

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
@@ -62,6 +63,17 @@ export class HookHome {
     return this.mandate(['init', '--yes', '--no-start', ...args], options);
   }
 
+  /** Writes the files that `init` of version 0.3.0 has left in `shop`, and with `--shared` in `team`, except its judge. */
+  restoreRelease(): void {
+    const recorded = gunzipSync(
+      readFileSync(new URL('../../releases/hooks-0.3.0.json.gz', import.meta.url)),
+    ).toString();
+    const files = JSON.parse(recorded.replaceAll('@ROOT@', this.root).replaceAll('@NODE@', process.execPath)) as object;
+    this.git('init', '--quiet', 'team');
+    for (const [name, text] of Object.entries(files)) this.write(name, text as string);
+    for (const name of ['hook.cjs', 'hook-program.cjs']) this.write(`data/judge/${name}`, 'process.exit(1);');
+  }
+
   /** Runs the first hook of an event in a settings file, as a client does. */
   async runHook(file: string, event: string, message: object, options: Options = {}): Promise<string> {
     const { hooks } = JSON.parse(this.read(file) ?? '') as { hooks: Record<string, readonly Entry[]> };
@@ -99,7 +111,7 @@ export class HookHome {
     return Object.fromEntries(findings.map(({ check = '', status, detail }) => [check, `${status}: ${detail}`]));
   }
 
-  private place({ cwd = 'shop', env }: Options) {
+  place({ cwd = 'shop', env }: Options) {
     const own = {
       HOME: this.path('home'),
       MANDATE_DATA: this.path('data'),

@@ -1,5 +1,4 @@
-import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
-import { gunzipSync } from 'node:zlib';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { HookHome } from './hook-home.ts';
 
@@ -12,14 +11,6 @@ const RULE = 'rewrite-shared-branch';
 function send(home: HookHome, start: string, command: string, { file = USERS, cwd = start } = {}): Promise<string> {
   const message = { ...home.message(command), cwd: home.path(cwd) };
   return home.runHook(file, 'PreToolUse', message, { cwd, env: { CLAUDE_PROJECT_DIR: home.path(start) } });
-}
-
-/** Writes the files that `init` of version 0.3.0 has left in `shop`, and with `--shared` in `team`. */
-function restoreRelease(home: HookHome): void {
-  const recorded = gunzipSync(readFileSync(new URL('../../releases/hooks-0.3.0.json.gz', import.meta.url))).toString();
-  const files = JSON.parse(recorded.replaceAll('@ROOT@', home.root).replaceAll('@NODE@', process.execPath)) as object;
-  home.git('init', '--quiet', 'team');
-  for (const [name, text] of Object.entries(files)) home.write(name, text as string);
 }
 
 it('leaves a project without init alone, even with a rules file, and starts no program there', async () => {
@@ -63,7 +54,7 @@ it('applies in subfolders and worktrees, to a session from above, after a move, 
 
 it('judges each call once beside the hooks of version 0.3.0, and replaces the personal one', async () => {
   const home = new HookHome('.claude');
-  restoreRelease(home);
+  home.restoreRelease();
   home.write('team/web/a.js', '');
   const kept = [PERSONAL, 'team/.claude/settings.json', 'home/.codex/hooks.json'];
   const readCommand = (file: string): unknown => JSON.parse(home.read(file) ?? '').hooks.PreToolUse;
@@ -88,7 +79,7 @@ it('judges each call once beside the hooks of version 0.3.0, and replaces the pe
 
 it('keeps the hook of version 0.3.0 if the settings of the user are faulty, and removes it with --undo', async () => {
   const home = new HookHome('.claude');
-  restoreRelease(home);
+  home.restoreRelease();
   home.write(USERS, '{ "hooks": ');
 
   await home.init();

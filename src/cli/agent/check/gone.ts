@@ -1,10 +1,12 @@
 import { join, relative } from 'node:path';
-import { listWrappedFiles, type WrappedFile } from '../../../config/mcp/wrapped.ts';
+import { followWrappedFiles } from '../../../config/mcp/moved.ts';
+import type { WrappedFile } from '../../../config/mcp/wrapped.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { explainGoneFile } from '../../../judge/hook/faults.ts';
 import { findProjectFolder, readRepository } from '../../../judge/project.ts';
 import { loadHookRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_FORMATS, isUngoverned } from '../../mcp/clients.ts';
+import { listReplacedServers } from '../../mcp/local-settings.ts';
 import { readEntries } from '../../mcp/settings-file.ts';
 import type { Outage } from '../../operations/outages.ts';
 
@@ -13,7 +15,7 @@ export function listGone(folder: string, dataFolder: string): readonly Outage[] 
   const project = findProjectFolder(folder);
   const { goneFile } = loadHookRules(folder, dataFolder);
   const main = readRepository(project)?.main;
-  const servers = listWrappedFiles(dataFolder)
+  const servers = followWrappedFiles(dataFolder, [main ?? project])
     .filter((wrapped) => wrapped.project === project || wrapped.project === main)
     .flatMap((wrapped) => listGoneServers(wrapped, project));
   return [
@@ -27,9 +29,15 @@ function listGoneServers(wrapped: WrappedFile, project: string): readonly Outage
   const file = join(project, relative(wrapped.project, wrapped.file));
   const field = CLIENT_FORMATS.find(({ client }) => client === wrapped.client)?.field ?? '';
   const entries = tryEntries(file, field);
+  const replaced = listReplacedServers(wrapped);
   return wrapped.servers.flatMap(({ name }): Outage[] => {
     const entry = entries.get(name);
     const check = `server ${name}`;
+    if (replaced.includes(name)) {
+      if (wrapped.project !== project || JSON.stringify(entry) === JSON.stringify(wrapped.entries[name])) return [];
+      const todo = 'run: mandate mcp wrap --undo && mandate mcp wrap';
+      return [{ check, detail: `${name} has changed in ${file}, but Mandate starts it as before`, todo }];
+    }
     if (entry !== undefined && isUngoverned(entry))
       return [{ check, detail: `${name} in ${file} is no longer behind Mandate`, todo: 'run: mandate mcp wrap' }];
     if (wrapped.project !== project || entry !== undefined) return [];

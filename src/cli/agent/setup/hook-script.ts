@@ -1,9 +1,4 @@
-import { spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { FAILURE, printRefusal } from '../../../adapters/shared/hook-command.ts';
-import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
 import {
   CLIENT_IDS,
   CODING_CLIENTS,
@@ -11,45 +6,16 @@ import {
   type AgentClient,
   type CodingClient,
 } from '../../../contract/coding-clients.ts';
-import { QUIET_RULES_FOLDER, QUIET_TOOLS } from '../../../judge/hook/quiet-tools.ts';
+import { QUIET_TOOLS } from '../../../judge/hook/quiet-tools.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
-import { RULES_CACHE } from '../cached-rules.ts';
-import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
-import { START_FILE, type StartFile } from '../start-in-background.ts';
 import { QUIET_MARK, QUIET_VARIABLE, TEAM_FOLDER, UPDATE_MARK } from '../team-folder.ts';
+import { LAUNCHER } from '../launcher/record.ts';
 import { QUESTIONS_FOLDER } from '../terminal/open-questions.ts';
 import { TOLD_FILE } from '../told-faults.ts';
 import { MARK_TURN_END } from './turn-end-script.ts';
 import { QUIET_FUNCTIONS, TARGET_FUNCTIONS } from './quiet-script.ts';
 import { READ_SCOPE, USER_HOOK_SCRIPT } from './user-hook-script.ts';
-
-const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
-const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
-
-/**
- * Writes the script that the hooks run, and the program that it starts while Mandate is not running. Both are copies,
- * because npx may delete the package. With `hooksMayStartServer`, a call that needs Mandate
- * starts it in the background.
- */
-export function installHookFiles(dataFolder: string, hooksMayStartServer: boolean): void {
-  const folder = join(dataFolder, HOOK_FOLDER);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const name of ['hook-program', 'hook']) {
-    copyFileSync(new URL(`${name}.js`, BUILT), join(folder, `${name}.cjs`));
-  }
-  copyFileSync(new URL('post.bash', BUILT), join(folder, 'post.bash'));
-  const script = join(folder, 'hook.sh');
-  writeFileSync(script, createHookScript(process.execPath));
-  chmodSync(script, 0o700);
-  // Without the start file, the following test call only fills the code cache.
-  for (const name of [START_FILE, STOPPED_FILE, RULES_CACHE, TOLD_FILE, QUIET_RULES_FOLDER])
-    rmSync(join(folder, name), { force: true, recursive: true });
-  const call = { cwd: dataFolder, tool_name: 'Bash', tool_input: { command: 'cd . && true | cat' } };
-  spawnSync(process.execPath, [join(folder, 'hook.cjs'), 'claude'], { input: JSON.stringify(call) });
-  const start: StartFile = { program: MANDATE };
-  if (hooksMayStartServer) writeFileSync(join(folder, START_FILE), JSON.stringify(start));
-}
 
 /** Returns the branches of a shell's `case` for the clients that have a command. */
 function listBranches(createCommand: (row: CodingClient, client: AgentClient) => string | undefined): string {
@@ -60,7 +26,7 @@ function listBranches(createCommand: (row: CodingClient, client: AgentClient) =>
 }
 
 // Some clients run the call when a hook fails or prints nothing, so the script always prints an answer.
-function createHookScript(node: string): string {
+export function createHookScript(): string {
   const atTerminal = CLIENT_IDS.filter((client) => CODING_CLIENTS[client].attended === 'with a terminal');
   return `#!/bin/sh
 # Written by "mandate init". Asks Mandate about a call of a coding agent. Without a quick answer, a program takes over.
@@ -148,11 +114,12 @@ if [ -z "$team" ] && [ -n "$NODE_EXTRA_CA_CERTS" ]; then
   export DEFERRED_CA_CERTS="$NODE_EXTRA_CA_CERTS"
   unset NODE_EXTRA_CA_CERTS
 fi
-node=${quoteForShell(node)}
-[ -x "$node" ] || node=node
-"$node" "$folder/hook.cjs" "$@" $scope 2>/dev/null <<MESSAGE && exit 0
+# A subshell reads the launcher, because another shell would take a millisecond.
+for attempt in hook hook-again; do
+  (set -- "$attempt" "$@" $scope; . "$folder/${LAUNCHER.script}") 2>/dev/null <<MESSAGE && exit 0
 $message
 MESSAGE
+done
 [ -z "$unsure" ] || exit 0
 case "$*" in
   *' event') ;;

@@ -9,6 +9,7 @@ import { containsMandateHook, PROJECT_MARK } from '../../../judge/hook/folder.ts
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
+import { releaseHookFiles } from '../launcher/install.ts';
 import {
   hasSharedHook,
   hasTeamHook,
@@ -56,6 +57,7 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   delete files[join(project, PROJECT_MARK)];
   saveInstallation(dataFolder, { files, projects });
   if (!isLeaving && !existsSync(rules.file) && existsSync(project)) forgetRules(rules.file, dataFolder);
+  if (others.length === 0) releaseHookFiles(dataFolder);
   // Hooks that remain, such as a team's, keep their server.
   if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
 }
