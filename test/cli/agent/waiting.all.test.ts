@@ -1,3 +1,4 @@
+import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { createNoticeCommand } from '../../../src/cli/agent/desktop-notice.ts';
 import type { ShownStatus } from '../../../src/cli/status-text.ts';
@@ -106,6 +107,25 @@ it('starts Mandate although another process has the ID of a killed server', asyn
   await until('another server', async () => (await home.serverPid()) !== process.pid);
   expect((await readStatus(home)).server).toBe('running');
 });
+
+// Only util-linux has `setsid`, and these options of `script`.
+it.runIf(process.platform === 'linux')(
+  'ends a turn at once if the client, but not its hook, has a terminal',
+  async () => {
+    const home = new HookHome('.codex');
+    const file = 'home/.codex/hooks.json';
+    home.write('shop/mandate.rules.yaml', 'wait: 1s\nask: [ls]\n');
+    await home.mandate(['init', '--yes']);
+    await home.mandate(['dev', '--detach']);
+    expect(await home.runHook(file, 'PreToolUse', home.message('ls'))).toContain('Waiting for approval');
+    home.write('stop.sh', JSON.parse(home.read(file) ?? '').hooks.Stop[0].hooks[0].command);
+    home.write('stop.json', JSON.stringify({ hook_event_name: 'Stop', session_id: 's1', cwd: home.project }));
+
+    const client = 'setsid --wait sh ../stop.sh <../stop.json; true';
+    const ended = await execa('script', ['-qec', client, '/dev/null'], { ...home.place({}), timeout: 60_000 });
+    expect(ended.stdout).toBe('');
+  },
+);
 
 it.each(['linux', 'darwin', 'win32'] as const)('passes a call to the notification of %s as text', (platform) => {
   const link = 'http://127.0.0.1:8320/requests/a';

@@ -87,6 +87,20 @@ if [ "$1" = claude ]; then
 fi
 # Grok Build runs the hooks of Claude Code and Cursor too.
 [ "$1" = grok ] || foreign=$foreign$GROK_HOOK_EVENT
+# Succeeds if the client has a terminal. Codex starts the shells between itself and this script without one.
+has_terminal() {
+  parent=$PPID
+  for _ in 1 2 3 4; do
+    read -r parent terminal name args <<PROCESS
+$(ps -o ppid= -o tty= -ww -o args= -p "$parent")
+PROCESS
+    case $terminal in *[0-9]*) return 0 ;; esac
+    # Usually its terminal, like its editor extension, leaves the work to a daemon. "codex exec" does not.
+    case " $args " in *' app-server '*) return 0 ;; esac
+    case \${name##*[/-]} in sh | [bd]ash | ash | [zkc]sh | tcsh | fish | nu | pwsh) ;; *) return 1 ;; esac
+  done
+  return 1
+}
 # With a team's server, the program judges each call.
 team=
 [ ! -f "$folder/${TEAM_KEY_FILE}" ] || team=1
@@ -96,7 +110,7 @@ elif [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid";
   # Only Claude Code says whether a person sits at its terminal.
   case "$*$CLAUDE_CODE_SESSION_ATTENDED" in
     ${atTerminal.map((client) => `'${client} event'`).join(' | ')})
-      case $(ps -o tty= -p "$PPID") in *[0-9]*) export CLAUDE_CODE_SESSION_ATTENDED=1 ;; esac ;;
+      ! has_terminal || export CLAUDE_CODE_SESSION_ATTENDED=1 ;;
   esac 2>/dev/null
   answer=
   [ -n "$foreign$team$scope" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
