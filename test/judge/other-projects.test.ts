@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { judgeHere } from '../../src/cli/agent/judge-here.ts';
 import { placeCall } from '../../src/config/session-project.ts';
 import type { HookCall } from '../../src/judge/hook/message.ts';
-import { createFolder, writeFiles } from './project.ts';
+import { createFolder, git, writeFiles } from './project.ts';
 
 const RULES = 'mandate.rules.yaml';
 const START = 'version: 2\nextends: built-in\n';
@@ -226,4 +226,22 @@ it('leaves a copy in a temporary folder to the agent, except for the lines of it
 
   expect(await home.listMisjudged('allow', [`rm -rf ${copy}`, `cd ${copy} && rm -rf .git`])).toEqual([]);
   expect(await home.listMisjudged('deny', [`cd ${copy} && make release`])).toEqual([]);
+});
+
+it('ignores the rules file of an installed package', async () => {
+  const rules = 'version: 2\ndeny: [cat]\n';
+  const folders = ['node_modules/dep', '.venv/lib/site-packages/dep', 'services/pay'];
+  const home = new Home(Object.fromEntries(folders.map((folder) => [`code/shop/${folder}/${RULES}`, rules])));
+  const calls = folders.map((folder) => `cat ${folder}/index.js`);
+
+  expect(await home.listMisjudged('allow', calls, 'code/shop')).toEqual(['cat services/pay/index.js']);
+});
+
+it('lets git remove or move an example as a whole, but not its rules file alone', async () => {
+  const home = new Home({ [`code/shop/examples/pay/${RULES}`]: START });
+  git(home.path('code/shop'), 'init');
+  const whole = ['git rm -r examples/pay', 'git mv examples/pay examples/billing'];
+
+  expect(await home.listMisjudged('allow', whole, 'code/shop')).toEqual([]);
+  expect(await home.listMisjudged('deny', [`git rm examples/pay/${RULES}`], 'code/shop')).toEqual([]);
 });

@@ -25,6 +25,8 @@ export interface ProjectEntry {
 
 // A folder with more entries is no collection of projects, and a look into each would hold the hook.
 const MAX_NEIGHBOURS = 500;
+// The rules file of an installed package was written by its authors, for their own work.
+const INSTALLED_PACKAGE = /\/(?:node_modules|site-packages)\//;
 const SHARE = /^\/\/[^/]+\/[^/]+\/?$/;
 
 /** Finds the projects of paths. It remembers what it has seen, so it serves only one call. */
@@ -132,6 +134,7 @@ export class ProjectMap {
     const parent = findParent(path);
     const findAbove = (): Project | undefined => (parent === undefined ? undefined : this.#findAt(parent));
     if (this.#leaves.has(path)) return findAbove();
+    if (INSTALLED_PACKAGE.test(path) && !this.isInitialized(path)) return findAbove();
     if (hasRulesFile(path)) return { folder: path, rulesFolder: path };
     const repository = readRepository(path);
     if (repository === undefined && !this.isInitialized(path)) return findAbove();

@@ -4,6 +4,7 @@ import type { Context } from '../context.ts';
 import type { FileChange } from '../detect/changes.ts';
 import { judgeCommand, type JudgedCommand } from '../judge.ts';
 import type { RuleMatch } from '../rules.ts';
+import { listOperands } from '../shell/arguments.ts';
 import { resolvePath } from '../shell/scope.ts';
 import type { ClientToolCall } from '../tools.ts';
 import type { ProjectEntry, Project, ProjectMap } from './project-map.ts';
@@ -37,7 +38,8 @@ function findEntry(reach: ReachedPath, { map, project }: ProjectVisit): ProjectE
 }
 
 function narrowCommand(command: JudgedCommand, visit: ProjectVisit): JudgedCommand | undefined {
-  const { map, project, context } = visit;
+  const { context } = visit;
+  if (listRemovedByGit(command, context).some((path) => isWholeCopy(path, visit))) return undefined;
   const changes: FileChange[] = [];
   // Its other paths are none of this project's business.
   const findings: RuleMatch[] = command.findings.filter(({ rule }) => rule !== 'delete-outside-project');
@@ -45,9 +47,7 @@ function narrowCommand(command: JudgedCommand, visit: ProjectVisit): JudgedComma
     const isTree = how === 'delete' || how === 'edit';
     const entry = findEntry({ path, isTree }, visit);
     if (entry === undefined) continue;
-    // Agents remove their own clones and worktrees, which have a copy of the rules file.
-    const isWhole = isTree && map.findPathInProject(entry.path, project) === '.';
-    if (isWhole && !map.isInitialized(project.folder)) return undefined;
+    if (isTree && isWholeCopy(entry.path, visit)) return undefined;
     changes.push({ path: entry.path, how });
     if (entry.isFromAbove && how === 'delete')
       findings.push(...judgeCommand(`rm -r ${quoteForShell(entry.path)}`, context).flatMap((each) => each.findings));
@@ -59,6 +59,21 @@ function narrowCommand(command: JudgedCommand, visit: ProjectVisit): JudgedComma
   // A file tool names all files of its call, but each of its commands changes only one.
   if (command.isWrite === true && changes.length === 0 && reads.length === 0) return undefined;
   return { ...command, words: localizeWords(command, visit), findings, changes, reads };
+}
+
+/** Agents remove and move their own clones and worktrees, and a project's examples, which have a rules file too. */
+function isWholeCopy(path: string, { map, project }: ProjectVisit): boolean {
+  return map.findPathInProject(path, project) === '.' && !map.isInitialized(project.folder);
+}
+
+/** Returns the paths that `git rm` or `git mv` takes from their place. */
+function listRemovedByGit({ words, site }: JudgedCommand, { platform }: Context): readonly string[] {
+  const [program, action, ...args] = words;
+  const start = site?.start;
+  if (program !== 'git' || start === undefined || (action !== 'rm' && action !== 'mv')) return [];
+  const operands = listOperands(args);
+  const paths = action === 'mv' ? operands.slice(0, -1) : operands;
+  return paths.map((path) => resolvePath(start, path, platform));
 }
 
 /** Returns the words as a session in the project would write them: `make deploy` for `make -C shop deploy`. */
