@@ -59,7 +59,14 @@ function matchPattern(line: RuleLine, part: Part, { call: { tool }, rules }: Sce
 
 function findRuleName({ rule, formerRule }: RuleMatch, { lines }: LineSet): string {
   if (formerRule === undefined) return rule;
-  return lines.some(({ kind, text }) => kind === 'rule' && text === rule) ? rule : formerRule;
+  const listVerdicts = (name: string): string[] =>
+    lines.filter(({ kind, text }) => kind === 'rule' && text === name).map(({ verdict }) => verdict);
+  const verdicts = listVerdicts(rule);
+  if (verdicts.length === 0) return formerRule;
+  // A file that allows `delete-unsaved-work` has never allowed losing `.env` by that.
+  const formerVerdicts = listVerdicts(formerRule);
+  const isFormerInForce = formerVerdicts.length > 0 && !formerVerdicts.includes('allow');
+  return verdicts.includes('allow') && isFormerInForce ? formerRule : rule;
 }
 
 /** The exception of an `allow` line restricts, so it is read generously. That of a restriction must match the whole. */

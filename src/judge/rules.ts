@@ -119,7 +119,7 @@ export interface RuleMatch {
   readonly what: string;
   /** The files with unsaved work, as people read them. */
   readonly files?: readonly string[];
-  /** The rule that covered this case in earlier versions. It applies in a rules file that does not have `rule`. */
+  /** The rule that covered this case in earlier versions. It applies in a rules file that lacks or allows `rule`. */
   readonly formerRule?: RuleName;
   /** Replaces the risk and the advice of the rule, where a case needs its own. */
   readonly advice?: Partial<Pick<RuleText, 'because' | 'instead'>>;

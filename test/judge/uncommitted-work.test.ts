@@ -108,4 +108,9 @@ it('asks about settings that git cannot restore', () => {
   // This rule was the only one for such files before `delete-unsaved-work` existed.
   writeFiles(project, { 'mandate.rules.yaml': 'deny: [discard-uncommitted-work]\n' });
   expect(judgeIn(project, 'rm .env')).toMatchObject({ verdict: 'deny', rule: 'discard-uncommitted-work' });
+  const allowing = 'version: 2\nextends: built-in\nallow:\n  - { rule: delete-unsaved-work }\n';
+  writeFiles(project, { 'mandate.rules.yaml': allowing });
+  expect(judgeIn(project, 'rm .env')).toMatchObject({ verdict: 'deny', instead: expect.stringContaining('.env.bak') });
+  writeFiles(project, { 'mandate.rules.yaml': `${allowing}  - { rule: discard-uncommitted-work }\n` });
+  expect(judgeIn(project, 'rm .env').verdict).toBe('allow');
 });

@@ -12,6 +12,9 @@ const RULE = 'delete-unsaved-work';
 const MAX_NAMED = 20;
 const SETTINGS = /\/\.env(?:\.[\w.-]+)?$/i;
 const COPY = /\.(?:bak|backup|old|orig|tmp|new|save)$/;
+const SETTINGS_ADVICE = {
+  instead: 'edit single lines, or keep a copy first in the same command, such as "cp .env .env.bak".',
+};
 
 /** Finds the loss of a person's work by deleting or replacing files. */
 export function findRemovedWork(given: readonly Removal[], scope: Scope, context: Context): readonly RuleMatch[] {
@@ -47,7 +50,9 @@ export function findRemovedWork(given: readonly Removal[], scope: Scope, context
   }
   const names = files.map((path) => (isBelow(path, project) ? path.slice(project.length + 1) : path));
   if (names.length === 0) return [];
-  return [{ ...createMatch(names), ...(files.some(isSettingsFile) && { formerRule: 'discard-uncommitted-work' }) }];
+  const match = createMatch(names);
+  if (!files.some(isSettingsFile)) return [match];
+  return [{ ...match, formerRule: 'discard-uncommitted-work', advice: SETTINGS_ADVICE }];
 }
 
 /** Returns whether a path names a `.env` file with real values, also as `.env*`. */
