@@ -112,6 +112,37 @@ it('protects what a person writes after Escape, and lets the agent remove the fi
   expect(await session.judge('rm plan.md')).toBe('ask');
 });
 
+it.each([false, true])('protects what a person writes while a call waits; with a server: %s', async (hasServer) => {
+  const session = Object.assign(new Session(), { hasServer });
+  await session.run('echo a > mine.md');
+  expect(await session.judge('echo agent >> cart.js && npm publish')).toBe('ask');
+  session.write({ 'plan.md': 'plan\n', 'cart.js': 'person\n' });
+  await session.judge({ questions: [] }, 'AskUserQuestion');
+  session.write({ 'answer.md': 'answer\n' });
+  await session.run('echo a > later.md');
+
+  expect(await session.judge('rm mine.md later.md')).toBe('allow');
+  expect(await session.judge('rm plan.md')).toBe('ask');
+  expect(await session.judge('rm answer.md')).toBe('ask');
+  expect(await session.judge('git restore cart.js')).toBe('deny');
+});
+
+it("protects a person's ignored data after a program of the agent has written to it", async () => {
+  const session = new Session(createRepository({ '.gitignore': '*.sqlite3\n*.tfstate\ndata\n' }));
+  session.write({ 'terraform.tfstate': 'person\n' });
+  await session.run('true');
+  session.write({ 'db.sqlite3': 'a\n', 'own.sqlite3': 'a\n', 'data/orders.csv': 'a\n' });
+  session.end();
+  session.write({ 'db.sqlite3': 'person\n', 'data/orders.csv': 'person\n' });
+  await session.run('true');
+  session.write({ 'db.sqlite3': 'migrated\n', 'data/orders.csv': 'migrated\n', 'new.tfstate': 'applied\n' });
+  renameSync(join(session.project, 'new.tfstate'), join(session.project, 'terraform.tfstate'));
+
+  expect(await session.judge('rm own.sqlite3')).toBe('allow');
+  for (const name of ['db.sqlite3', 'data', 'terraform.tfstate'])
+    expect([name, await session.judge(`rm -r ${name}`)]).toEqual([name, 'ask']);
+});
+
 it('lets the agent restore a file that has only its own edits, and never all files', async () => {
   const session = new Session();
   await session.edit('cart.js');
@@ -175,6 +206,7 @@ it("keeps a person's file protected under a new name, and frees one whose work w
   const env = { ...process.env, GIT_COMMITTER_DATE: `@${Math.ceil(Date.now() / 1_000) + 1} +0000` };
   const settings = ['-c', 'user.name=ana', '-c', 'user.email=ana@example.com'];
   execFileSync('git', [...settings, 'commit', '-qam', 'two'], { cwd: session.project, env });
+  await session.run('true');
   session.write({ 'cart.js': 'formatted\n' });
   expect(await session.judge('rm cart.js')).toBe('allow');
 });

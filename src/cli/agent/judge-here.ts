@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import type { Authorship } from '../../judge/context.ts';
 import { explainDenial, type RuleDecision } from '../../judge/hook/decide.ts';
 import { explainFaults } from '../../judge/hook/faults.ts';
 import { decideJointly, type FurtherRules, type JointDecision } from '../../judge/hook/further-rules.ts';
@@ -11,7 +12,7 @@ import {
   type HookEvent,
 } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { logCall } from '../../judge/session/log-call.ts';
+import { logCall, logWait } from '../../judge/session/log-call.ts';
 import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../../judge/local-context.ts';
 import {
   explainAllFaults,
@@ -36,6 +37,7 @@ interface JudgedHere {
   readonly cause: RuleDecision & { readonly source?: ProjectSource; readonly otherProject?: string | undefined };
   /** The further rules whose line the decision cites, if those of the session have not decided. */
   readonly decidedBy: FurtherRules | undefined;
+  readonly session: Authorship;
   /** What the model reads if the call is denied. */
   readonly denial: string;
   /** Returns the answer for a call that may run. It tells each session once about mistakes in the rules file. */
@@ -47,13 +49,16 @@ interface JudgeOptions {
   readonly isTeam?: boolean;
   /** Rules whose restrictions hold too, such as those of the team's operator. */
   readonly further?: readonly FurtherRules[];
+  /** Set if the call is judged once more, and so is in the log of its session already. */
+  readonly session?: Authorship;
 }
 
 /** Judges a call by the rules of its session's project and of each other one in which it acts, without a server. */
 export async function judgeHere(call: HookCall, hookFolder: string, options: JudgeOptions = {}): Promise<JudgedHere> {
   const { isTeam = false, further = [] } = options;
   const local = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
-  const session = await logCall(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS));
+  const session =
+    options.session ?? (await logCall(call, local, hookFolder, (folder, args) => runGit(folder, args, MAX_GIT_MS)));
   const context = { ...local, session };
   const { isVisitor } = call;
   const loaded = isVisitor ? { rules: NO_RULES } : await loadRulesThroughCache(context.project, hookFolder);
@@ -64,6 +69,7 @@ export async function judgeHere(call: HookCall, hookFolder: string, options: Jud
     decideJointly(call, context, own, [...ofProjects, ...further], commands);
   const joint = isTeam ? decideForTeam(loaded.rules, others, decide) : decide(loaded.rules, others);
   const { decision, decidedBy } = joint;
+  logWait(call, decision, hookFolder);
   const other = findDecidingProject(joint, others);
   const source = other ?? { folder: context.project, loaded };
   const faults = explainAllFaults(loaded, others);
@@ -74,6 +80,7 @@ export async function judgeHere(call: HookCall, hookFolder: string, options: Jud
     decision,
     cause: isByTeam(joint) ? decision : { ...decision, source, otherProject: other?.folder },
     decidedBy,
+    session,
     denial: explainDenial(decision, call, faults),
     answerAllowed() {
       if (faults === undefined || call.session === '') return NO_OBJECTION;

@@ -35,7 +35,7 @@ export async function loadTeamRules({ rules }: TeamCopy): Promise<FurtherRules[]
 export async function judgeForTeam(call: HookCall, hookFolder: string, copy: TeamCopy): Promise<JudgedForTeam> {
   const further = await loadTeamRules(copy);
   const judged = await judgeHere(call, hookFolder, { isTeam: true, further });
-  const { project, rules, decision, decidedBy } = judged;
+  const { project, rules, decision, decidedBy, session } = judged;
   const isByTeam = further.some((each) => each === decidedBy);
   const about = {
     tool: call.tool,
@@ -47,7 +47,7 @@ export async function judgeForTeam(call: HookCall, hookFolder: string, copy: Tea
     ...omitUndefined({ line: isByTeam ? decision.line : undefined }),
   };
   const describeWhole = async (): Promise<TeamCall> => {
-    const alone = further.length === 0 ? undefined : await judgeHere(call, hookFolder, { isTeam: true });
+    const alone = further.length === 0 ? undefined : await judgeHere(call, hookFolder, { isTeam: true, session });
     return {
       ...about,
       input: call.input as JsonObject,

@@ -3,11 +3,11 @@ import type { RuleSet } from '../rule-set.ts';
 
 /**
  * The tools of Claude Code and Gemini CLI that change nothing. Agents call them all the time, so the hook's script lets
- * them pass by itself while no line can restrict them.
+ * them pass by itself while no line can restrict them. A question to the user is not among them, because it ends a turn.
  */
 export const QUIET_TOOLS: readonly string[] = [
-  ['Read', 'Glob', 'Grep', 'TodoWrite', 'ToolSearch', 'AskUserQuestion'],
-  ['read_file', 'read_many_files', 'list_directory', 'glob', 'grep_search', 'write_todos', 'ask_user'],
+  ['Read', 'Glob', 'Grep', 'TodoWrite', 'ToolSearch'],
+  ['read_file', 'read_many_files', 'list_directory', 'glob', 'grep_search', 'write_todos'],
 ].flat();
 
 /** The folder, within that of the hooks, with a copy of each rules file that restricts none of these tools. */

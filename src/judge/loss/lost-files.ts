@@ -14,6 +14,8 @@ import { isGenerated, isIgnoredOutput, isMarkedAsCache } from './generated.ts';
 // The limits for one command, which keep a huge folder from holding the hook.
 const MAX_ENTRIES = 20_000;
 const MAX_PATHSPECS = 200;
+// Each turn looks at these files, and an ignored folder may have a million.
+const MAX_IGNORED_FILES = 200;
 
 /** A file of whose content git has no copy. */
 export interface LostFile {
@@ -77,6 +79,17 @@ export function listRemovedFiles(
   return omitKept(reached, checkout ?? { root: base, saved: 'nothing', spared: [] }, scope, context);
 }
 
+/** Returns the files of a status that no program generates. Of an ignored folder, it returns only the nearest. */
+export function listWorkFiles(status: readonly StatusEntry[], root: string, context: Context): readonly LostFile[] {
+  return status.flatMap((entry) => {
+    const file = toFile(entry, root);
+    if (file.state !== 'ignored') return isGenerated(file.path, root) ? [] : [file];
+    if (isOutput(file, root, context)) return [];
+    const nearest = listFiles(file, root, context, MAX_IGNORED_FILES).slice(0, MAX_IGNORED_FILES);
+    return nearest.filter((each) => !isOutput(each, root, context));
+  });
+}
+
 /** Returns whose work a file is. */
 export function findFileAuthor({ path, state, isAssumed }: LostFile, context: Context): FileAuthor {
   if (isAssumed === true || context.session === undefined) return 'unknown';
@@ -117,14 +130,14 @@ function listReplacedNewFiles(
 }
 
 /** Returns a file itself, or the files in a folder. Another worktree stays one entry. */
-function listFiles(top: LostFile, root: string, context: Context): readonly LostFile[] {
+function listFiles(top: LostFile, root: string, context: Context, maxEntries = MAX_ENTRIES): readonly LostFile[] {
   if (context.exists?.(`${top.path}/`) !== true) return [top];
   const { state } = top;
   const files: LostFile[] = [];
   // The list grows during the loop, so the nearest files come first.
   const folders = [top.path];
   for (const folder of folders) {
-    if (files.length + folders.length > MAX_ENTRIES) break;
+    if (files.length + folders.length > maxEntries) break;
     if (isOutput({ path: folder, state }, root, context)) continue;
     const names = context.listEntries?.(folder) ?? [];
     const repository = names.includes('.git') ? context.findRepository?.(folder) : undefined;

@@ -1,6 +1,11 @@
 import type { Authorship, FileAuthor, Context, FileTimes } from '../context.ts';
 import { computeChecksum } from './checksum.ts';
-import { isDuring, listEdits, listTurns, type AgentTurn, type TimedEdit, type TurnEntry } from './turns.ts';
+import { isDuring, listEditsByFile, listTurns, type AgentTurn, type TimedEdit, type TurnEntry } from './turns.ts';
+
+// A call may go on for minutes after its edit, as `sed -i … && npm test` does, or wait for its client's own question.
+const MAX_EDIT_MS = 10_000;
+
+type EditsByFile = ReadonlyMap<string, readonly TimedEdit[]>;
 
 /** Tells from the log of a session whose work a file is. */
 export class Authors implements Authorship {
@@ -8,7 +13,8 @@ export class Authors implements Authorship {
   readonly #entries: readonly TurnEntry[];
   readonly #readOtherLogs: (sinceMs: number) => readonly (readonly TurnEntry[])[];
   #notes: ReadonlyMap<string, number> | undefined;
-  #otherTurns: readonly AgentTurn[] | undefined;
+  #edits: EditsByFile | undefined;
+  #otherEdits: EditsByFile | undefined;
 
   constructor(entries: readonly TurnEntry[], readOtherLogs: (sinceMs: number) => readonly (readonly TurnEntry[])[]) {
     this.#entries = entries;
@@ -31,7 +37,9 @@ export class Authors implements Authorship {
 
   /** Returns whether a file was clean before the agent's recorded edits, and is unchanged since. */
   hasOnlyOwnEdits(path: string, context: Context): boolean {
-    const edits = listEdits(this.#turns, path).filter(({ wasClean }) => wasClean);
+    const edits = this.#listEdits(path)
+      .filter(({ wasClean }) => wasClean)
+      .map((edit) => ({ ...edit, endMs: Math.min(edit.endMs, edit.startMs + MAX_EDIT_MS) }));
     return isResultOf(edits, path, context);
   }
 
@@ -54,17 +62,23 @@ export class Authors implements Authorship {
     const times = writtenMs < bornMs ? [] : [writtenMs];
     // A committed file is old whoever has changed it.
     if (!isTracked) times.push(bornMs);
-    return times.some((timeMs) => !isDuring(timeMs, this.#turns) && !isDuring(timeMs, listEdits(this.#turns, path)));
+    return times.some((timeMs) => !isDuring(timeMs, this.#turns) && !isDuring(timeMs, this.#listEdits(path)));
+  }
+
+  #listEdits(path: string): readonly TimedEdit[] {
+    this.#edits ??= listEditsByFile(this.#turns);
+    return this.#edits.get(path) ?? [];
   }
 
   /** Another session in the same folder works for a person too, unless it is a subagent of this one. */
   #listOtherEdits(path: string): readonly TimedEdit[] {
-    if (this.#otherTurns === undefined) {
+    if (this.#otherEdits === undefined) {
       const delegating = this.#turns.filter(({ calls }) => calls.some(({ startsSubagent }) => startsSubagent));
       const sessions = this.#readOtherLogs(this.#turns[0]?.startMs ?? 0).map(listTurns);
-      this.#otherTurns = sessions.filter(([first]) => !isDuring(first?.startMs ?? 0, delegating)).flat();
+      const foreign = sessions.filter(([first]) => !isDuring(first?.startMs ?? 0, delegating));
+      this.#otherEdits = listEditsByFile(foreign.flat());
     }
-    return listEdits(this.#otherTurns, path);
+    return this.#otherEdits.get(path) ?? [];
   }
 
   /** The agent has changed a person's work, which is lost with the file unless it was committed in the meantime. */

@@ -3,21 +3,25 @@ import { isBelow } from '../detect/place.ts';
 import { createStatusQuery, parseStatus, STATES, type StatusEntry } from '../git/status.ts';
 import type { HookCall } from '../hook/message.ts';
 import type { JudgedCommand } from '../judge.ts';
+import { MAX_GIT_MS } from '../local-context.ts';
 import { isGenerated } from '../loss/generated.ts';
+import { listWorkFiles } from '../loss/lost-files.ts';
 import { isMcpTool } from '../mcp.ts';
+import type { Judgement } from '../rule-set.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import { runWithin } from '../time-limit.ts';
 import { isShellTool, judgeToolCall } from '../tools.ts';
 import { Authors } from './authors.ts';
 import { computeChecksum, predictText } from './checksum.ts';
-import { appendEntry, getLogPath, openLog, readOtherLogs } from './turn-log.ts';
+import { appendEntry, appendQuestion, getLogPath, openLog, readOtherLogs } from './turn-log.ts';
 import type { CallEntry, Edit } from './turns.ts';
 
 /** For a call without a session, all that exists is a person's work. */
 export const STARTS_NOW: Authorship = { findAuthor: () => 'person' };
 
 const SUBAGENT_TOOLS = /^(?:task|agent|(?:run_?|spawn_)?subagent|(?:spawn|invoke)_agent)$/i;
+const QUESTION_TOOLS = /^(?:ask_?(?:user_?)?question|ask_user|question|request_user_input|exit_?plan_?mode)$/i;
 // After these commands, a file that was clean before the call may have a person's work.
 const BRINGS_WORK = /^(?:patch|git\b.* (?:pop|apply|reset|mv))(?: |$)/;
 // Most commands name neither a file to change nor another folder, and are not worth a second reading.
@@ -57,6 +61,18 @@ export async function logCall(
   }
 }
 
+/** Ends the turn if a call waits for a person, so that what she writes in the meantime stays hers. */
+export function logWait(call: HookCall, { verdict, budget }: Judgement, hookFolder: string): void {
+  // Within its budget, a call runs without people.
+  const waits = QUESTION_TOOLS.test(call.tool) || (verdict === 'ask' && budget === undefined);
+  if (!waits || call.session === '') return;
+  try {
+    appendQuestion(getLogPath(hookFolder, call.session));
+  } catch {
+    // A full disk must not stop the agent.
+  }
+}
+
 async function appendCall(call: HookCall, context: Context, log: string, runGit: RunGit): Promise<Authorship> {
   const { entries, nowMs: atMs } = openLog(log);
   const { subagent } = call;
@@ -69,11 +85,9 @@ async function appendCall(call: HookCall, context: Context, log: string, runGit:
   const edits: Edit[] = [];
 
   for (const root of roots) {
-    const status = parseStatus((await runGit(root, createStatusQuery([]))) ?? '');
-    for (const { name, state } of status) {
-      const path = `${root}/${name}`;
-      if (!isGenerated(path, root) && authors.needsNote(path, state !== '??', context)) noted.add(path);
-    }
+    const status = await readWholeStatus(root, runGit);
+    for (const { path, state } of listWorkFiles(status, root, context))
+      if (authors.needsNote(path, state === 'changed', context)) noted.add(path);
   }
 
   const targets = listTargets(commands, context);
@@ -132,6 +146,15 @@ function listTargets(commands: readonly JudgedCommand[], context: Context): read
       ? [{ path, root, isMove }]
       : [];
   });
+}
+
+/** The ignored files of a large build can exceed the limit for git's output. Git is then asked again without them. */
+async function readWholeStatus(root: string, runGit: RunGit): Promise<readonly StatusEntry[]> {
+  const startMs = Date.now();
+  const text = await runGit(root, createStatusQuery([], '--ignored=matching'));
+  const hasTimedOut = Date.now() - startMs >= MAX_GIT_MS;
+  if (text !== undefined || hasTimedOut) return parseStatus(text ?? '');
+  return parseStatus((await runGit(root, createStatusQuery([]))) ?? '');
 }
 
 /** Returns the two letters of `git status` for each file that is not clean. Without an answer of git, it counts as new. */

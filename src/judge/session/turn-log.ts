@@ -43,6 +43,11 @@ export function appendEntry(log: string, entry: TurnEntry): void {
   appendFileSync(log, `${JSON.stringify(entry)}\n`);
 }
 
+/** Notes that the call which the log has last received waits for a person. */
+export function appendQuestion(log: string): void {
+  appendEntry(log, { kind: 'question', atMs: statSync(log).mtimeMs });
+}
+
 /** Returns the entries of each other session that has made a call since a time. */
 export function readOtherLogs(log: string, sinceMs: number): readonly (readonly TurnEntry[])[] {
   return listFiles(dirname(log))

@@ -34,16 +34,27 @@ export interface NoteEntry {
   readonly paths: readonly string[];
 }
 
-export type TurnEntry = CallEntry | EndEntry | NoteEntry;
+/** A call waits for a person, who may go on with her own work for an hour before she answers. */
+export interface QuestionEntry {
+  readonly kind: 'question';
+  readonly atMs: number;
+}
+
+export type TurnEntry = CallEntry | EndEntry | NoteEntry | QuestionEntry;
 
 export interface TimeSpan {
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** The time from the first judged call after a prompt to the agent's answer. Without an end yet, `endMs` is infinite. */
+/**
+ * The time from the first judged call after a prompt to the agent's answer, or to a question for a person. Without an
+ * end yet, `endMs` is infinite.
+ */
 export interface AgentTurn extends TimeSpan {
   readonly calls: readonly CallEntry[];
+  /** Whether it ends with its last call, whose effects come later. */
+  readonly isInterrupted: boolean;
 }
 
 /** An edit, with the time in which the client has made it. */
@@ -59,17 +70,25 @@ const LAST_EDIT_MS = 5_000;
 export function listTurns(entries: readonly TurnEntry[]): readonly AgentTurn[] {
   const turns: AgentTurn[] = [];
   let calls: CallEntry[] = [];
-  const endTurn = (endMs: number): void => {
+  // The calls of a subagent have no id, so they continue that of the turn before the question.
+  let waitingId: string | undefined;
+  const endTurn = (endMs: number, isInterrupted = false): void => {
     const [first] = calls;
-    if (first !== undefined) turns.push({ startMs: first.atMs, endMs, calls });
+    if (first !== undefined) turns.push({ startMs: first.atMs, endMs, calls, isInterrupted });
     calls = [];
   };
   for (const entry of entries.toSorted((one, other) => one.atMs - other.atMs)) {
     if (entry.kind === 'note') continue;
+    if (entry.kind === 'question') {
+      waitingId ??= calls[0]?.turn;
+      endTurn(entry.atMs);
+      continue;
+    }
     const interruptedMs = findInterruption(calls, entry);
-    if (interruptedMs !== undefined) endTurn(interruptedMs);
-    if (entry.kind === 'call') calls.push(entry);
-    else endTurn(entry.atMs);
+    if (interruptedMs !== undefined) endTurn(interruptedMs, interruptedMs === calls.at(-1)?.atMs);
+    if (entry.kind !== 'call') endTurn(entry.atMs);
+    else calls.push(waitingId === undefined ? entry : { ...entry, turn: entry.turn ?? waitingId });
+    waitingId = undefined;
   }
   endTurn(Infinity);
   return turns;
@@ -87,18 +106,23 @@ function findInterruption(calls: readonly CallEntry[], next: CallEntry | EndEntr
   return id === undefined && next.atMs - lastMs > MAX_SILENCE_MS ? lastMs + LAST_CALL_MS : undefined;
 }
 
-/** Returns the edits of a file. Hooks see a call before it runs, so an edit lasts until its agent's next call. */
-export function listEdits(turns: readonly AgentTurn[], path: string): readonly TimedEdit[] {
-  return turns.flatMap(({ calls, endMs: turnEndMs }) =>
-    calls.flatMap((call, index) => {
-      const edit = call.edits?.find((each) => each.path === path);
-      if (edit === undefined) return [];
-      const next = calls.slice(index + 1).find(({ subagent }) => subagent === call.subagent);
-      const isInterrupted = turnEndMs === calls.at(-1)?.atMs;
-      const endMs = next?.atMs ?? (isInterrupted ? turnEndMs + LAST_EDIT_MS : turnEndMs);
-      return [{ ...edit, startMs: call.atMs, endMs }];
-    }),
-  );
+/** Returns the edits of each file. Hooks see a call before it runs, so an edit lasts until its agent's next call. */
+export function listEditsByFile(turns: readonly AgentTurn[]): ReadonlyMap<string, readonly TimedEdit[]> {
+  const byFile = new Map<string, TimedEdit[]>();
+  for (const { calls, endMs: turnEndMs, isInterrupted } of turns) {
+    const lastEndMs = isInterrupted ? turnEndMs + LAST_EDIT_MS : turnEndMs;
+    const nextCallTimes = new Map<string | undefined, number>();
+    for (const { atMs, subagent, edits = [] } of calls.toReversed()) {
+      const endMs = nextCallTimes.get(subagent) ?? lastEndMs;
+      nextCallTimes.set(subagent, atMs);
+      for (const edit of edits) {
+        const ofFile = byFile.get(edit.path) ?? [];
+        ofFile.unshift({ ...edit, startMs: atMs, endMs });
+        byFile.set(edit.path, ofFile);
+      }
+    }
+  }
+  return byFile;
 }
 
 export function isDuring(timeMs: number, periods: readonly TimeSpan[]): boolean {

@@ -10,7 +10,7 @@ import { explainFaults, type HookRules } from '../../judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { logCall, STARTS_NOW } from '../../judge/session/log-call.ts';
+import { logCall, logWait, STARTS_NOW } from '../../judge/session/log-call.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
 import { explainAllFaults, type ProjectSource } from '../../judge/projects/other-projects.ts';
 import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
@@ -74,6 +74,7 @@ export async function judgeCallInProject(
       decideInProjects(call, { ...context, askGit }, { dataFolder, isVisitor: call.isVisitor }),
     );
   let judged = await decide();
+  if (dataFolder !== undefined) logWait(call, judged.decision, join(dataFolder, HOOK_FOLDER));
   const judgeAgain = async (): Promise<HookDecision> => {
     const isOutdated = ({ folder, loaded }: ProjectSource): boolean =>
       mayJudgeDifferently(loaded, loadHookRules(folder, dataFolder));
