@@ -211,6 +211,32 @@ it("keeps a person's file protected under a new name, and frees one whose work w
   expect(await session.judge('rm cart.js')).toBe('allow');
 });
 
+it("follows a person's file that the agent edits and then moves", async () => {
+  const session = new Session();
+  session.write({ 'plan.md': 'plan\n', 'notes/a.md': 'a\n', 'b.txt': 'b\n' });
+  for (const name of ['plan.md', 'notes/a.md', 'b.txt']) await session.edit(name);
+  await session.run('echo a > own.txt');
+  await session.run('mv plan.md moved.md && mv notes src && mv *.txt src');
+
+  expect(await session.judge('rm src/own.txt')).toBe('allow');
+  for (const name of ['moved.md', 'src/notes/a.md', 'src/b.txt'])
+    expect([name, await session.judge(`rm ${name}`)]).toEqual([name, 'ask']);
+});
+
+it("protects the files that the agent takes out of a person's stash, and not those of its own", async () => {
+  const session = new Session();
+  const stash = 'git -c user.name=ana -c user.email=ana@example.com stash -uq';
+  session.write({ 'plan.md': 'plan\n' });
+  execFileSync('sh', ['-c', `GIT_COMMITTER_DATE='@1000000000 +0000' ${stash}`], { cwd: session.project });
+  await session.run(`echo a > own.md && ${stash}`);
+  await session.run('git stash pop -q');
+  await session.run('git stash pop -q');
+
+  expect(await session.judge('rm own.md')).toBe('allow');
+  expect(await session.judge('rm plan.md')).toBe('ask');
+  expect(await session.judge('git clean -f plan.md')).toBe('deny');
+});
+
 it('protects the files of another session in the same folder, unless it is a subagent', async () => {
   const session = new Session();
   const writeAs = async (id: string): Promise<void> => {

@@ -1,6 +1,14 @@
 import type { Authorship, FileAuthor, Context, FileTimes } from '../context.ts';
 import { computeChecksum } from './checksum.ts';
-import { isDuring, listEditsByFile, listTurns, type AgentTurn, type TimedEdit, type TurnEntry } from './turns.ts';
+import {
+  isDuring,
+  listEditsByFile,
+  listTurns,
+  type AgentTurn,
+  type TimedEdit,
+  type TimeSpan,
+  type TurnEntry,
+} from './turns.ts';
 
 // A call may go on for minutes after its edit, as `sed -i … && npm test` does, or wait for its client's own question.
 const MAX_EDIT_MS = 10_000;
@@ -35,6 +43,15 @@ export class Authors implements Authorship {
     return this.#turns.at(-1)?.calls.some(({ roots }) => roots?.includes(root)) === true;
   }
 
+  hasWorkedDuring({ startMs, endMs }: TimeSpan): boolean {
+    return this.#turns.some((turn) => turn.startMs < endMs && startMs < turn.endMs);
+  }
+
+  /** Returns the files in which the log has noted a person's work. */
+  listNotedFiles(): readonly string[] {
+    return [...this.#readNotes().keys()];
+  }
+
   /** Returns whether a file was clean before the agent's recorded edits, and is unchanged since. */
   hasOnlyOwnEdits(path: string, context: Context): boolean {
     const edits = this.#listEdits(path)
@@ -46,7 +63,7 @@ export class Authors implements Authorship {
   /** Returns whether a file with uncommitted content has a person's work that the log does not have yet. */
   needsNote(path: string, isTracked: boolean, context: Context): boolean {
     const changedMs = context.readTimes?.(path)?.changedMs;
-    if (changedMs === undefined || changedMs < (this.#findNoteTime(path) ?? 0)) return false;
+    if (changedMs === undefined || changedMs < (this.#readNotes().get(path) ?? 0)) return false;
     return this.#isChangedByOthers(path, isTracked, context) && !this.hasOnlyOwnEdits(path, context);
   }
 
@@ -83,7 +100,7 @@ export class Authors implements Authorship {
 
   /** The agent has changed a person's work, which is lost with the file unless it was committed in the meantime. */
   #hasNotedWork(path: string, isTracked: boolean, { findRepository, askGit }: Context): boolean {
-    const notedMs = this.#findNoteTime(path);
+    const notedMs = this.#readNotes().get(path);
     if (notedMs === undefined) return false;
     const root = findRepository?.(path)?.root;
     if (!isTracked || root === undefined) return true;
@@ -91,13 +108,14 @@ export class Authors implements Authorship {
     return !askGit?.(root, ['log', '-1', '--format=%h', since, '--', `:(literal)${path}`]);
   }
 
-  #findNoteTime(path: string): number | undefined {
+  /** Returns the time of each file's last note. */
+  #readNotes(): ReadonlyMap<string, number> {
     this.#notes ??= new Map(
       this.#entries.flatMap((entry) =>
         entry.kind === 'note' ? entry.paths.map((each) => [each, entry.atMs] as const) : [],
       ),
     );
-    return this.#notes.get(path);
+    return this.#notes;
   }
 }
 

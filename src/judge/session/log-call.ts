@@ -13,6 +13,7 @@ import { hasPlaceholder } from '../shell/marks.ts';
 import { runWithin } from '../time-limit.ts';
 import { isShellTool, judgeToolCall } from '../tools.ts';
 import { Authors } from './authors.ts';
+import { listMovedWork, listUnstashedWork, type RunGit } from './carried-work.ts';
 import { computeChecksum, predictText } from './checksum.ts';
 import { appendEntry, appendQuestion, getLogPath, openLog, readOtherLogs } from './turn-log.ts';
 import type { CallEntry, Edit } from './turns.ts';
@@ -26,13 +27,11 @@ const QUESTION_TOOLS = /^(?:ask_?(?:user_?)?question|ask_user|question|request_u
 const BRINGS_WORK = /^(?:patch|git\b.* (?:pop|apply|reset|mv))(?: |$)/;
 // Most commands name neither a file to change nor another folder, and are not worth a second reading.
 const NAMES_PLACES =
-  /(?<!2)>(?!&| ?\/dev\/null)|\b(?:cd|pushd|sed|perl|tee|sponge|truncate|dd|cp|mv|ln|workdir|cwd)\b|-(?:content|file|item|location)\b/i;
+  /(?<!2)>(?!&| ?\/dev\/null)|\b(?:cd|pushd|sed|perl|tee|sponge|truncate|dd|cp|mv|ln|stash|workdir|cwd)\b|-(?:content|file|item|location)\b/i;
 // The limits for one call. A file beyond them only counts as not edited by the agent.
 const MAX_READING_MS = 100;
 const MAX_EDITS = 100;
 const MAX_ROOTS = 4;
-
-type RunGit = (folder: string, args: readonly string[]) => string | undefined | Promise<string | undefined>;
 
 /** A file that a call is about to change. */
 interface Target {
@@ -43,8 +42,8 @@ interface Target {
 }
 
 /**
- * Adds a call to the log of its session, and returns what the log says about files. The first call of a turn also notes which files have
- * people's work, because a change by the agent makes such a file look like its own.
+ * Adds a call to the log of its session, and returns what the log says about files. The first call of a turn also notes
+ * which files have people's work, because a change by the agent makes such a file look like its own.
  */
 export async function logCall(
   call: HookCall,
@@ -102,6 +101,12 @@ async function appendCall(call: HookCall, context: Context, log: string, runGit:
     if (isMove || bringsWork) continue;
     const text = isShellTool(call.tool) ? undefined : predictText(call, () => context.readFile?.(path));
     edits.push({ path, wasClean: state === undefined, checksum: text === undefined ? text : computeChecksum(text) });
+  }
+
+  const known = commands.length === 0 ? [] : authors.listNotedFiles();
+  for (const command of commands) {
+    for (const path of listMovedWork(command, [...known, ...noted], context)) noted.add(path);
+    for (const path of await listUnstashedWork(command, authors, context, runGit)) noted.add(path);
   }
 
   if (noted.size > 0) appendEntry(log, { kind: 'note', atMs, paths: [...noted] });
