@@ -44,7 +44,8 @@ it.runIf(HAS_TMUX)(
   'takes a denial, a Yes and a No in the terminal of Claude Code, without Temporal or a process',
   async () => {
     const place = await open(CODING_AGENTS.claude);
-    const steps = ['git commit --no-verify -m x', release('yes'), release('no')];
+    changeSettings(place, { permissions: { allow: ['Bash'], deny: ['Bash(echo own*)'] } });
+    const steps = ['git commit --no-verify -m x', release('own'), release('yes'), release('no')];
     const told = await place.session(steps, {
       args: ['--permission-mode', 'default'],
       async attend(screen) {
@@ -61,7 +62,7 @@ it.runIf(HAS_TMUX)(
     const root = dirname(place.project);
     expect(['dev.log', 'temporal.db'].filter((name) => existsSync(join(root, 'data', name)))).toEqual([]);
     expect(execFileSync('ps', ['axeww'], { encoding: 'utf8', maxBuffer: 1e8 })).not.toContain(root);
-    expect(await listResults(place)).toEqual(['denied', true, false]);
+    expect(await listResults(place)).toEqual(['denied', false, true, false]);
   },
 );
 
@@ -97,6 +98,16 @@ it.runIf(HAS_TMUX)(
     expect(report).toMatchObject({ requests: [{ outcome: 'allowed' }, { outcome: 'allowed' }] });
   },
 );
+
+it('lets no approval lift the list of allowed tools of Claude Code without a terminal', async () => {
+  const place = await open(CODING_AGENTS.claude);
+  changeSettings(place, { permissions: {} });
+  const session = place.session([release('listed')], { args: ['--permission-mode', 'default'] });
+  await Promise.all([session, place.approve(release('listed'))]);
+
+  expect(await listResults(place)).toEqual(['approved']);
+  expect(place.done()).toEqual([]);
+});
 
 it.for([CODING_AGENTS.claude, CODING_AGENTS.codex])(
   'runs no call unasked in $name without a terminal',
