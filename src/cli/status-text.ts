@@ -73,7 +73,7 @@ const SERVER: Readonly<Record<ShownStatus['server'], string>> = {
   stopped: 'not running. Start it with: mandate dev --detach',
 };
 
-const ON_DEMAND = 'not running. Hooks start it when a call needs a person. Start it now with: mandate dev --detach';
+const ON_DEMAND = 'not running. Hooks start it when a call needs the inbox. Start it now with: mandate dev --detach';
 
 export function statusText(status: ShownStatus): string {
   const { server, page, error, clients, team, outages } = status;

@@ -78,7 +78,7 @@ export function addInitCommand(program: Command): void {
         .choices(QUESTION_PLACES)
         .conflicts('undo'),
     )
-    .option('--no-start', 'do not start Mandate in the background when a call needs a person')
+    .option('--no-start', 'do not start Mandate in the background when a call needs the inbox')
     .option('--no-team', "stop asking through a team's server, and delete its key")
     .option('--notify', 'show a desktop notification when a call waits for approval (default: as before, at first on)')
     .option('--no-notify', 'show no desktop notifications')
