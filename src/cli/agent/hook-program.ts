@@ -18,9 +18,9 @@ import {
 import { markTurnEnd } from '../../judge/session/turn-log.ts';
 import { answerEventHere } from './judge-here.ts';
 import { answerLocalCall, answerLocalEvent } from './program/answer-locally.ts';
-import { readInvocation, type Invocation } from './program/invocation.ts';
+import { readInvocation, type HookInvocation } from './program/invocation.ts';
 import { addScope, type ScopedInvocation } from './program/scoped-invocation.ts';
-import { announceWait, printAnswer } from './program/print.ts';
+import { announceWait, printHookAnswer } from './program/print.ts';
 import { runBackgroundUpdate, UPDATE_KIND } from './team-exchange.ts';
 import { QUIET_VARIABLE } from './team-folder.ts';
 import { answerTeamCall, answerTeamEvent, type TeamHook } from './team-hook.ts';
@@ -46,10 +46,10 @@ async function main(): Promise<void> {
   if (kind === UPDATE_KIND) return runBackgroundUpdate(dirname(script));
   const invocation = readInvocation();
   const answer = await answerHook(invocation).catch((error: unknown) => answerFailure(invocation, error));
-  printAnswer(invocation, answer);
+  printHookAnswer(invocation, answer);
 }
 
-async function answerHook(invocation: Invocation): Promise<string> {
+async function answerHook(invocation: HookInvocation): Promise<string> {
   const { hookFolder, client, text, isForEvents, isUserHook } = invocation;
   if (isInsideRun()) return NO_OBJECTION;
   const message = readHookMessage(client, text);
@@ -65,7 +65,7 @@ async function answerHook(invocation: Invocation): Promise<string> {
   return 'event' in message ? answerLocalEvent(message, scoped) : answerLocalCall(message, scoped);
 }
 
-function answerFailure({ client, isForEvents }: Invocation, error: unknown): string {
+function answerFailure({ client, isForEvents }: HookInvocation, error: unknown): string {
   if (isForEvents) return NO_OBJECTION;
   const why = error instanceof Error ? error.message : String(error);
   return formatRefusalAnswer(
@@ -81,14 +81,14 @@ function isInsideRun(): boolean {
 }
 
 /** Returns whether the message comes from another client, whose own hook receives it too. */
-function hasOwnHook({ client: sender }: HookCall | HookEvent, { hookClient }: Invocation): boolean {
+function hasOwnHook({ client: sender }: HookCall | HookEvent, { hookClient }: HookInvocation): boolean {
   if (sender === hookClient || sender === 'claude') return false;
   const file = getUserHookFile(sender, process.env, getHomeFolder());
   return existsSync(file) && containsMandateHook(readRegularFile(file).toString());
 }
 
 /** Records that a call has run. Claude Code reports this after each call. */
-function noteEndOfCall(call: HookCall, { hookFolder, text }: Invocation): string {
+function noteEndOfCall(call: HookCall, { hookFolder, text }: HookInvocation): string {
   const callId = readCallDetails(text)?.callId;
   if (callId !== undefined) markRun(hookFolder, toSessionId(call), callId);
   return NO_OBJECTION;

@@ -4,9 +4,9 @@ import type { toRecordedCall } from '../../../agent-runtime/calls/describe-call.
 import { formatRefusalAnswer, type HookCall } from '../../../judge/hook/message.ts';
 import { saveLocalCall } from '../local-calls.ts';
 import { findFailedStart, findStartingServerPid, getBackgroundLogPath } from '../start-in-background.ts';
-import type { Invocation } from './invocation.ts';
+import type { HookInvocation } from './invocation.ts';
 import type { LocalServer } from './local-server.ts';
-import { printAnswer } from './print.ts';
+import { printHookAnswer } from './print.ts';
 
 /** The rule that has decided about a call, as the ledger records it. */
 export type CallCause = Parameters<typeof toRecordedCall>[1];
@@ -28,7 +28,7 @@ const AGAIN = 'Continue with other work, and make exactly the same call again in
 /** Starts Mandate in the background if necessary, and passes it a call for the inbox. Refuses the call if that fails. */
 export async function askAfterStart(
   { call, cause, waitSeconds }: InboxCall,
-  invocation: Invocation,
+  invocation: HookInvocation,
   server: LocalServer,
 ): Promise<string> {
   const { hookFolder, client } = invocation;
@@ -38,7 +38,7 @@ export async function askAfterStart(
     return formatRefusalAnswer(client, `${need}\n${why}`);
   };
   const giveUp = (): never => {
-    printAnswer(invocation, refuse(`The call cannot wait any longer. ${AGAIN}`));
+    printHookAnswer(invocation, refuse(`The call cannot wait any longer. ${AGAIN}`));
     process.exit();
   };
   setTimeout(giveUp, LONGEST_HOOK_MS - process.uptime() * 1_000).unref();
@@ -73,7 +73,7 @@ function explainUnfinishedStart(hookFolder: string, failure: string | undefined)
   return `Mandate is still starting and cannot ask a person yet. ${AGAIN} If Mandate is still starting then, tell the person who runs you to read ${log}`;
 }
 
-function explainNoStart({ script }: Invocation, server: LocalServer): string {
+function explainNoStart({ script }: HookInvocation, server: LocalServer): string {
   if (!existsSync(script))
     return `The data folder of Mandate is gone, so it cannot ask a person. ${adviseCommand('init')}`;
   const state = server.getSilence() === 'busy' ? 'does not answer' : 'is not running';

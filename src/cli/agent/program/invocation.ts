@@ -4,7 +4,7 @@ import { CLIENT_IDS, CODING_CLIENTS, type AgentClient } from '../../../contract/
 import { USER_HOOK } from '../../../judge/hook/folder.ts';
 
 /** What the hook's program has been started with. */
-export interface Invocation {
+export interface HookInvocation {
   /** The file that Node runs. */
   readonly script: string;
   readonly hookFolder: string;
@@ -23,7 +23,7 @@ export interface Invocation {
 }
 
 /** Reads the arguments, the variables and the standard input of this process. */
-export function readInvocation(): Invocation {
+export function readInvocation(): HookInvocation {
   const { argv, env } = process;
   const [, script = '', name, kind] = argv;
   const hookClient = CLIENT_IDS.find((each) => each === name) ?? 'claude';
