@@ -39,6 +39,8 @@ export const RulesView = z.object({
   sources: z.array(RuleSource.extend({ isGone: z.boolean() })).readonly(),
   /** The text of each version. */
   texts: z.record(z.string(), z.string()),
+  /** Set if the hooks of a laptop use one of the keys. */
+  hasLaptops: z.literal(true).exactOptional(),
 });
 export type RulesView = z.infer<typeof RulesView>;
 

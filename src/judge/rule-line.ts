@@ -97,6 +97,11 @@ export function namesTool({ kind, text, verdict, isBare }: RuleLine, tool: strin
   return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });
 }
 
+/** Returns whether a line is written for a tool such as `refund`, rather than `github/create_issue` or `WebFetch`. */
+export function isAboutOwnAgent({ kind, text }: RuleLine): boolean {
+  return kind === 'tool' && !/\/|^mcp__|^[A-Z]/.test(text);
+}
+
 /** Returns the globs of a `write` or `read` line. Folders in front of a glob are ignored anyway, and `build/` is all in it. */
 export function listFileGlobs({ text, verdict }: RuleLine): string[] {
   const start = verdict === 'allow' ? /^\.\// : /^(?:\.|~|\*\*)\//;

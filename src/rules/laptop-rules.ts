@@ -1,16 +1,13 @@
 import { LaptopLine, type LaptopRules } from '../contract/agent/team-copy.ts';
-import type { RuleLine } from '../judge/rule-line.ts';
+import { isAboutOwnAgent, type RuleLine } from '../judge/rule-line.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 
 const GUARDRAILS: RuleLine = { verdict: 'deny', kind: 'rule', text: 'change-guardrails' };
 
-/** Returns what a laptop needs of the rules of its key. Comments, and settings for the server, stay here. */
-export function toLaptopRules({ rules, version }: LoadedRules): LaptopRules {
-  if (version === undefined || rules.isShadow || !rules.lines.some(isRestriction))
-    return { version: version ?? '', lines: [] };
-  // A project may have turned this rule off, and an agent could then delete the laptop's copy of these lines.
-  const hasGuardrails = rules.lines.some(({ kind, text }) => kind === 'rule' && text === GUARDRAILS.text);
-  const lines = hasGuardrails ? rules.lines : [...rules.lines, GUARDRAILS];
+/** Returns what a laptop needs of the rules that are applied for it. Comments, and settings for the server, stay here. */
+export function toLaptopRules({ rules, version = '' }: LoadedRules): LaptopRules {
+  const lines = version === '' || rules.isShadow ? [] : chooseLines(rules.lines);
+  if (lines.length === 0) return { version, lines: [] };
   return {
     version,
     ...(rules.version !== undefined && { format: rules.version }),
@@ -18,8 +15,19 @@ export function toLaptopRules({ rules, version }: LoadedRules): LaptopRules {
   };
 }
 
-/** The parser adds `unreadable` to every file. It only protects the other lines. */
-function isRestriction({ verdict, budget, text, line }: RuleLine): boolean {
-  const isAdded = line === undefined && text === 'unreadable';
-  return !isAdded && (verdict !== 'allow' || budget !== undefined);
+/** Two built-in rules protect the operator's lines. They must not stop a laptop's work if they protect nothing there. */
+function chooseLines(all: readonly RuleLine[]): readonly RuleLine[] {
+  const chosen = all.filter((line) => !isAddedByParser(line));
+  const restrictions = chosen.filter(({ verdict, budget }) => verdict !== 'allow' || budget !== undefined);
+  if (restrictions.length === 0) return [];
+  if (restrictions.every(isAboutOwnAgent)) return chosen;
+  // An unreadable command can hide a program or a file, but not the name of its tool.
+  const lines = restrictions.every(({ kind }) => kind === 'tool') ? chosen : all;
+  // A project may have turned this rule off, and an agent could then delete the laptop's copy of these lines.
+  const hasGuardrails = lines.some(({ kind, text }) => kind === 'rule' && text === GUARDRAILS.text);
+  return hasGuardrails ? lines : [...lines, GUARDRAILS];
+}
+
+function isAddedByParser({ text, line }: RuleLine): boolean {
+  return line === undefined && text === 'unreadable';
 }

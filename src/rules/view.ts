@@ -19,7 +19,8 @@ export async function readRulesView(store: Store): Promise<RulesView> {
     sources.push({ ...source, isGone: read === undefined && stored.kind !== 'applied' });
     if (source.version !== null) texts[source.version] ??= text ?? (await store.rules.getText(source.version));
   }
-  return { agents: await listAgentsWithKeys(store), sources, texts };
+  const hasLaptops = await store.laptops.hasAny();
+  return { agents: await listAgentsWithKeys(store), sources, texts, ...(hasLaptops && { hasLaptops }) };
 }
 
 /** Returns the agents that have a key which is not revoked. */

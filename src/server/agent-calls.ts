@@ -89,7 +89,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
   const readSessionStatus = createStatusReader(store);
   const loadKeyRules = async (agent: string): Promise<LoadedRules> =>
     (await options.calls?.loadRules(agent)) ?? { rules: DEFAULT_RULES };
-  const laptops = createLaptopSync(store, loadKeyRules);
+  const laptops = createLaptopSync(store, async (agent) => options.calls?.loadAppliedRules(agent));
   const inProgress = new Set<Promise<Answer>>();
   const reportedFaults = new Map<string, string>();
 

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
 import { fillLaptops } from '../support/page-laptops.ts';
 import { PageWorld } from '../support/page-world.ts';
@@ -7,7 +6,7 @@ import { PageWorld } from '../support/page-world.ts';
 describeOnEachDatabase('the laptops of a team', (fresh) => {
   it('shows when each was last seen, and with which rules', async () => {
     const store = await openFresh(fresh);
-    const world = new PageWorld(store, { loadRules: createAgentRules(store).load });
+    const world = new PageWorld(store);
     await world.people('ana');
     const ana = await world.signIn('ana');
     const read = async (path: string): Promise<string> => (await world.get(path, ana)).text();

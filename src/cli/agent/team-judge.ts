@@ -14,7 +14,7 @@ import { toRuleSet, type TeamCopy } from './team-copy.ts';
 
 export type TeamCall = NonNullable<HookMessageInput['call']>;
 
-/** A call that a laptop has judged by the rules of its project and those of its key. */
+/** A call that a laptop has judged by the rules of its project and those of its team. */
 export interface JudgedForTeam extends Awaited<ReturnType<typeof judgeHere>> {
   /** What the server learns of every call. It has no arguments. */
   readonly about: TeamCall;
@@ -24,7 +24,7 @@ export interface JudgedForTeam extends Awaited<ReturnType<typeof judgeHere>> {
 
 const MAX_TEXT = 2_000;
 
-/** Returns the restrictions of the laptop's key, if it has any. */
+/** Returns the restrictions that an operator has applied, if there are any. */
 export async function loadTeamRules({ rules }: TeamCopy): Promise<FurtherRules[]> {
   if (rules.lines.length === 0) return [];
   const plain = toRuleSet(rules);

@@ -25,6 +25,7 @@ export interface LoadedSource extends SourceChange {
 export interface RulesInForce {
   readonly sources: readonly LoadedSource[];
   readonly agents: readonly { readonly agent: string; readonly source: LoadedSource | undefined }[];
+  readonly hasLaptops?: true | undefined;
 }
 
 const NO_AGENTS: RulesView = { agents: [], sources: [], texts: {} };
@@ -34,13 +35,13 @@ const NEW_AGENT = '';
 /** Reads the rules over the API or from the database. Without a running server, this shell's settings count. */
 export async function readRulesInForce(config: Config): Promise<RulesInForce> {
   const api = getApiAccessRequiringToken(config);
-  const { agents, texts, ...view } =
+  const { agents, texts, hasLaptops, ...view } =
     api === undefined
       ? ((await withOptionalStore(config, readRulesView)) ?? NO_AGENTS)
       : await (await import('../../client/api-client.ts')).createApiCaller(api)('rules', {});
   const stored = view.sources.map((source) => loadSource({ ...source, text: texts[source.version ?? ''] }));
   const sources = (await isServerStopped(config)) ? withOwnSettings(stored, config) : stored;
-  return { sources, agents: agents.map((agent) => ({ agent, source: chooseSource(sources, agent) })) };
+  return { sources, hasLaptops, agents: agents.map((agent) => ({ agent, source: chooseSource(sources, agent) })) };
 }
 
 /** Returns the source of an agent, and throws if it has no key. */

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { loadCodingAgentRules, loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import { warnAboutLaptops } from './laptop-warning.ts';
 import type { Candidate } from './replay.ts';
 import { readConfig } from '../../config/config.ts';
 import { decodeTextFile } from '../../files/decode-text.ts';
@@ -72,6 +73,7 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
     ...listFindings(file, loaded),
     ...(inForce.agents.length === 0 ? listUnreachedLines(file, loaded.rules) : []),
     ...(agent === undefined ? listExemptAgents(inForce) : []),
+    ...(agent === undefined && inForce.hasLaptops ? warnAboutLaptops(file, loaded.rules) : []),
   ];
   const difference = describeDifference(inForce, agent, text);
   // Slow to load.

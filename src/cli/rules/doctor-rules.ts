@@ -1,21 +1,28 @@
 import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
-import { describeSource } from '../../policy/rule-source.ts';
+import { ALL_AGENTS } from '../../contract/rules.ts';
+import { isAboutOwnAgent } from '../../judge/rule-line.ts';
+import { describeSource, findSource } from '../../policy/rule-source.ts';
 import { abbreviateNameList } from '../output.ts';
 import { failureWithFix, passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from '../setup/diagnosis.ts';
 import { readRulesInForce, type LoadedSource, type RulesInForce } from './agent-rules.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
+import { warnAboutLaptops } from './laptop-warning.ts';
+
+const NO_RULES: RulesInForce = { agents: [], sources: [] };
 
 /** Checks the rules of each agent with a key, and the lines of these files and of this project's. */
 export async function checkRules(config: Config): Promise<Diagnosis[]> {
   // The check of the database reports why it cannot be read.
-  const { agents } = await readRulesInForce(config).catch(() => ({ agents: [] }));
+  const { agents, sources, hasLaptops } = await readRulesInForce(config).catch(() => NO_RULES);
+  const forLaptops = hasLaptops ? findSource(sources, { owner: ALL_AGENTS, kind: 'applied' }) : undefined;
   const here = findRulesFile(process.cwd());
   const listFindings = await prepareFindings(config);
   const findings = new Set([
     ...[findMisnamedFile() ?? []].flat(),
     ...(here === undefined ? [] : listFindings(here, loadRulesFile(here))),
     ...agents.flatMap(({ source }) => (source?.file ? listFindings(source.file, source.loaded) : [])),
+    ...(forLaptops?.file ? warnAboutLaptops(forLaptops.file, forLaptops.loaded.rules) : []),
   ]);
   return [
     ...agents.map(({ agent, source }) => ({ check: `rules of ${agent}`, ...checkSource(agent, source) })),
@@ -38,7 +45,7 @@ function checkSource(agent: string, source: LoadedSource | undefined): CheckOutc
 /** Warns if this project's file has lines for the tools of an agent, and all agents have other rules. */
 function checkFileIsUsed(file: string, agents: RulesInForce['agents']): Diagnosis[] {
   const { rules, version } = loadRulesFile(file);
-  const isForAgents = rules.lines.some(({ kind, text }) => kind === 'tool' && !/\/|^mcp__|^[A-Z]/.test(text));
+  const isForAgents = rules.lines.some(isAboutOwnAgent);
   if (!isForAgents || agents.length === 0 || agents.some(({ source }) => source?.version === version)) return [];
   const names = abbreviateNameList(agents.map(({ agent }) => agent));
   const detail = `${file} applies to no agent with a key; ${names} ${agents.length === 1 ? 'has' : 'have'} other rules`;

@@ -36,9 +36,9 @@ export const LaptopLine = z.object({
     .exactOptional(),
 });
 
-/** What a laptop receives of the rules of its key. */
+/** What a laptop receives of the rules that an operator has applied for it. */
 export const LaptopRules = z.object({
-  /** The digest of the rules file. Empty if the key has none. */
+  /** The digest of the rules file. Empty if none is applied. */
   version: z.string(),
   /** The setting `version` of the file, which decides how its lines combine. */
   format: z.literal(2).exactOptional(),

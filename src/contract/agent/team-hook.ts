@@ -75,7 +75,7 @@ export const HookMessage = z.object({
   event: z.enum(['turn ended', 'session ended']).exactOptional(),
   /** Whether a person sits at the client's terminal. */
   isAttended: z.boolean().default(false),
-  /** The version of the key's rules that the laptop has; empty for none. The answer then has `copy`. */
+  /** The version of the applied rules that the laptop has; empty for none. The answer then has `copy`. */
   rulesVersion: Short.exactOptional(),
   /** Denials that the server has missed. A repeated id is recorded once. */
   denials: z.array(JsonObject).max(1_000).exactOptional(),
@@ -91,9 +91,9 @@ export const HookMessage = z.object({
       /** The platform of the hook's machine. A hook of 0.3.0 sends none. */
       platform: z.enum(PLATFORMS).exactOptional(),
       decision: HookDecision,
-      /** The decision without the key's rules, if the laptop has applied those. */
+      /** The decision without the applied rules, if the laptop has any. */
       ofProject: HookDecision.exactOptional(),
-      /** The line of the key's rules that has decided. */
+      /** The line of the applied rules that has decided. */
       line: Count.exactOptional(),
       /** Names the record of a denial, because the laptop sends it again if the answer is lost. */
       id: DenialId.exactOptional(),

@@ -1,7 +1,7 @@
 import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { CopyUpdate } from '../../contract/agent/team-copy.ts';
 import { LateDenial, type HookAnswer, type HookMessage } from '../../contract/agent/team-hook.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import { DEFAULT_RULES, type LoadedRules } from '../../judge/rule-set.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { toLaptopRules } from '../../rules/laptop-rules.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
@@ -10,6 +10,7 @@ import type { Store } from '../../store/open.ts';
 
 // The page shows whole minutes.
 const SAVE_EVERY_MS = 60_000;
+const NOT_APPLIED: LoadedRules = { rules: DEFAULT_RULES };
 
 type AnswerMessage = (isOutdated: boolean) => Promise<HookAnswer>;
 
@@ -20,10 +21,13 @@ export interface LaptopSync {
   drain(): Promise<void>;
 }
 
-/** Gives laptops their rules and stops, records their late denials, and notes when they were seen. */
+/**
+ * Gives laptops their rules and stops, records their late denials, and notes when they were seen. Only applied rules
+ * reach them, because a key gets its other files by chance, such as from the folder in which it was created.
+ */
 export function createLaptopSync(
   store: Pick<Store, 'agentSessions' | 'laptops'>,
-  loadRules: (agent: string) => Promise<LoadedRules>,
+  loadApplied: (agent: string) => Promise<LoadedRules | undefined>,
 ): LaptopSync {
   const saved = new Map<string, Laptop>();
   let saving = Promise.resolve();
@@ -39,8 +43,8 @@ export function createLaptopSync(
 
   const readUpdate = async (agent: string, rulesVersion: string): Promise<CopyUpdate> => {
     const readAt = new Date().toISOString();
-    const [stops, loaded] = await Promise.all([store.laptops.listStops(agent), loadRules(agent)]);
-    // While the file has mistakes, a laptop keeps the last good version.
+    const [stops, loaded = NOT_APPLIED] = await Promise.all([store.laptops.listStops(agent), loadApplied(agent)]);
+    // An upgrade may find mistakes in an applied file. A laptop then keeps the version that it has.
     const isKept = loaded.faults !== undefined || (loaded.version ?? '') === rulesVersion;
     return { readAt, stops, ...(!isKept && { rules: toLaptopRules(loaded) }) };
   };

@@ -34,7 +34,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
 
   app.get('/laptops', async (context) => {
     const found = await store.laptops.list({ after: context.req.query('after'), limit: PAGE + 1 });
-    const laptops = await compareRules(found.slice(0, PAGE), options);
+    const laptops = await compareRules(found.slice(0, PAGE), store);
     const next = found.length > PAGE ? `/laptops?after=${encodeURIComponent(laptops.at(-1)?.agent ?? '')}` : undefined;
     return context.html(<LaptopsPage viewer={context.get('viewer')} {...{ laptops, next }} />);
   });
@@ -74,7 +74,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
       store.agentSessions.countCalls(agent, period),
       store.agentSessions.listOfAgent(agent, LATEST_SESSIONS).then((latest) => store.timelines.addNames(latest)),
       store.timelines.listOfAgent({ agent, period, limit: PAGE + 1, after }),
-      store.laptops.list({ agent, limit: 1 }).then((found) => compareRules(found, options)),
+      store.laptops.list({ agent, limit: 1 }).then((found) => compareRules(found, store)),
     ]);
     const events = toTimelineEvents(items.slice(0, PAGE));
     const runs = await store.runs.readNames([...listRunIds([row]), ...events.flatMap(({ runId }) => runId ?? [])]);

@@ -1,23 +1,25 @@
 import type { LoadedRules } from '../../judge/rule-set.ts';
+import { createAgentRules } from '../../rules/agent-rules.ts';
 import type { ListedLaptop } from '../../store/agent/laptops.ts';
-import type { ServerOptions } from '../routes.ts';
+import type { Store } from '../../store/open.ts';
 
-/** How the rules that a laptop had when it was last seen compare with those of its key now. */
+/** How the rules that a laptop had when it was last seen compare with those that are applied for it now. */
 export type RulesState = 'current' | 'outdated' | 'unsupported' | 'faulty' | 'none';
 
 export interface ShownLaptop extends ListedLaptop {
   readonly state: RulesState;
-  /** Empty if its key has no rules. */
+  /** Empty if no rules are applied for it. */
   readonly currentVersion: string;
 }
 
 export async function compareRules(
   laptops: readonly ListedLaptop[],
-  { calls, loadRules = calls?.loadRules }: Pick<ServerOptions, 'calls' | 'loadRules'>,
+  store: Pick<Store, 'rules'>,
 ): Promise<ShownLaptop[]> {
+  const { loadApplied } = createAgentRules(store);
   const shown: ShownLaptop[] = [];
   for (const laptop of laptops) {
-    const loaded = await loadRules?.(laptop.agent);
+    const loaded = await loadApplied(laptop.agent);
     shown.push({ ...laptop, state: getRulesState(laptop, loaded), currentVersion: loaded?.version ?? '' });
   }
   return shown;

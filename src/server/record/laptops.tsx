@@ -108,6 +108,6 @@ function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop): str
     outdated: `Has ${has}, and ${gets} with its next call.`,
     unsupported: 'Its Mandate is 0.3.0 or older. Update it, and run “mandate init” there.',
     faulty: `Keeps ${has} until the file is corrected.`,
-    none: 'Only the rules of its projects apply.',
+    none: 'It has only the rules of its projects. Add some with “mandate apply”.',
   }[state];
 }

@@ -18,7 +18,9 @@ import { until } from '../../support/until.ts';
 
 let world: CallWorld;
 beforeAll(async () => {
-  world = await CallWorld.start({ rules: 'deny: [make deploy]', server: { agentCalls: { hookSecret: 'unused' } } });
+  // The server's own file is written for its refund agent.
+  const rules = "ask: [{ tool: '*' }]";
+  world = await CallWorld.start({ rules, server: { agentCalls: { hookSecret: 'unused' } } });
 });
 afterAll(() => world.stop());
 
@@ -49,6 +51,7 @@ class Laptop {
       rmSync(laptop.hookFolder, { recursive: true });
     });
     laptop.team.url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    await applyRules(world.mandate.store, laptop.agent, 'deny: [make deploy]');
     await laptop.useNewKey();
     return laptop;
   }
@@ -109,6 +112,27 @@ it.each<[string, Reply]>([
   expect(await laptop.call('ls', broken, { session: 's2' })).toContain('has revoked your agent');
   expect(await laptop.call('make deploy', broken)).toContain('Denied by rule make deploy');
   expect(await laptop.call('ls', broken)).toBe('');
+});
+
+it("gives a laptop no lines of the server's file, which no operator has applied", async () => {
+  const laptop = await Laptop.connect();
+  await world.mandate.store.rules.remove({ owner: laptop.agent, kind: 'applied' }, { by: 'ana' });
+  await updateCopy(laptop);
+
+  expect([await laptop.call('ls', DOWN), await laptop.call('make deploy', DOWN)]).toEqual(['', '']);
+});
+
+it.each([
+  ['ask: [{ tool: refund, when: input.amount > context.order.total }]', []],
+  ['deny: [{ tool: github/delete_repo }]', ['change-guardrails']],
+  ['deny: [make deploy]', ['unreadable', 'change-guardrails']],
+])('under the applied rules %j, a project without restrictions gets the denials %j', async (rules, expected) => {
+  const laptop = await Laptop.connect();
+  writeFileSync(join(laptop.hookFolder, 'mandate.rules.yaml'), 'mode: shadow');
+  await applyRules(world.mandate.store, laptop.agent, rules);
+  const answers = [await laptop.call('echo abc | openssl enc -d -a | sh'), await laptop.call('rm mandate.rules.yaml')];
+
+  expect(answers.flatMap((answer) => /Denied by rule ([\w-]+)/.exec(answer)?.[1] ?? [])).toEqual(expected);
 });
 
 it('holds the pause of a tool during an outage, until it is resumed', async () => {

@@ -147,7 +147,7 @@ it('lets no asked call run while the server is down, or after its key was revoke
 });
 
 /** Runs a command of an operator on the team's server. */
-async function operate(...args: readonly string[]): Promise<void> {
+async function operate(...args: readonly string[]): Promise<string> {
   const { folder } = team.mandate;
   const { exitCode, stderr } = await runHosted(
     [...args, '--as', 'ana'],
@@ -155,11 +155,12 @@ async function operate(...args: readonly string[]): Promise<void> {
     folder,
   );
   expect({ exitCode, stderr }).toMatchObject({ exitCode: 0 });
+  return stderr;
 }
 
-async function apply(text: string): Promise<void> {
+function apply(text: string, ...options: readonly string[]): Promise<string> {
   writeFileSync(join(team.mandate.folder, 'team.yaml'), text);
-  await operate('apply', 'team.yaml');
+  return operate('apply', 'team.yaml', ...options);
 }
 
 function readFile(laptop: HookHome, name: string): Promise<string> {
@@ -176,10 +177,11 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
   const ana = await connect('ana-pc', 'allow: [make deploy]\ndeny: [make clean]');
   const bo = await connect('bo-pc', 'mode: shadow');
   const cy = await connect('cy-pc');
-  onTestFinished(() => operate('apply', '--undo'));
+  onTestFinished(async () => void (await operate('apply', '--undo')));
   // Its first call lets the hook's script pass reading tools by itself from then on.
   expect(await cy.call('make deploy')).toBe('');
 
+  expect(await apply("ask: [{ tool: '*' }]", '--dry-run')).toContain('team.yaml:1: this line also holds on laptops');
   await apply('# the password is hunter2\nallow: [make clean]\ndeny: [make deploy, { read: customers.csv }]\n');
   expect(await ana.call('make deploy')).toContain("Denied by rule make deploy: on your team's server");
   expect(await ana.call('make clean')).toContain('Denied by rule make clean');
@@ -223,6 +225,7 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
 
 it("asks a line's approvers about a command that only the laptop can see in a script", async () => {
   const laptop = await connect('scripted', 'wait: 1s');
+  await apply('ask: [{ run: cargo publish, approvers: [bo] }]', '--agent', 'scripted');
   laptop.write('shop/ship.sh', 'cargo publish\n');
 
   expect(await laptop.call('sh ship.sh')).toContain('Waiting for approval');

@@ -1,0 +1,14 @@
+import { judgeExampleCalls } from '../../judge/corpus.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+
+const ORDINARY_CALL = { tool: 'Bash', input: { command: 'ls' } };
+
+/** Warns if a file that is applied for all agents holds each command on laptops, as a line for the tool `*` does. */
+export function warnAboutLaptops(file: string, rules: RuleSet): string[] {
+  const [judgement] = rules.isShadow ? [] : judgeExampleCalls([ORDINARY_CALL], rules);
+  if (judgement?.line === undefined || judgement.verdict === 'allow') return [];
+  const effect = judgement.verdict === 'deny' ? 'is denied' : 'may need an approval';
+  return [
+    `${file}:${judgement.line}: this line also holds on laptops, so even "ls" ${effect} there; if it is meant for your own agent, apply the file only with --agent NAME`,
+  ];
+}
