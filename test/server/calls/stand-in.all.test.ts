@@ -477,6 +477,24 @@ describe("a stand-in in a project's rules", () => {
     expect(await followTeamHook(call, action!, ruling, createDeps())).toBeUndefined();
   });
 
+  it("judges a laptop's open request again by the platform of that laptop", async () => {
+    // Only a Mac runs this as `make`, and the folder does not tell that it is one.
+    const call = {
+      tool: 'Bash',
+      input: { command: 'MAKE three' },
+      folder: '/shop',
+      repository: 'shop',
+      platform: 'macos',
+      decision: { verdict: 'ask', rule: 'make', because: 'it deploys' },
+    };
+    world.writeRules('ask: [{ run: make three, approvers: [fin] }]');
+    await world.post('/hook', { client: 'claude', session: 's', call });
+    const id = await findRequest('MAKE three');
+    await edit('ask: [{ run: make three, approvers: [fin, flo] }]');
+
+    expect(await listApprovers(id)).toEqual(['fin', 'flo']);
+  });
+
   it("joins a laptop's request by the server's rules at once, and by its own with its next call", async () => {
     const send = async (...ids: string[]): Promise<unknown> => {
       const decision = {
