@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AgentSession, AgentSessionView } from './agent/session.ts';
+import { CopyUpdate } from './agent/team-copy.ts';
 import { HookAnswer, HookMessage } from './agent/team-hook.ts';
 import { ListedAgent } from './agent/roster.ts';
 import { AgentView, Promotion } from './agent/trust.ts';
@@ -421,6 +422,8 @@ export const ApiError = z.object({
     message: z.string(),
     /** Set if an operator has revoked the agent key, or has disabled its agent. */
     isRevoked: z.literal(true).exactOptional(),
+    /** The stops of a laptop whose key has expired. Its allowed calls still run, so these must reach it. */
+    copy: CopyUpdate.omit({ rules: true }).extend({ agent: z.string() }).exactOptional(),
     /** Location of the first mistake. */
     field: z.string().exactOptional(),
     /** All mistakes in the request with their location. */

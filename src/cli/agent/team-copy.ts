@@ -95,6 +95,10 @@ function applyAnswer(copy: TeamCopy, answer: HookAnswer | TeamFailure): CopyInUs
     const isServed = answer.copy !== undefined;
     return { heard: readAt, copy: { database, agent: answer.agent, stops, rules: newRules, isServed } };
   }
+  if (answer.copy !== undefined && copy.isDamaged !== true) {
+    const { readAt, agent, stops } = answer.copy;
+    return { heard: readAt, copy: { ...copy, agent, stops } };
+  }
   if (answer.isRevoked !== true) return undefined;
   const message = `${answer.message}\nStop now: make no further calls.`;
   const stop: CopiedStop = { rule: 'stopped', because: 'the key of this laptop was revoked', message };

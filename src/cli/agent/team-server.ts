@@ -18,6 +18,8 @@ export interface TeamFailure {
   readonly message: string;
   /** Set if Mandate itself has said that an operator has ended the key. The error page of a proxy never does. */
   readonly isRevoked?: true;
+  /** The current stops, which Mandate sends if the key has only expired. */
+  readonly copy?: ApiError['error']['copy'];
 }
 
 interface ErrorBody {
@@ -61,7 +63,9 @@ export async function askTeam(
     const unknown = `${team.url} answers with status ${status}, not as a Mandate that accepts hooks. Check the address, or update that server.`;
     if (typeof why !== 'string') return { failure: 'refused', message: unknown };
     const isRevoked = status === 401 && (body.error?.isRevoked === true || REVOKED_TEXT.test(why));
-    return { failure: 'refused', message: `${name} refuses the request: ${why}`, ...(isRevoked && { isRevoked }) };
+    const copy = Array.isArray(body.error?.copy?.stops) ? body.error.copy : undefined;
+    const refusal = `${name} refuses the request: ${why}`;
+    return { failure: 'refused', message: refusal, copy, ...(isRevoked && { isRevoked }) };
   } catch (error) {
     if (signal.aborted) return { failure: 'silent', message: `${name} does not answer.` };
     const cause = error instanceof ProxyFailure ? error.message : (error as NodeJS.ErrnoException).code;

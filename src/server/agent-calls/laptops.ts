@@ -42,11 +42,10 @@ export function createLaptopSync(
   };
 
   const readUpdate = async (agent: string, rulesVersion: string): Promise<CopyUpdate> => {
-    const readAt = new Date().toISOString();
-    const [stops, loaded = NOT_APPLIED] = await Promise.all([store.laptops.listStops(agent), loadApplied(agent)]);
+    const [update, loaded = NOT_APPLIED] = await Promise.all([readStops(store, agent), loadApplied(agent)]);
     // An upgrade may find mistakes in an applied file. A laptop then keeps the version that it has.
     const isKept = loaded.faults !== undefined || (loaded.version ?? '') === rulesVersion;
-    return { readAt, stops, ...(!isKept && { rules: toLaptopRules(loaded) }) };
+    return { ...update, ...(!isKept && { rules: toLaptopRules(loaded) }) };
   };
 
   /** Returns whether the laptop may forget the denials. A failure must not keep a stop from it. */
@@ -77,6 +76,12 @@ export function createLaptopSync(
 
     drain: () => saving,
   };
+}
+
+/** Returns the stops, pauses and revocations that name a laptop, with the time that orders parallel answers. */
+export async function readStops(store: Pick<Store, 'laptops'>, agent: string): Promise<Omit<CopyUpdate, 'rules'>> {
+  const readAt = new Date().toISOString();
+  return { readAt, stops: await store.laptops.listStops(agent) };
 }
 
 /** Skips a damaged entry, which would otherwise hold up all later ones. A laptop can only write to its own sessions. */

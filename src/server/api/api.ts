@@ -9,6 +9,7 @@ import { summarizeFaults, listFaults } from '../../contract/issues.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';
 import { logToStderr } from '../log.ts';
+import { readStops } from '../agent-calls/laptops.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
 import { createAgentHandlers, type AgentRequest } from './agent-handlers.ts';
@@ -34,9 +35,12 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
     log({ level: 'ERROR', message: 'an API request failed', method, path, error: why });
   };
 
-  api.onError((error, context) => {
+  api.onError(async (error, context) => {
     if (!(error instanceof MandateError)) logFailure(context.req, error);
-    return sendErrorResponse(context, error);
+    const isExpired = error instanceof LapsedKey && !(error instanceof RevokedKey);
+    if (!isExpired || !context.req.path.endsWith(OPERATIONS.hook.path)) return sendErrorResponse(context, error);
+    const { id: agent } = error.holder;
+    return sendErrorResponse(context, error, { agent, ...(await readStops(options.store, agent)) });
   });
   const operations = Object.entries<Operation>(OPERATIONS);
   const agentAnswers = createAgentHandlers(options, hooks) as Readonly<
@@ -213,7 +217,7 @@ const STATUS: Readonly<Record<MandateError['type'], ContentfulStatusCode>> = {
   Unavailable: 503,
 };
 
-function sendErrorResponse(context: Context, thrown: unknown): Response {
+function sendErrorResponse(context: Context, thrown: unknown, copy?: ApiError['error']['copy']): Response {
   const advice =
     'If you were changing something, the change may have been made: check the current state before you try again.';
   const error =
@@ -225,6 +229,6 @@ function sendErrorResponse(context: Context, thrown: unknown): Response {
   if (type === 'NotSignedIn') context.header('WWW-Authenticate', 'Bearer');
   const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults: [...faults] };
   const revoked = error instanceof RevokedKey && { isRevoked: true as const };
-  const body: ApiError = { error: { type, message: error.message, ...where, ...revoked } };
+  const body: ApiError = { error: { type, message: error.message, ...where, ...revoked, ...(copy && { copy }) } };
   return context.json(body, STATUS[type]);
 }

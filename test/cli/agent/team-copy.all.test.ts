@@ -161,10 +161,15 @@ it('holds the revocation of a key until the laptop has a new one, which delivers
   expect(await laptop.countDenials()).toBe(2);
 });
 
-it('lets allowed calls run with an expired key', async () => {
+it('lets allowed calls run with an expired key, except while its agent is revoked', async () => {
   const laptop = await Laptop.connect();
   await laptop.useNewKey('2001-01-01T00:00:00.000Z');
 
+  expect(await laptop.call('ls')).toBe('');
+  await setRevoked(laptop.agent, true);
+  expect(await laptop.call('ls')).toContain('has revoked your agent');
+  expect(await laptop.call('ls', DOWN)).toContain('has revoked your agent');
+  await setRevoked(laptop.agent, false);
   expect(await laptop.call('ls')).toBe('');
 });
 
