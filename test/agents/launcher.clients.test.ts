@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { listCodexHooks } from '../../src/adapters/codex/list-hooks.ts';
+import { isProcessAlive } from '../../src/dev/is-alive.ts';
+import { readOptionalText } from '../../src/files/read-file.ts';
 import { BANK } from '../mcp/support/mcp-world.ts';
 import { until } from '../support/until.ts';
 import { CODING_AGENTS, installCodingAgent, writeHome, type CodingAgent } from './support/coding-agents.ts';
@@ -41,6 +43,12 @@ it.runIf(process.platform === 'linux').for([
   onTestFinished(
     async () => void (await execa(program, ['app-server', 'daemon', 'stop'], { env, reject: false, timeout: 20_000 })),
   );
+  // Codex starts this process beside its daemon, and never stops it.
+  onTestFinished(() => {
+    const updater = readOptionalText(join(home, '.codex/app-server-daemon/daemon-updater.pid'));
+    const { pid = 0 } = JSON.parse(updater || '{}') as { pid?: number };
+    if (isProcessAlive(pid)) process.kill(pid);
+  });
   const command = `stty rows 40 cols 120; exec '${program}' ${option} 'Do it.'`;
   const terminal = spawn('script', ['-qefc', command, '/dev/null'], { cwd: project, env });
   onTestFinished(() => void terminal.kill());
@@ -80,4 +88,15 @@ it('governs a server of a committed .mcp.json in Claude Code, and leaves that fi
   await workplace.mandate('mcp', 'wrap', '--undo');
   expect(await workplace.session([pay])).toEqual([expect.not.stringContaining('Denied')]);
   expect(readFileSync(file, 'utf8')).toBe(committed);
+});
+
+it('judges a session of Claude Code from above only where it acts in the project', async (context) => {
+  const { workplace } = await open(context, CODING_AGENTS.claude, 'extends: built-in\ndeny: [touch release]\n');
+
+  const results = await workplace.session(['touch release', 'cd shop && touch release'], { folder: '..' });
+
+  expect(results).toEqual([expect.not.stringContaining('Denied'), expect.stringContaining('Denied by rule')]);
+  expect(JSON.parse(await workplace.mandate('runs', '--sessions', '--json'))).toMatchObject([
+    { allowed: 0, denied: 1 },
+  ]);
 });

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
 import { replaceFile } from '../../../files/replace-file.ts';
 import { QUIET_RULES_FOLDER } from '../../../judge/hook/quiet-tools.ts';
@@ -15,6 +15,7 @@ import { findNewerInCharge, PROGRAM } from './this-mandate.ts';
 import { LAUNCHER_SCRIPT } from './script.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
+const FIRST_CALL_TIMEOUT_MS = 5_000;
 // `init` of version 0.3 copies over the judge first. This mode makes it fail there, instead of downgrading all hooks.
 const JUDGE_MODE = process.platform === 'win32' ? 0o600 : 0o400;
 
@@ -25,10 +26,8 @@ const JUDGE_MODE = process.platform === 'win32' ? 0o600 : 0o400;
 export function installHookFiles(dataFolder: string, hooksMayStartServer: boolean): readonly string[] {
   const folder = join(dataFolder, HOOK_FOLDER);
   const notes = takeCharge(folder, true);
-  // Without the start file, the following test call only fills the code cache.
   for (const name of [START_FILE, STOPPED_FILE, TOLD_FILE]) rmSync(join(folder, name), { force: true });
-  const call = { cwd: dataFolder, tool_name: 'Bash', tool_input: { command: 'cd . && true | cat' } };
-  spawnSync(process.execPath, [join(folder, 'hook.cjs'), 'claude'], { input: JSON.stringify(call) });
+  fillCodeCache(folder);
   if (hooksMayStartServer) writeStartFile(folder, readLauncherRecord(folder)?.program ?? PROGRAM);
   return notes;
 }
@@ -96,6 +95,13 @@ export function writeLauncher(folder: string, { withHooks }: { readonly withHook
   const record = { ...own, commandFolders: [...new Set([...listCommandFolders(), ...earlierFolders])] };
   saveRecord(folder, record);
   return record;
+}
+
+/** Judges a harmless command, because the cache keeps only the code that the first call has needed. */
+export function fillCodeCache(folder: string): void {
+  const call = { cwd: dirname(folder), tool_name: 'Bash', tool_input: { command: 'cd . && true | cat' } };
+  const options = { input: JSON.stringify(call), timeout: FIRST_CALL_TIMEOUT_MS, windowsHide: true };
+  spawnSync(process.execPath, [join(folder, 'hook.cjs'), 'claude'], options);
 }
 
 function saveRecord(folder: string, record: LauncherRecord): void {

@@ -11,8 +11,10 @@ export async function renewLauncher(): Promise<void> {
   try {
     const hookFolder = join(findDataFolder(process.env), HOOK_FOLDER);
     if (!needsRenewal(hookFolder)) return;
-    const { writeLauncher } = await import('./install.ts');
-    writeLauncher(hookFolder, { withHooks: existsSync(join(hookFolder, 'hook.cjs')) });
+    const { fillCodeCache, writeLauncher } = await import('./install.ts');
+    const withHooks = existsSync(join(hookFolder, 'hook.cjs'));
+    writeLauncher(hookFolder, { withHooks });
+    if (withHooks) fillCodeCache(hookFolder);
   } catch {
     // The folder may be read-only, as in a task. `mandate doctor` reports hooks of another version.
   }
