@@ -24,9 +24,7 @@ export function findUserHookScope(
   if (!isEvent && isCheckCall(message)) return 'session';
   const userFile = getUserHookFile('claude', process.env, getHomeFolder());
   if (start && hasProjectHook(start, userFile)) return undefined;
-  const isHooked = (folder: string | undefined): boolean =>
-    Boolean(folder && findHookedProject(folder, hookFolder) !== undefined);
-  if (isHooked(start || message.folder)) return 'session';
+  if (findHookedProject(start || message.folder || process.cwd(), hookFolder) !== undefined) return 'session';
   const visit = join(hookFolder, VISITORS_FOLDER, `session-${message.session.replaceAll(/[^\w-]/g, '_')}`);
   if (isEvent) {
     const hasVisited = existsSync(visit);
