@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
-import { containsMandateHook, PERSONAL_HOOK, PROJECT_MARK, TEAM_HOOK } from '../judge/hook/folder.ts';
+import { PERSONAL_HOOK, PROJECT_HOOK_PATTERN, PROJECT_MARK, TEAM_HOOK } from '../judge/hook/folder.ts';
 import { HOOKED_PROJECTS_FILE, listHookedProjects } from '../judge/hook/initialized.ts';
 import { findRepository, listParents, readRepository } from '../judge/project.ts';
 
@@ -33,8 +33,8 @@ export function findHookedProject(path: string, hookFolder: string): string | un
  * Returns whether a session of Claude Code that starts in a folder also runs a hook from the project's settings: that of
  * a team, or the personal one of version 0.3.
  */
-export function hasProjectHook(start: string, userFile: string): boolean {
+export function hasProjectHook(start: string): boolean {
   const main = findRepository(start)?.main ?? start;
   const files = [join(start, TEAM_HOOK), join(start, PERSONAL_HOOK), join(main, PERSONAL_HOOK)];
-  return files.some((file) => file !== userFile && containsMandateHook(readOptionalText(file)));
+  return files.some((file) => new RegExp(PROJECT_HOOK_PATTERN).test(readOptionalText(file)));
 }

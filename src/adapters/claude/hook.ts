@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isSameFile } from '../../files/same-file.ts';
 import { containsMandateHook, PERSONAL_HOOK, TEAM_HOOK, USER_HOOK } from '../../judge/hook/folder.ts';
 import { createClaudeUserCommand, createProjectHookCommand, DATA_FOLDER_FILE } from '../shared/hook-command.ts';
 import {
@@ -36,7 +37,8 @@ export const hook: HookAdapter = {
       createClaudeUserCommand(kind, folders),
     );
     const teamFile = join(project, TEAM_HOOK);
-    if (!isShared || teamFile === users.file) return [users];
+    // In the home folder or a repository of dotfiles, the project's file is the user's.
+    if (!isShared || isSameFile(teamFile, users.file)) return [users];
     const shared = createJsonFile(HOOKS, teamFile, (kind) => createProjectHookCommand('claude', kind));
     return [users, shared, createOwnFile(join(home, DATA_FOLDER_FILE), shared.command, `${dataFolder}\n`)];
   },

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isSameFile } from '../../files/same-file.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { createProjectHookCommand, yieldToHookIn, type HookKind } from '../shared/hook-command.ts';
 import {
@@ -23,7 +24,7 @@ export const hook: HookAdapter = {
   listFiles(folders) {
     const users = createUserFile('gemini', HOOKS, folders);
     const inProject = join(folders.project, '.gemini', 'settings.json');
-    if (inProject === users.file) return [users];
+    if (isSameFile(inProject, users.file)) return [users];
     // Gemini CLI reads this file only in its own folder. Earlier versions of Mandate wrote personal hooks there.
     const text = readSettings(inProject) ?? '';
     if (!folders.isShared && !containsMandateHook(text)) return [users];

@@ -1,8 +1,6 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findHookedProject, hasProjectHook } from '../../config/hooked-projects.ts';
-import { getUserHookFile } from '../../files/client-places.ts';
-import { getHomeFolder } from '../../files/home.ts';
 import { isCheckCall } from '../../judge/hook/check.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
@@ -22,8 +20,7 @@ export function findUserHookScope(
 ): 'session' | 'visit' | undefined {
   const isEvent = 'event' in message;
   if (!isEvent && isCheckCall(message)) return 'session';
-  const userFile = getUserHookFile('claude', process.env, getHomeFolder());
-  if (start && hasProjectHook(start, userFile)) return undefined;
+  if (start && hasProjectHook(start)) return undefined;
   if (findHookedProject(start || message.folder || process.cwd(), hookFolder) !== undefined) return 'session';
   const visit = join(hookFolder, VISITORS_FOLDER, `session-${message.session.replaceAll(/[^\w-]/g, '_')}`);
   if (isEvent) {

@@ -10,7 +10,10 @@ export const TEAM_HOOK = '.claude/settings.json';
 /** The last argument of the hook in the user's settings of Claude Code. */
 export const USER_HOOK = 'user';
 
-/** The file in a project that makes that hook apply there. */
+/** Matches a hook of Claude Code for calls that lacks this argument, and so is a project's. `grep -E` reads it too. */
+export const PROJECT_HOOK_PATTERN = `/${HOOK_FOLDER}/hook[.](sh|cjs)[^ ]* claude([^ ]| [^a-z])`;
+
+/** The file in a project that makes the user's hook apply there. */
 export const PROJECT_MARK = '.claude/mandate/.gitignore';
 
 /** The file in a project whose wrapped MCP servers are in the local settings of Claude Code. */

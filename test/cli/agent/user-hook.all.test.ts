@@ -1,4 +1,4 @@
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { HookHome } from './hook-home.ts';
 
@@ -50,6 +50,23 @@ it('applies in subfolders and worktrees, to a session from above, after a move, 
   expect(await send(home, 'store', FORCED)).toContain(RULE);
   await home.mandate(['init', '--undo'], { cwd: 'store' });
   expect(home.read(USERS)).toBeUndefined();
+});
+
+it('does not take linked settings in a repository of dotfiles for the hook of that project', async () => {
+  const home = new HookHome('.claude', '.gemini');
+  home.git('init', '--quiet', 'dotfiles');
+  const files = ['.claude/settings.json', '.gemini/settings.json'];
+  for (const file of files) {
+    home.write(`dotfiles/${file}`, '{ "theme": "dark" }');
+    symlinkSync(home.path(`dotfiles/${file}`), home.path(`home/${file}`));
+  }
+  await home.init();
+  const installed = files.map((file) => home.read(`home/${file}`));
+
+  expect(await send(home, 'dotfiles', `cd ../shop && ${FORCED}`)).toContain(RULE);
+  await home.init([], { cwd: 'dotfiles' });
+  await home.mandate(['init', '--undo'], { cwd: 'dotfiles' });
+  expect(files.map((file) => home.read(`home/${file}`))).toEqual(installed);
 });
 
 it('judges each call once beside the hooks of version 0.3.0, and replaces the personal one', async () => {

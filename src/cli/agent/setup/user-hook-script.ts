@@ -1,5 +1,5 @@
 import { CHECK_COMMAND } from '../../../judge/hook/check.ts';
-import { HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK, TEAM_HOOK, USER_HOOK } from '../../../judge/hook/folder.ts';
+import { PERSONAL_HOOK, PROJECT_HOOK_PATTERN, PROJECT_MARK, TEAM_HOOK, USER_HOOK } from '../../../judge/hook/folder.ts';
 import { HOOKED_PROJECTS_FILE } from '../../../judge/hook/initialized.ts';
 import { VISITORS_FOLDER } from '../user-hook.ts';
 
@@ -21,9 +21,9 @@ has_project_hook() {
   find_main "\${at:-$session}"
   set --
   for file in "$session/${TEAM_HOOK}" "$session/${PERSONAL_HOOK}" "$main/${PERSONAL_HOOK}"; do
-    [ ! -f "$file" ] || [ "$file" -ef "\${CLAUDE_CONFIG_DIR:-$HOME/.claude}/settings.json" ] || set -- "$@" "$file"
+    [ ! -f "$file" ] || set -- "$@" "$file"
   done
-  [ $# != 0 ] && grep -qsE '/${HOOK_FOLDER}/hook[.](sh|cjs)' "$@"
+  [ $# != 0 ] && grep -qsE '${PROJECT_HOOK_PATTERN}' "$@"
 }
 # Succeeds if a folder is in a project in which "mandate init" has run.
 is_hooked() {
