@@ -36,6 +36,7 @@ import { listUnknownTools } from './unknown-tools.ts';
 
 const HOOK_TIMEOUT_MS = 30_000;
 const REPAIR = 'run: mandate init';
+const REFUSES_ALL = 'refuses a harmless call';
 
 /** Checks the rules file of this project, and the hook of each installed coding agent. */
 export async function checkProject(dataFolder: string): Promise<readonly Diagnosis[]> {
@@ -99,8 +100,9 @@ async function checkClient(
   const folders = { ...given, isShared: hasTeamHook(given.project) };
   const [hook] = listHookFiles(client, folders);
   const problem = tryCommand(hook.command, folders);
-  if (problem !== undefined) return failureWithFix(`the hook in ${hook.file} ${problem}`, REPAIR);
-  return proveHook(client, hook, folders);
+  if (problem === undefined) return proveHook(client, hook, folders);
+  const todo = problem === REFUSES_ALL ? `if "mandate status" shows no stop or pause, ${REPAIR}` : REPAIR;
+  return failureWithFix(`the hook in ${hook.file} ${problem}`, todo);
 }
 
 /** Sends messages to the command of a hook. Returns what is wrong with its answers. */
@@ -121,7 +123,7 @@ function tryCommand(command: string, { project, dataFolder }: SetupFolders): str
   };
   const allowed = send('true');
   if (allowed === undefined) return 'fails or does not answer';
-  if (allowed.includes('"deny"')) return 'refuses a harmless call';
+  if (allowed.includes('"deny"')) return REFUSES_ALL;
   return send(CHECK_COMMAND)?.includes(CHECK_ANSWER) === true ? undefined : 'refuses nothing';
 }
 

@@ -117,6 +117,9 @@ it("obeys the team's global stop", async () => {
     for (let step = 0; step < 3; step += 1) await globalStops.resumeNextStep({ ...order, orderId: newId() });
   });
 
+  // No call has brought the stop to the laptop yet.
+  expect(await laptop.mandate(['status'])).toContain('has stopped all agents');
+  expect((await laptop.doctor())['team']).toMatch(/^warn: .*stops or pauses/);
   expect(await laptop.call('npm publish --tag stop')).toContain('has stopped all agents');
   expect(await laptop.call('ls')).toContain('has stopped all agents');
 });

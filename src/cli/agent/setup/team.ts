@@ -10,7 +10,13 @@ import { parseAgentKey } from '../../../policy/approval/token.ts';
 import { countText } from '../../../policy/review/phrases.ts';
 import { shortenVersion } from '../../../policy/rule-source.ts';
 import { CommandError, usageError } from '../../errors.ts';
-import { failureWithFix, passedCheck, warningWithFix, type Diagnosis } from '../../setup/diagnosis.ts';
+import {
+  failureWithFix,
+  passedCheck,
+  warningWithFix,
+  type CheckOutcome,
+  type Diagnosis,
+} from '../../setup/diagnosis.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
 import { countLateDenials, keepBacklogHere } from '../team-backlog.ts';
 import { readTeamCopy, type TeamCopy } from '../team-copy.ts';
@@ -68,11 +74,15 @@ export async function fetchTeamCopy(hookFolder: string): Promise<void> {
   if (team !== undefined) await updateCopy({ team, hookFolder });
 }
 
+/** Updates the laptop's copy first, so that a person sees what the next call will meet. */
 export async function readTeamStatus(dataFolder: string): Promise<TeamStatus | undefined> {
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   const team = findTeamServer(hookFolder);
   if (team === undefined) return undefined;
   const answer = await checkTeam(team);
+  const isReachable = !('failure' in answer) || answer.failure === 'refused';
+  // Hooks of 0.3.0 keep no copy, and the team's page must not take them for current ones.
+  if (isReachable && readTeamCopy(hookFolder, team).copy.isServed) await updateCopy({ team, hookFolder });
   const { copy } = readTeamCopy(hookFolder, team);
   const connection =
     'failure' in answer
@@ -130,19 +140,20 @@ export function listTeamRows(status: TeamStatus): (readonly [string, string | un
 /** Returns the check of `mandate doctor`, if the hooks ask a team's server. */
 export async function diagnoseTeam(dataFolder: string): Promise<readonly Diagnosis[]> {
   const status = await readTeamStatus(dataFolder);
-  if (status === undefined) return [];
+  return status === undefined ? [] : [{ check: 'team', ...checkConnection(status) }];
+}
+
+function checkConnection(status: TeamStatus): CheckOutcome {
   const detail = describeTeam(status).replace(/\.$/, '');
-  const outcome =
-    status.error !== undefined
-      ? failureWithFix(
-          detail,
-          'for another address or key, set MANDATE_URL and MANDATE_AGENT_KEY, and run: mandate init',
-        )
-      : isSecureUrl(status.url)
-        ? passedCheck(detail)
-        : warningWithFix(
-            `${detail}, without encryption`,
-            'use an https:// address, because the key is sent with each call',
-          );
-  return [{ check: 'team', ...outcome }];
+  if (status.error !== undefined) {
+    const repair = 'for another address or key, set MANDATE_URL and MANDATE_AGENT_KEY, and run: mandate init';
+    return failureWithFix(detail, repair);
+  }
+  if (status.stops.length > 0) {
+    const todo = 'read the reasons with "mandate status"; only an operator of your team can end them';
+    return warningWithFix(`${detail}, which has stops or pauses in force`, todo);
+  }
+  if (isSecureUrl(status.url)) return passedCheck(detail);
+  const todo = 'use an https:// address, because the key is sent with each call';
+  return warningWithFix(`${detail}, without encryption`, todo);
 }
