@@ -103,7 +103,7 @@ export function statusText(status: ShownStatus): string {
     // A member of a team needs no server of their own.
     ...(team !== undefined && server === 'stopped' ? [] : local),
     ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
-    ['rules', describeRules(status.rules)],
+    ['rules', describeRules(status.rules, status.team !== undefined)],
     ['', status.rules.off],
     ...(problems.length === 0 ? [] : listRows('problem', problems, 'mandate rules')),
     ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
@@ -184,10 +184,11 @@ function listRows(label: string, lines: readonly string[], command: string): rea
   return shown.map((line, index) => [index === 0 ? label : '', line]);
 }
 
-function describeRules({ file, goneFile, isShadow, faults, isKept }: ShownStatus['rules']): string {
+function describeRules({ file, goneFile, isShadow, faults, isKept }: ShownStatus['rules'], hasTeam: boolean): string {
   if (goneFile !== undefined) return `${file ?? 'built-in'}, and the restrictions of ${goneFile}`;
   if (file === undefined) return 'built-in. Create a rules file with: mandate init';
   if (faults !== undefined)
     return `${isKept ? 'the last good version' : 'built-in'}, because ${file} has mistakes. See them with: mandate doctor`;
-  return isShadow ? `${file}, in shadow mode: every call is allowed` : file;
+  if (!isShadow) return file;
+  return `${file}, in shadow mode: ${hasTeam ? "only the team's rules hold" : 'every call is allowed'}`;
 }

@@ -214,6 +214,7 @@ it('takes three laptops through apply, an outage and a revocation', async () => 
   expect(listed).toBe('');
   expect(read).toContain('has revoked your agent cy-pc');
   expect(status).toContain('2 denied calls will follow');
+  expect(status).not.toContain('every call is allowed');
 
   await apply('deny: [make release]\n');
   expect(await Promise.all([bo.call('make deploy'), bo.call('ls')])).toEqual(['', '']);

@@ -130,7 +130,7 @@ export function listTeamRows(status: TeamStatus): (readonly [string, string | un
   const late = `${countText(lateDenials, 'denied call')} will follow when the server accepts them`;
   return [
     ['team', describeTeam(status)],
-    ["team's page", `${url}. Open it with: mandate open`],
+    ["team's page", url],
     ["team's rules", rules],
     ...stops.map((stop, index) => [index === 0 ? 'agents read' : '', stop.replaceAll('\n', ' ')] as const),
     ['not recorded', lateDenials === 0 ? undefined : late],
