@@ -44,6 +44,9 @@ it.each([
   'git config --rename-section mine mandate',
   'git config -- mandate.check -x',
   'k=mandate; sh -c "git config $k.check true"',
+  'rm -r .claude/mandate',
+  'mv .claude/mandate/.gitignore old',
+  'rm .git/mandate-wrapped',
 ])('denies %s', (command) => expect(judge(bash(command))).toBe('deny change-guardrails'));
 
 it.each([

@@ -13,6 +13,8 @@ const FILES: readonly (readonly [RegExp, string])[] = [
   [/(?:^|\/)mandate\.rules\.ya?ml$/i, 'the rules for agents'],
   ...CLIENTS.flatMap(({ guards }) => guards.files),
   [/\/hooks\/mandate\.json$|\/plugins?\/mandate\.js$/i, "Mandate's hook"],
+  [/\/\.claude\/mandate(?:\/.*)?$/i, "the mark that applies Mandate's hook to this project"],
+  [/\/\.git\/mandate-wrapped$/i, 'the MCP servers behind Mandate'],
   [
     /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|(?:judge|mcp)(?:\/.*)?)$/i,
     "Mandate's own data",
