@@ -8,6 +8,8 @@ import { findSandboxFault } from '../../src/agent-runtime/sandbox.ts';
 import { listCodexHooks } from '../../src/adapters/codex/list-hooks.ts';
 import { createHookCommand, createProjectHookCommand } from '../../src/adapters/shared/hook-command.ts';
 import { CodingAdapter } from '../../src/contract/run/pipeline.ts';
+import { readOptionalText } from '../../src/files/read-file.ts';
+import { built } from '../cli/support/built.ts';
 import { writeFiles } from '../support/git-world.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
@@ -168,6 +170,18 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a task in t
       expect(task.has('hooked')).toBe(false);
     },
   );
+
+  it.for([true, false])("leaves each call to the task, beside the user's hook (sandbox: %s)", async (sandbox) => {
+    const task = await create('claude');
+    const env = { ...task.env, MANDATE_DATA: mandate.folder };
+    const init = [await built(), 'init', '--yes', '--no-start', '--agent', 'claude'];
+    await execa(process.execPath, init, { cwd: task.folder, env, extendEnv: false });
+    await task.start(['git push --force origin main', ...DONE], { agent: { sandbox } });
+    await task.request('git_push');
+
+    expect(await task.listCalls()).toEqual([expect.stringContaining('deny'), expect.stringContaining('allow')]);
+    expect(readOptionalText(path.join(mandate.folder, 'judge/calls.jsonl'))).not.toContain('--force');
+  });
 
   it.for([
     ['claude', '.claude/commands/round.md', define('round')],
