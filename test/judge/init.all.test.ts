@@ -24,7 +24,7 @@ import type { Ended } from '../cli/support/running.ts';
 import { fakeCondaManager } from '../support/fake-programs.ts';
 
 const CLAUDE = '../home/.claude/settings.json';
-const SETTINGS = '{\n    // mine\n    "permissions": { "allow": ["Bash(ls)"] },\n    "hooks": { "Stop": [] }\n}';
+const SETTINGS = '{\n    "permissions": { "allow": ["Bash(ls)"] },\n    "hooks": { "Stop": [] }\n}';
 
 let program: string;
 let root: string;
@@ -137,7 +137,7 @@ it('adds a hook for each client, changes nothing the second time, and restores e
     'shop/.claude/mandate/.gitignore',
     'shop/mandate.rules.yaml',
   ]);
-  expect(installed['home/.claude/settings.json']).toContain('// mine');
+  expect(installed['home/.claude/settings.json']).toContain('    "permissions": { "allow": ["Bash(ls)"] },');
 
   expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('Nothing to change');
   expect(files()).toEqual(installed);

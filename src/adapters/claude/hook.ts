@@ -1,7 +1,13 @@
 import { join } from 'node:path';
 import { isSameFile } from '../../files/same-file.ts';
 import { containsMandateHook, PERSONAL_HOOK, TEAM_HOOK, USER_HOOK } from '../../judge/hook/folder.ts';
-import { createClaudeUserCommand, createProjectHookCommand, DATA_FOLDER_FILE } from '../shared/hook-command.ts';
+import {
+  createClaudeUserCommand,
+  createHookCommand,
+  createProjectHookCommand,
+  DATA_FOLDER_FILE,
+  yieldToHookIn,
+} from '../shared/hook-command.ts';
 import {
   CALL,
   createJsonFile,
@@ -13,6 +19,7 @@ import {
 } from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
+  isStrict: true,
   hooks: [
     { event: 'PreToolUse', matcher: '.*', entry: CALL },
     { event: 'Stop', entry: { timeout: 180 } },
@@ -23,6 +30,7 @@ const HOOKS: JsonHooks = {
 // These say whether a call ran after its question in the terminal. A team's settings lack them, because a colleague's
 // earlier release would take them for new calls.
 const USER_HOOKS: JsonHooks = {
+  ...HOOKS,
   hooks: [
     ...HOOKS.hooks,
     { event: 'PostToolUse', matcher: '.*', entry: { timeout: 10 } },
@@ -44,9 +52,13 @@ export const hook: HookAdapter = {
   },
 
   listEarlierFiles: (folders) => [
-    createJsonFile(HOOKS, join(folders.project, PERSONAL_HOOK), (kind) =>
-      createProjectHookCommand('claude', kind, folders),
-    ),
+    createJsonFile(HOOKS, join(folders.project, PERSONAL_HOOK), (kind) => {
+      const command = createProjectHookCommand('claude', kind, folders);
+      // Claude Code reads the team's settings only in their own folder, and the personal ones in subfolders too.
+      if (folders.isShared) return yieldToHookIn(`$CLAUDE_PROJECT_DIR/${TEAM_HOOK}`, command);
+      // Personal hooks on Windows must work without a POSIX shell.
+      return process.platform === 'win32' ? createHookCommand(folders.dataFolder, 'claude', kind) : command;
+    }),
   ],
 };
 

@@ -3,13 +3,13 @@ import type { AgentClient } from '../../contract/coding-clients.ts';
 import { getUserHookFile, type Env } from '../../files/client-places.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { createHookCommand, type HookKind } from './hook-command.ts';
-import { addHooks, removeHooks, type Addition, type JsonHook } from './json-hooks.ts';
+import { addHooks, removeHooks, requireStrictJson, type Addition, type JsonHook } from './json-hooks.ts';
 
 /** How `init` installs the hook of a client. */
 export interface HookAdapter {
   /** Returns the files to write. The first has the hook that runs wherever the client starts. */
   listFiles(folders: SetupFolders & ClientVariables): readonly [HookFile, ...HookFile[]];
-  /** Returns the files in which earlier versions wrote a hook that the first of `listFiles` replaces. */
+  /** Returns the files in which earlier versions wrote the hook. They stand in for the first of `listFiles` if that is read-only. */
   listEarlierFiles?(folders: SetupFolders): readonly HookFile[];
   /** Returns what people must know after a change of these files. */
   advise?(folders: SetupFolders): string | undefined;
@@ -51,6 +51,8 @@ export interface JsonHooks {
   readonly hooks: readonly JsonHook[];
   /** Set if the settings have a version, and list hooks without groups. */
   readonly isFlat?: true;
+  /** Set if the client ignores settings with a comment or a trailing comma. */
+  readonly isStrict?: true;
 }
 
 export function createJsonFile(settings: JsonHooks, file: string, createCommand: (kind: HookKind) => string): HookFile {
@@ -62,7 +64,11 @@ export function createJsonFile(settings: JsonHooks, file: string, createCommand:
     file,
     isUsers: false,
     command: createCommand('call'),
-    addHook: (text = '') => addHooks(text, hooks, settings.isFlat === true),
+    addHook(text = '') {
+      const hooked = addHooks(text, hooks, settings.isFlat === true);
+      if (settings.isStrict === true) requireStrictJson(hooked);
+      return hooked;
+    },
     removeHook: (text, addition) => removeHooks(text, hooks, addition),
   };
 }

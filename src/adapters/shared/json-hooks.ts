@@ -47,6 +47,13 @@ export function removeHooks(text: string, hooks: readonly JsonHook[], addition?:
   return isEmpty ? undefined : `${mark}${rest}`;
 }
 
+/** Throws an Error for settings that are JSON only if comments and trailing commas are allowed. */
+export function requireStrictJson(text: string): void {
+  const errors: ParseError[] = [];
+  parseTree(splitByteOrderMark(text)[1], errors, { disallowComments: true });
+  if (errors.length > 0) throw new Error('it has a comment or a trailing comma, so the client ignores it');
+}
+
 /** Separates the byte order mark that some editors write, because JSON does not allow it. */
 export function splitByteOrderMark(text: string): readonly [mark: string, rest: string] {
   return text.startsWith('\uFEFF') ? ['\uFEFF', text.slice(1)] : ['', text];

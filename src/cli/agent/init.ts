@@ -6,17 +6,14 @@ import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
-import { errorMessage } from '../../contract/text.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { readOptionalText } from '../../files/read-file.ts';
 import { QUESTION_PLACES, type QuestionPlace } from '../../judge/hook/ask-in.ts';
-import { containsMandateHook, PERSONAL_HOOK } from '../../judge/hook/folder.ts';
+import { PERSONAL_HOOK } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
-import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { confirmChanges } from '../confirm.ts';
-import { EXIT, usageError } from '../errors.ts';
+import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { listCoverageGaps } from './check/coverage.ts';
 import { QUIET_FILE } from './desktop-notice.ts';
@@ -24,18 +21,13 @@ import { findRunningHookServer, HOOK_FOLDER } from './hook-server.ts';
 import { installHookFiles } from './launcher/install.ts';
 import { judgePastCalls } from './past-calls.ts';
 import { pastReportText } from './past-report.ts';
-import {
-  hasTeamHook,
-  listHookFiles,
-  listInstalledClients,
-  readSettings,
-  type SetupFolders,
-} from './setup/client-settings.ts';
+import { hasTeamHook, listInstalledClients, type SetupFolders } from './setup/client-settings.ts';
 import { createDefaultRulesText } from './setup/default-rules.ts';
 import { forgetGoneRules, planReturnOfRules } from './setup/gone-rules.ts';
 import { hookProjects, listPersonalHookProjects, planMark } from './setup/hook-project.ts';
 import { informHooks } from './setup/inform-hooks.ts';
 import { applyChanges, type PlannedFile } from './setup/installation.ts';
+import { planHook } from './setup/plan-hook.ts';
 import { describeQuestionPlace, saveQuestionPlace } from './setup/question-place.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
@@ -121,9 +113,9 @@ async function updateHooks(options: InitOptions): Promise<void> {
   }
   const earlierTeam = findTeamServer(hookFolder);
   const team = options.team ? ((await verifyNamedTeam(config)) ?? earlierTeam) : undefined;
-  const changesByClient = new Map(clients.map((client) => [client, planChanges(client, folders)]));
-  const changes = [...changesByClient.values()].flat();
-  const hooksClaude = clients.includes('claude') && willHaveUserHook(folders, changes);
+  const plans = new Map(clients.map((client) => [client, planHook(client, folders)]));
+  const changes = [...plans.values()].flatMap((plan) => plan.changes);
+  const hooksClaude = plans.get('claude')?.hasUserHook === true;
   const replaced = hooksClaude ? listPersonalHookProjects(project) : [];
   const hooked = hooksClaude ? [...new Set([project, ...replaced])] : [];
   changes.push(...hooked.flatMap(planMark));
@@ -156,36 +148,13 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (!hasChanges) print('Nothing to change: the hooks and the rules file are in place.');
   const { rules } = await reviewRules(project, config, options.yes === true);
   print(describeQuestionPlace(hookFolder, project, rules, hooksClaude));
-  const changed = clients.filter((client) => changesByClient.get(client)?.length);
+  const changed = clients.filter((client) => plans.get(client)?.changes.length);
   if (hasChanges) printNextSteps(folders, rules, startsServer, changed);
   for (const gap of gaps) print(gap);
 }
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);
-}
-
-/** Returns the changes for a client. Reports the files that cannot be changed. */
-function planChanges(client: AgentClient, folders: SetupFolders): readonly PlannedFile[] {
-  return listHookFiles(client, folders).flatMap(({ file, addHook }): readonly PlannedFile[] => {
-    try {
-      const before = readSettings(file);
-      const after = addHook(before);
-      return after === before ? [] : [{ file, before, after }];
-    } catch (error) {
-      printToStderr(
-        `${file} was not changed: ${errorMessage(error)}. ${displayNameOfCodingAgent(client)} has no rules until you correct the file and run: mandate init`,
-      );
-      process.exitCode = EXIT.failed;
-      return [];
-    }
-  });
-}
-
-/** Returns false if the user's settings of Claude Code cannot be changed. An earlier hook must then stay. */
-function willHaveUserHook(folders: SetupFolders, changes: readonly PlannedFile[]): boolean {
-  const [{ file }] = listHookFiles('claude', folders);
-  return changes.some((change) => change.file === file) || containsMandateHook(readOptionalText(file));
 }
 
 function nameFile(project: string, file: string): string {

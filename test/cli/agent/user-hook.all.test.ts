@@ -1,4 +1,4 @@
-import { existsSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { HookHome } from './hook-home.ts';
 
@@ -97,11 +97,29 @@ it('judges each call once beside the hooks of version 0.3.0, and replaces the pe
 it('keeps the hook of version 0.3.0 if the settings of the user are faulty, and removes it with --undo', async () => {
   const home = new HookHome('.claude');
   home.restoreRelease();
-  home.write(USERS, '{ "hooks": ');
+  await home.init([], { cwd: 'team' });
+  // Claude Code ignores the whole file.
+  home.write(USERS, `// mine\n${home.read(USERS)}`);
 
-  await home.init();
+  expect(await home.init([], { all: true })).toContain('it has a comment');
+  expect(await home.mandate(['status'], { cwd: 'team' })).toContain('it has a comment');
   expect(await send(home, 'shop', FORCED, { file: PERSONAL })).toContain(RULE);
   await home.mandate(['init', '--undo']);
   expect(existsSync(home.path('shop/.claude'))).toBe(false);
   expect(home.read('shop/.git/info/exclude')).not.toContain('.claude');
+});
+
+it('puts the hook into the project if the settings of the user are read-only, and names other such files', async () => {
+  const home = new HookHome('.claude', '.codex');
+  for (const file of [USERS, 'home/.codex/hooks.json']) {
+    home.write(file, '{}');
+    chmodSync(home.path(file), 0o444);
+  }
+
+  expect(await home.init([], { all: true })).toContain('hooks.json was not changed: it is read-only');
+  home.git('-C', 'shop', 'clean', '-fdq');
+  expect(home.read(USERS)).toBe('{}');
+  expect(await send(home, 'shop', FORCED, { file: PERSONAL })).toContain(RULE);
+  await home.mandate(['init', '--undo']);
+  expect(home.read(PERSONAL)).toBeUndefined();
 });

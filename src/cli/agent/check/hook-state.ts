@@ -5,6 +5,7 @@ import { findHookedProject } from '../../../config/hooked-projects.ts';
 import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
+import { isReadOnly } from '../../../files/read-only.ts';
 import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../judge/hook/folder.ts';
 import { DEFAULT_RULES, type RuleSet } from '../../../judge/rule-set.ts';
 import {
@@ -105,7 +106,9 @@ function readUnhookedProject(folders: SetupFolders): Pick<ClientHook, 'place' | 
   if (isOrphaned(text, dataFolder)) return { place: 'project', fault: describeOrphan(file, text, dataFolder) };
   if (stillJudges(text, 'claude', dataFolder)) {
     const detail = `the hook in ${file} misses sessions that start outside the project`;
-    return { place: 'project', fault: findOffFault('claude', folders) ?? { detail, todo: INIT, kind: 'outdated' } };
+    const [users] = listHookFiles('claude', folders);
+    const todo = isReadOnly(users.file) ? `make ${users.file} writable, and ${INIT}` : INIT;
+    return { place: 'project', fault: findOffFault('claude', folders) ?? { detail, todo, kind: 'outdated' } };
   }
   const hasEarlierHook = containsMandateHook(text);
   if (!hasEarlierHook && findHookedProject(project, join(dataFolder, HOOK_FOLDER)) !== undefined) return undefined;

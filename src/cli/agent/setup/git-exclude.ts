@@ -2,11 +2,25 @@ import { resolve } from 'node:path';
 import { PERSONAL_HOOK } from '../../../judge/hook/folder.ts';
 import { runGit } from '../../../judge/local-context.ts';
 import { readSettings, type HookFile } from './client-settings.ts';
+import type { PlannedFile } from './installation.ts';
 
 // One line covers each project and each worktree of the repository.
 const LINES = `# Added by "mandate init", so that git stash and git clean leave the hook in place.\n**/${PERSONAL_HOOK}\n`;
 
-/** Describes the file in which version 0.3 hid its hook from git, for `--undo`, unless one of the `others` projects shares it. */
+/** Returns the change that keeps git away from a personal hook. Unlike `.gitignore`, that file is never committed. */
+export function planExclusion(project: string): readonly PlannedFile[] {
+  const file = findExcludeFile(project);
+  const isIgnored = runGit(project, ['check-ignore', '--no-index', PERSONAL_HOOK]) !== undefined;
+  if (file === undefined || isIgnored) return [];
+  const before = readSettings(file);
+  const text = before ?? '';
+  // A later line of `.gitignore` may include the file again.
+  if (text.includes(LINES)) return [];
+  const separator = text === '' || text.endsWith('\n') ? '' : '\n';
+  return [{ file, before, after: `${text}${separator}${LINES}` }];
+}
+
+/** Describes that file for `--undo`, unless one of the `others` projects shares it. */
 export function listExclusions(
   project: string,
   others: readonly string[],
