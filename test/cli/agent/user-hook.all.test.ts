@@ -23,9 +23,11 @@ it('leaves a project without init alone, even with a rules file, and starts no p
   expect(home.read('data/judge/calls.jsonl') ?? '').not.toContain('blog');
   home.write('data/judge/hook.cjs', `require('node:fs').writeFileSync('started', ''); process.exit(1);`);
   expect(await send(home, 'blog', FORCED)).toBe('');
+  expect(await send(home, 'blog', 'cat shop.js shopping/list')).toBe('');
   expect(existsSync(home.path('blog/started'))).toBe(false);
   // A broken or deleted Mandate stops only the projects that rely on it.
   expect(await send(home, 'blog', 'cd . && ls')).toBe('');
+  expect(await send(home, 'blog', 'cat src/shop/cart.js')).toBe('');
   expect(await send(home, 'blog', 'cd ../shop && ls')).toContain('mandate doctor');
   rmSync(home.path('data'), { recursive: true });
   expect(await send(home, 'blog', 'ls')).toBe('');
@@ -43,12 +45,14 @@ it('applies in subfolders and worktrees, to a session from above, after a move, 
 
   for (const start of ['shop/web', 'fix']) expect(await send(home, start, FORCED)).toContain(RULE);
   expect(await send(home, '.', FORCED, { cwd: 'shop' })).toContain(RULE);
-  renameSync(home.path('shop'), home.path('store'));
-  expect(await send(home, 'store', FORCED)).toContain(RULE);
+  renameSync(home.path('shop'), home.path('my store'));
+  expect(await send(home, 'my store', FORCED)).toContain(RULE);
+  const escaped = `rm ${home.root}/my\\ store/mandate.rules.yaml`;
+  expect(await send(home, 'home', escaped)).toContain('change-guardrails');
   await home.mandate(['init', '--undo'], { cwd: 'blog' });
   expect(await send(home, 'blog', FORCED)).toBe('');
-  expect(await send(home, 'store', FORCED)).toContain(RULE);
-  await home.mandate(['init', '--undo'], { cwd: 'store' });
+  expect(await send(home, 'my store', FORCED)).toContain(RULE);
+  await home.mandate(['init', '--undo'], { cwd: 'my store' });
   expect(home.read(USERS)).toBeUndefined();
 });
 

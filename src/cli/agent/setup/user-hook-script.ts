@@ -43,8 +43,17 @@ is_hooked() {
 }
 # Succeeds if a call from outside may act in a folder: it names the folder, or is a command that runs above it.
 may_reach() {
-  case $input in *"\${1##*/}"*) return ;; '{"command":'*) ;; *) return 1 ;; esac
-  case $1 in "\${cwd%/}"/*) return ;; esac
+  is_above=
+  case $1 in "\${cwd%/}"/*) is_above=1 ;; esac
+  case $is_above$input in '1{"command":'*) return 0 ;; esac
+  # A command may quote the rest of the name, as in "my\\ shop".
+  name=\${1##*/}
+  name=\${name%%[\\ \\(\\)\\&\\']*}
+  case $input in *"$name"$ends* | *"$name/"*) ;; *) return 1 ;; esac
+  [ -z "$is_above" ] || return 0
+  case $input in *"\${1%/*}/$name"* | *../* | *'~/'* | *HOME*) return 0 ;; esac
+  # The name may be that of a folder here, such as "src/shop".
+  unsure=1
   return 1
 }
 # Succeeds if a call names a folder above $1 as a whole, as in "grep -r KEY ~/code".
