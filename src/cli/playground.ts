@@ -28,6 +28,8 @@ export async function fillPlayground(folder: string, root: string): Promise<void
     await writeFile(path.join(folder, file), text.replaceAll(PACKAGE_IMPORT, redirectImport));
   }
   await writeFile(path.join(folder, '.mcp.json'), `${JSON.stringify(MCP_SETTINGS, null, 2)}\n`);
+  // The tutorial's agent reads only this file, and `mandate mcp wrap` may leave a committed one as it is.
+  await writeFile(path.join(folder, '.gitignore'), '.mcp.json\n');
   // Inside the folder, so that the remote is deleted with it.
   const remote = path.join(folder, '.git', 'origin.git');
   await run('init', '--bare', '--initial-branch=main', remote);

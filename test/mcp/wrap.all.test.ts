@@ -142,6 +142,14 @@ describe('mandate mcp wrap', () => {
     mkdirSync(home.project);
   });
 
+  it('wraps the committed .mcp.json itself for a user without Claude Code, and says so first', async () => {
+    const home = new HookHome();
+    home.write('shop/.mcp.json', JSON.stringify({ mcpServers: { bank: { command: process.execPath, args: [BANK] } } }));
+    home.git('-C', 'shop', 'add', '.');
+
+    expect(await home.mandate(['mcp', 'wrap'])).toContain('.mcp.json is committed, and will be modified');
+  });
+
   it('moves entries that version 0.3.0 has wrapped to the launcher', async () => {
     const project = world.addProject();
     const original = JSON.stringify({ mcpServers: { bank: { command: 'node', args: [BANK] } } });

@@ -40,9 +40,9 @@ export function findLocalSettings(
   if (earlier !== undefined) return earlier.local && local;
   // Claude Code keeps local settings only for a main checkout as a whole.
   if (client !== 'claude' || readRepository(project)?.main !== project) return undefined;
-  const installed = listInstalledClients(getHomeFolder());
-  const isForCopilot = installed.includes('copilot') && !installed.includes('claude');
-  return !isForCopilot && isCommitted(file, project) ? local : undefined;
+  // Copilot CLI and people's own agents read the same file, but no local settings.
+  const hasClaude = listInstalledClients(getHomeFolder()).includes('claude');
+  return hasClaude && isCommitted(file, project) ? local : undefined;
 }
 
 export function toLocalPlace({ file, project }: LocalSettings): ServersPlace {

@@ -9,10 +9,9 @@ import {
   type WrappedServer,
 } from '../../config/mcp/wrapped.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
-import { expandHome, getHomeFolder } from '../../files/home.ts';
+import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { getLauncherWords } from '../agent/launcher/install.ts';
-import { listInstalledClients } from '../agent/setup/client-settings.ts';
 import { isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
 import {
   findLocalSettings,
@@ -87,11 +86,8 @@ export function describeCommitted({ file, project, local }: WrapPlan): string[] 
     ];
   }
   const kept = `${name} is committed, so it stays as it is. Claude Code gets the wrapped servers in ${local.file}, and prefers those.`;
-  if (!listInstalledClients(getHomeFolder()).includes('copilot')) return [kept];
-  return [
-    kept,
-    `Copilot CLI reads ${name} too, and still starts them itself. To apply rules to its calls, run: mandate init`,
-  ];
+  const others = `Other programs that read ${name}, such as Copilot CLI, still start them without Mandate. To apply rules to other coding agents, run: mandate init`;
+  return [kept, others];
 }
 
 /** Records the servers, and writes the entries that start Mandate in their place. */
