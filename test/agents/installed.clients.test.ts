@@ -21,7 +21,7 @@ it('keeps Claude Code under rules after git stash -u, git clean and in a new wor
   expect(await workplace.session(['git stash push --include-untracked', DENIED, 'git clean -fdx'])).toEqual([
     expect.stringContaining('Saved working directory'),
     denied(DENIED),
-    expect.stringContaining("would remove Mandate's hook"),
+    denied('discard-uncommitted-work'),
   ]);
   expect(existsSync(join(project, 'mandate.rules.yaml'))).toBe(false);
 
