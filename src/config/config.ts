@@ -350,6 +350,6 @@ function addSecretsFromFiles(env: Environment): Record<string, string | undefine
 }
 
 /** Returns whether decisions count without proof. */
-export function isTrustedNamespace({ trustNamespace }: Config): boolean {
-  return trustNamespace ?? !isTemporalConfigured(process.env);
+export function isTrustedNamespace({ trustNamespace }: Config, env: NodeJS.ProcessEnv): boolean {
+  return trustNamespace ?? !isTemporalConfigured(env);
 }

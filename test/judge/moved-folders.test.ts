@@ -44,7 +44,7 @@ describe.each(listMovedSettings('/home/ana/work'))('$client with $variable', ({ 
 });
 
 describe.each(CLIENT_IDS)('the row of %s', (client) => {
-  const { folder, dataFolder = folder, hookFile = 'settings.json', loginFiles } = CODING_CLIENTS[client];
+  const { folder, dataFolder = folder, hookFile, loginFiles } = CODING_CLIENTS[client];
 
   it('guards the file with the hook, in calls and in actions', () => {
     const file = `/home/ana/${folder.path}/${hookFile}`;

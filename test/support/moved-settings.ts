@@ -12,7 +12,7 @@ interface MovedSettings {
 /** Returns a case for each variable in the table of clients that moves settings. */
 export function listMovedSettings(value: string): MovedSettings[] {
   return CLIENT_IDS.flatMap((client) => {
-    const { folder, otherSettings = [], hookFile = 'settings.json' } = CODING_CLIENTS[client];
+    const { folder, otherSettings = [], hookFile } = CODING_CLIENTS[client];
     return [folder, ...otherSettings].flatMap(({ path, variables }) =>
       Object.entries(variables).map(([variable, replaced]) => {
         const file = join(value, path.slice(replaced.length), path.endsWith('.json') ? '' : hookFile);

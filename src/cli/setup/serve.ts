@@ -118,7 +118,7 @@ export async function startApproverPage(
     const cancelStandingApproval = (id: string): ReturnType<typeof cancelStandingRequest> =>
       cancelStandingRequest(client, id);
     const { AGENT_CALLS_PATH } = await import('../../server/agent-calls.ts');
-    const isTrusted = isTrustedNamespace(config);
+    const isTrusted = isTrustedNamespace(config, process.env);
     const sharedSecret = await prepareLocalHooks(config);
     // The hooks of other machines come with a key.
     const hookSecret = sharedSecret ?? randomUUID();
@@ -262,7 +262,7 @@ async function readInvited({ principals, tokens }: Store): Promise<string[]> {
 
 /** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */
 export async function createPageLink(page: string, config: Config, store: Store): Promise<RunningPage['shown']> {
-  const user = isTrustedNamespace(config) ? await ensureCurrentUser(store) : undefined;
+  const user = isTrustedNamespace(config, process.env) ? await ensureCurrentUser(store) : undefined;
   if (user === undefined) return { page };
   const { createOneTimeSignInToken } = await import('../../server/sign-in/session.ts');
   return { page, signIn: `${page}/sign-in#${await createOneTimeSignInToken(user, store)}` };

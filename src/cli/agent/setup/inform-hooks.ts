@@ -10,7 +10,8 @@ export async function informHooks(config: Config): Promise<void> {
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
   await fetchTeamCopy(hookFolder);
   // A server may have run with another configuration than this shell has.
-  if (mayReplaceSettings(hookFolder, config)) saveServerSettings(hookFolder, config, isTrustedNamespace(config));
+  if (mayReplaceSettings(hookFolder, config))
+    saveServerSettings(hookFolder, config, isTrustedNamespace(config, process.env));
   // In a project's shell, DATABASE_URL often names the database of that project.
   const local = { ...config, databaseUrl: undefined };
   if (findMissingStorePath(local) !== undefined) return;
