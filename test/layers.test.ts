@@ -129,6 +129,8 @@ it('the hook loads no schemas, and the languages of rules and conditions only on
 
   expect(loaded).toContain('judge/rule-set.ts');
   expect([...loaded].filter((each) => /^(?:@marcbachmann\/cel-js|yaml|zod)$/.test(each))).toEqual([]);
+  // Each of these would delay every call by some milliseconds.
+  expect([...loaded].filter((each) => /^node:(?:child_process|crypto|http|net)$/.test(each))).toEqual([]);
 });
 
 it('the pipe of an MCP session loads no schemas, no SDK and no judge', () => {

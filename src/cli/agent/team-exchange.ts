@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
@@ -85,6 +84,8 @@ export async function updateCopy(link: TeamLink): Promise<void> {
 export function updateInBackground(hookFolder: string, program: string): boolean {
   try {
     if (!claimUpdate(hookFolder)) return true;
+    // Loaded on demand, because a hook must start fast.
+    const { spawn } = process.getBuiltinModule('node:child_process');
     const options = { cwd: hookFolder, detached: true, stdio: 'ignore', windowsHide: true } as const;
     spawn(process.execPath, [program, '', UPDATE_KIND], options)
       .on('error', () => undefined)

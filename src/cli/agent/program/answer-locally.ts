@@ -45,7 +45,7 @@ export async function answerLocalCall(message: HookCall, invocation: ScopedInvoc
 
   // The server has found no stop, and has left the call to people.
   const { cause } = await judgeHere(call, hookFolder);
-  const question = await askInTerminal(call, cause, terminal);
+  const question = askInTerminal(call, cause, terminal);
   if (question !== undefined) return question;
   return (await server.ask({ isPatient: true })) ?? judgeWithoutServer(call, invocation, server);
 }
@@ -71,7 +71,7 @@ async function judgeWithoutServer(call: HookCall, invocation: ScopedInvocation, 
   }
   // A gateway knows only the rules of its own project.
   if (!isRestrictedElsewhere && isBehindGateway(hookFolder, call)) return NO_OBJECTION;
-  const question = await askInTerminal(call, cause, terminal);
+  const question = askInTerminal(call, cause, terminal);
   if (question !== undefined) return question;
   const asking = { call, cause: decision.verdict === 'ask' ? cause : RESTRICTED, waitSeconds: rules.waitSeconds };
   return askAfterStart(asking, invocation, server);

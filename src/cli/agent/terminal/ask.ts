@@ -15,16 +15,16 @@ export interface Terminal extends CallDetails {
 }
 
 /** Returns the answer that asks about a call in the terminal, or undefined if the question belongs in the inbox. */
-export async function askInTerminal(
+export function askInTerminal(
   call: HookCall,
   decision: RuleDecision,
   terminal: Terminal | undefined,
-): Promise<string | undefined> {
+): string | undefined {
   if (terminal === undefined || decision.verdict !== 'ask') return undefined;
   const { hookFolder, sessionFolder = call.folder, callId, transcript } = terminal;
   if (callId === undefined || isBacklogFull(hookFolder)) return undefined;
   try {
-    if (await needsInbox(hookFolder, call, decision)) return undefined;
+    if (needsInbox(hookFolder, call, decision)) return undefined;
     if (findInboxCause(hookFolder, [sessionFolder, call.folder]) !== undefined) return undefined;
     const id = `terminal-${Date.now()}-${process.pid}`;
     const asked = { ...toRecordedCall(call, decision), id, result: 'asked', askedIn: 'terminal' } as const;

@@ -4,6 +4,7 @@ import type { JsonObject } from '../../../contract/json.ts';
 import { readDatabaseCopy } from '../../../judge/hook/database-copy.ts';
 import type { RuleDecision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
+import { toQuestionKey } from '../../../judge/hook/question-key.ts';
 import { redactSecretsIn } from '../../../policy/secrets.ts';
 import { readServerSettings, restrictsTool } from '../server-settings.ts';
 
@@ -22,20 +23,18 @@ export function findInboxCause(hookFolder: string, folders: readonly string[]): 
 }
 
 /** Returns whether a call that asks has something of its own that only the inbox can do. */
-export async function needsInbox(hookFolder: string, call: HookCall, decision: RuleDecision): Promise<boolean> {
+export function needsInbox(hookFolder: string, call: HookCall, decision: RuleDecision): boolean {
   const { terms = {}, budget, reason } = decision;
   if (Object.keys(terms).length > 0 || budget !== undefined || reason !== undefined) return true;
   return restrictsTool(readServerSettings(hookFolder), call.tool) || hasRequestInForce(hookFolder, call);
 }
 
-async function hasRequestInForce(hookFolder: string, call: HookCall): Promise<boolean> {
+function hasRequestInForce(hookFolder: string, call: HookCall): boolean {
   const own = toSessionId(call);
   const inForce = (readDatabaseCopy(hookFolder)?.inbox?.requests ?? []).filter(
     ({ sessionId = own, untilMs = Infinity }) => sessionId === own && untilMs > Date.now(),
   );
   if (inForce.length === 0) return false;
-  // Loads the schemas.
-  const { toQuestionKey } = await import('../../../policy/call/question-key.ts');
   const payload = redactSecretsIn(selectInputCoveredByApproval(call)) as JsonObject;
   const key = toQuestionKey({ tool: call.tool, folder: call.folder }, payload);
   return inForce.some((request) => request.key === key);
