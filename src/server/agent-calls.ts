@@ -160,11 +160,10 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     let message: HookCall | HookEvent | undefined;
     try {
       message = readHookMessage(hook.client, await req.text());
+      if (!('event' in message)) return await answerCall(placeCall(message, hook), hook);
       // The script of version 0.3.0 marks no end itself.
-      if ('event' in message && options.dataFolder !== undefined)
-        markTurnEnd(join(options.dataFolder, HOOK_FOLDER), message);
-      if ('event' in message) return await answerEvent(message, hook);
-      return await answerCall(placeCall(message, hook), hook);
+      if (options.dataFolder !== undefined) markTurnEnd(join(options.dataFolder, HOOK_FOLDER), message);
+      return await answerEvent(message, hook);
     } catch (error) {
       // Only a call can be refused.
       if (message !== undefined && 'event' in message) return NO_OBJECTION;

@@ -47,7 +47,7 @@ export function selectInputCoveredByApproval({ tool, input }: HookCall): HookCal
 }
 
 /** The line that has decided about a call, and the rules that contain it. */
-interface Cause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because'> {
+export interface CallCause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because'> {
   readonly source?: { readonly loaded: LoadedRules } | undefined;
   /** The folder of their project, if that is not the project of the session. */
   readonly otherProject?: string | undefined;
@@ -55,7 +55,7 @@ interface Cause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because'> {
 
 export function toRecordedCall(
   call: HookCall,
-  { rule, line, lines, source, otherProject, because }: Cause,
+  { rule, line, lines, source, otherProject, because }: CallCause,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),

@@ -2,7 +2,7 @@ import { newId } from '../../lib/new-id.ts';
 import { createRefusedOrderFact } from '../../activities/run/refused-order.ts';
 import { verifyOperator, type OrderRefusal } from '../../activities/run/verify-order.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
-import { isTemporalConfigured, readConfig } from '../../config/config.ts';
+import { isTrustedNamespace, readConfig } from '../../config/config.ts';
 import { roleOf, type RolePermission } from '../../policy/roles.ts';
 import type { AccessSettings } from '../../store/approval/access-settings.ts';
 import type { Store } from '../../store/open.ts';
@@ -53,8 +53,9 @@ export async function requireLocalOperator(
  * trust, but not add it.
  */
 export async function readEffectiveAccessSettings(store: Store): Promise<AccessSettings> {
-  const { trustNamespace, operators, auditors } = readConfig(process.env);
-  const own = { trustNamespace: trustNamespace ?? !isTemporalConfigured(process.env), operators, auditors };
+  const config = readConfig(process.env);
+  const { trustNamespace, operators, auditors } = config;
+  const own = { trustNamespace: isTrustedNamespace(config, process.env), operators, auditors };
   const rules = (await store.accessSettings.get()) ?? own;
   return { ...rules, trustNamespace: rules.trustNamespace && trustNamespace !== false };
 }

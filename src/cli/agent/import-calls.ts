@@ -13,15 +13,20 @@ const BATCH = 200;
 /** Returns whether hooks have judged calls that are not in the database yet. */
 export function hasLocalCalls(dataFolder: string): boolean {
   const hookFolder = join(dataFolder, HOOK_FOLDER);
-  return [BACKLOG_FILE, TAKEN_FILE].some((name) => existsSync(join(hookFolder, name))) || hasOpenQuestions(hookFolder);
+  return hasBacklog(hookFolder) || hasOpenQuestions(hookFolder);
+}
+
+function hasBacklog(hookFolder: string): boolean {
+  return [BACKLOG_FILE, TAKEN_FILE].some((name) => existsSync(join(hookFolder, name)));
 }
 
 /** Moves the calls that hooks have judged by themselves into the database. After a failure, their file stays. */
 export async function importLocalCalls(dataFolder: string, sessions: CodingAgentSessions): Promise<void> {
-  settleQuestions(join(dataFolder, HOOK_FOLDER));
-  if (!hasLocalCalls(dataFolder)) return;
-  const file = join(dataFolder, HOOK_FOLDER, BACKLOG_FILE);
-  const taken = join(dataFolder, HOOK_FOLDER, TAKEN_FILE);
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  settleQuestions(hookFolder);
+  if (!hasBacklog(hookFolder)) return;
+  const file = join(hookFolder, BACKLOG_FILE);
+  const taken = join(hookFolder, TAKEN_FILE);
   const { withFileLock } = await import('../../dev/lock.ts');
   // Two commands would both count the same calls.
   await withFileLock(join(dataFolder, 'dev.calls.lock'), {}, async () => {

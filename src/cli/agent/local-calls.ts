@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
+import { toRecordedCall, toSessionId, type CallCause } from '../../agent-runtime/calls/describe-call.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
 import { importInBackground } from './start-in-background.ts';
@@ -22,7 +22,7 @@ export type LocalCall =
 export function saveLocalCall(
   hookFolder: string,
   call: HookCall,
-  denial?: Parameters<typeof toRecordedCall>[1],
+  denial?: CallCause,
   id = `local-${Date.now()}-${process.pid}`,
 ): void {
   if (denial !== undefined) {

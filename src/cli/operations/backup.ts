@@ -31,11 +31,12 @@ export function addBackupCommand(program: Command): void {
       // The calls that hooks have saved are copied with the data folder.
       await createStoreForHooks(config);
       const missing = findMissingStorePath(config);
-      if (missing !== undefined) referToTeam(config);
-      if (missing !== undefined)
+      if (missing !== undefined) {
+        referToTeam(config);
         throw new CommandError('NothingHere', `No database found at ${missing}.`, {
           hint: 'Set MANDATE_DATA or DATABASE_URL.',
         });
+      }
       const manifest = await (await import('./create-backup.ts')).createBackup(config, folder);
       const { database, temporal, ledger, files } = manifest;
       printAnswer(json, manifest, () =>

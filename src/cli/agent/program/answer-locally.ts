@@ -1,4 +1,4 @@
-import { toSessionId } from '../../../agent-runtime/calls/describe-call.ts';
+import { toSessionId, type CallCause } from '../../../agent-runtime/calls/describe-call.ts';
 import { isBehindGateway } from '../../../config/mcp/gateways.ts';
 import { placeCall } from '../../../config/session-project.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../../judge/hook/check.ts';
@@ -11,7 +11,7 @@ import { readServerSettings, restrictsTool } from '../server-settings.ts';
 import { askInTerminal } from '../terminal/ask.ts';
 import { settleQuestions } from '../terminal/open-questions.ts';
 import { noteUnknownTool } from '../unknown-tools.ts';
-import { askAfterStart, type CallCause } from './ask-after-start.ts';
+import { askAfterStart } from './ask-after-start.ts';
 import { createLocalServer, type LocalServer } from './local-server.ts';
 import type { ScopedInvocation } from './scoped-invocation.ts';
 

@@ -1,15 +1,12 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { toRecordedCall } from '../../../agent-runtime/calls/describe-call.ts';
+import type { CallCause } from '../../../agent-runtime/calls/describe-call.ts';
 import { formatRefusalAnswer, type HookCall } from '../../../judge/hook/message.ts';
 import { saveLocalCall } from '../local-calls.ts';
 import { findFailedStart, findStartingServerPid, getBackgroundLogPath } from '../start-in-background.ts';
 import type { HookInvocation } from './invocation.ts';
 import type { LocalServer } from './local-server.ts';
 import { printHookAnswer } from './print.ts';
-
-/** The rule that has decided about a call, as the ledger records it. */
-export type CallCause = Parameters<typeof toRecordedCall>[1];
 
 interface InboxCall {
   readonly call: HookCall;

@@ -18,8 +18,9 @@ export function findInboxCause(hookFolder: string, folders: readonly string[]): 
   if (inboxCause !== '') return inboxCause;
   const copy = readDatabaseCopy(hookFolder);
   if (copy !== undefined && copy.inbox === undefined) return 'the hooks cannot read the open requests';
+  if (copy?.inbox?.cause !== undefined) return copy.inbox.cause;
   const hook = findAnsweringHook(folders, process.env);
-  return copy?.inbox?.cause ?? (hook && `another hook could answer for you (${hook})`);
+  return hook && `another hook could answer for you (${hook})`;
 }
 
 /** Returns whether a call that asks has something of its own that only the inbox can do. */
