@@ -69,14 +69,17 @@ export function meetCondition(match: LineMatch, call: ClientToolCall, evaluate: 
 }
 
 /**
- * Like {@link meetCondition}, for hooks and MCP servers, which never send facts. A restriction that names such a tool
- * and depends on `has(context.order)` could never apply, so its condition counts as one that cannot be evaluated.
+ * Like {@link meetCondition}, for hooks and MCP servers, which send no facts. Unless the relay fetches the order, a
+ * restriction that depends on `has(context.order)` could never apply, so its condition counts as one that cannot be
+ * evaluated.
  */
 export function meetConditionWithoutFacts(match: LineMatch, call: ClientToolCall, evaluate: Evaluate): LineMatch[] {
   const { facts, verdict, text } = match.line;
   const met = meetCondition(match, call, evaluate);
   // A line for all tools uses `has` to spare those without facts.
   if (met.length > 0 || facts === undefined || verdict === 'allow' || /^\*+$/.test(text)) return met;
+  const { fetchable } = call;
+  if (fetchable !== undefined && facts.every(([name]) => name === undefined || fetchable.includes(name))) return met;
   const line = applyCondition(match.line, call, (expression, input) => evaluate(expression, input, NO_FACTS));
   return line === undefined ? [] : [{ ...match, line, isLoose: true }];
 }

@@ -2,6 +2,7 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { describeUses, listBudgetExpressions, measureBudgets, type BudgetUses } from './budget.ts';
 import type { Context } from './context.ts';
 import { STRICTNESS } from './cover.ts';
+import type { FactSources } from './facts/source.ts';
 import type { JudgedCommand } from './judge.ts';
 import { listParts, type Part } from './line-match.ts';
 import { isPlainMcpCall } from './mcp.ts';
@@ -21,6 +22,8 @@ export interface RuleSet extends LineSet {
   /** The people who decide about calls. Default: the person who runs the agent. */
   readonly approvers?: readonly string[];
   readonly waitSeconds: number;
+  /** The section `facts`. */
+  readonly factSources?: FactSources;
 }
 
 export interface LoadedRules {

@@ -6,44 +6,66 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { expandHome } from '../files/home.ts';
 import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';
+import { listFetchable } from './facts/source.ts';
 import { addMoves } from './hook/moves.ts';
 import { createLocalContext, toPosixPath } from './local-context.ts';
 import { combineTerms, mergeTerms, namesPeople, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
 import { judgeCall, type LoadedRules } from './rule-set.ts';
 import { judgeTool, type ToolJudgement } from './tool-rules.ts';
+import type { ClientToolCall } from './tools.ts';
 
 const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
 
 type GetContext = (tool: string, input: JsonObject) => Context;
 
-/** Judges the arguments of a call to an MCP server. They differ from those that the agent has `given` after an edit. */
+interface ServerCall {
+  readonly given: JsonObject;
+  /** After an edit, these differ from the arguments that the agent has `given`. */
+  readonly input: JsonObject;
+  /** The fetched facts. One that the rules do not fetch from this server is ignored. */
+  readonly context?: JsonObject | undefined;
+}
+
+type Values = Pick<ClientToolCall, 'context' | 'fetchable'> & { readonly input: JsonObject };
+
+/** Judges a call to an MCP server. */
 export function judgeServerCall(
   tool: ServerTool,
-  { given, input }: { readonly given: JsonObject; readonly input: JsonObject },
+  { given, input, context }: ServerCall,
   loaded: LoadedRules,
   getContext: GetContext = () => createLocalContext(tool.folder, true),
 ): ToolJudgement {
-  const after = judgeInput(tool, input, loaded, getContext);
+  const facts = selectFacts(context, listFetchable(loaded.rules.factSources, tool.server));
+  const after = judgeInput(tool, { input, ...facts }, loaded, getContext);
   if (after.verdict === 'deny' || permitsAnyEdit(after) || isDeepStrictEqual(input, given)) return after;
-  if (satisfies(judgeInput(tool, given, loaded, getContext).terms, after.terms)) return after;
+  if (satisfies(judgeInput(tool, { input: given, ...facts }, loaded, getContext).terms, after.terms)) return after;
   return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
+}
+
+function selectFacts(context: JsonObject | undefined, fetchable: readonly string[]): Omit<Values, 'input'> {
+  if (context === undefined || fetchable.length === 0) return {};
+  return {
+    context: Object.fromEntries(Object.entries(context).filter(([name]) => fetchable.includes(name))),
+    fetchable,
+  };
 }
 
 /** Judges a call by the lines for tools, and by the built-in rules, because the hooks leave their questions to the relay. */
 function judgeInput(
   serverTool: ServerTool,
-  input: JsonObject,
+  values: Values,
   loaded: LoadedRules,
   getContext: GetContext,
 ): ToolJudgement {
   const { server, name, isReading } = serverTool;
+  const { input } = values;
   const { approvers, ...rules } = loaded.rules;
-  const byLine = judgeTool({ tool: `${server}/${name}`, input }, { ...loaded, rules });
+  const byLine = judgeTool({ tool: `${server}/${name}`, ...values }, { ...loaded, rules });
   if (byLine.verdict === 'deny') return byLine;
   const guarded = describeGuardedPath(input, serverTool);
   if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
   const tool = `mcp__${server}__${name}`;
-  const byRule = judgeCall({ tool, input }, getContext(tool, input), loaded.rules);
+  const byRule = judgeCall({ tool, ...values }, getContext(tool, input), loaded.rules);
   const { verdict, rule, line, lines, because, budget, isIrreversible } = byRule;
   if (rules.version === undefined && verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
     const conflict = `the call also falls under rule ${byLine.rule}, and each has its own approvers`;

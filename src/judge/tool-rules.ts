@@ -100,7 +100,8 @@ export function weighTool(
   evaluate = bindConditions(withConditions(rules)),
 ): Weighing {
   // The tools of MCP servers are named `server/tool`.
-  const meet = call.context === undefined && call.tool.includes('/') ? meetConditionWithoutFacts : meetCondition;
+  const isOfServer = call.tool.includes('/') && (call.context === undefined || call.fetchable !== undefined);
+  const meet = isOfServer ? meetConditionWithoutFacts : meetCondition;
   const matches = matchTool(call.tool, rules).flatMap((match) => meet(match, call, evaluate));
   return weighMatches(matches, rules);
 }

@@ -20,8 +20,10 @@ export interface ClientToolCall {
   readonly input: Readonly<Record<string, unknown>>;
   /** The client that makes the call. On Windows, it says which shell runs a command. */
   readonly client?: AgentClient | undefined;
-  /** The facts that the agent's program has looked up. Only governed tools have any. */
+  /** The facts that the program of a governed tool has looked up, or that the relay of an MCP server has fetched. */
   readonly context?: Readonly<Record<string, unknown>> | undefined;
+  /** Set by the relay: the names of the facts that it can fetch. The call never has any other. */
+  readonly fetchable?: readonly string[] | undefined;
 }
 
 const SHELL_TOOLS =

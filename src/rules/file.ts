@@ -2,18 +2,20 @@ import { createHash } from 'node:crypto';
 import { describeReadError, readRegularFile, RefusedFile } from '../files/read-file.ts';
 import { withConditions } from '../judge/conditions.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
+import type { FactSources } from '../judge/facts/source.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { DEFAULT_RULES, hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
 import { decodeTextFile } from '../files/decode-text.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames } from './fields.ts';
+import { checkFactsOfLine, parseFactSources } from './facts.ts';
 import { parseRuleLine } from './line.ts';
 import { parseYaml } from '../files/yaml.ts';
 
 export { findRulesFile, RULES_FILE };
 
 const LISTS = ['allow', 'deny', 'ask'] as const;
-const SETTINGS = ['version', 'extends', 'mode', 'approvers', 'wait', ...LISTS];
+const SETTINGS = ['version', 'extends', 'mode', 'approvers', 'wait', 'facts', ...LISTS];
 const MAX_FILE_BYTES = 200_000;
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const LONGEST_WAIT_SECONDS = 12 * 3600;
@@ -42,6 +44,15 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
     addFault(['version'], `${cause}; write "version: 2", or update Mandate if the file is for a newer release`);
   }
   const approvers = parseNames(value['approvers']);
+  let factSources: FactSources | undefined;
+  try {
+    const locate = (name: string): number => Number.parseInt(yaml.locate(['facts', name]));
+    const given = value['facts'] ?? undefined;
+    if (given !== undefined) factSources = parseFactSources(given, locate);
+  } catch (error) {
+    if (!(error instanceof LineFault)) throw error;
+    addFault(['facts', ...error.path], error.message);
+  }
   const lines: RuleLine[] = [];
   // Lines keep their order, which has a meaning in a file without version.
   for (const verdict of Object.keys(value).filter((name) => isRuleListName(name))) {
@@ -56,6 +67,7 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
         // Older files with such a line are in use, so there it is a problem that `mandate status` names.
         const dead = version === 2 ? explainDeadLine(line) : undefined;
         if (dead !== undefined) throw new LineFault(dead);
+        if (factSources !== undefined) checkFactsOfLine(line, factSources);
         lines.push({ ...line, line: Number.parseInt(yaml.locate([verdict, index])) });
       } catch (error) {
         if (!(error instanceof LineFault)) throw error;
@@ -82,6 +94,7 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
     waitSeconds: waitSeconds ?? DEFAULT_RULES.waitSeconds,
     lines,
     ...(approvers !== undefined && { approvers }),
+    ...(factSources !== undefined && { factSources }),
   };
   return hasExpressions(rules) ? withConditions(rules) : rules;
 }

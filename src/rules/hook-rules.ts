@@ -70,7 +70,14 @@ function addRestrictions(gone: RuleSet, present: RuleSet): RuleSet {
     return budget === undefined ? [] : [{ ...line, verdict: 'ask' }];
   });
   const hasOwnLines = present.lines.some(isWritten);
-  const rules = { ...gone, ...(hasOwnLines && present), isShadow: false, lines: [...restrictions, ...present.lines] };
+  const factSources = gone.factSources && { ...present.factSources, ...gone.factSources };
+  const rules = {
+    ...gone,
+    ...(hasOwnLines && present),
+    ...(factSources && { factSources }),
+    isShadow: false,
+    lines: [...restrictions, ...present.lines],
+  };
   return hasExpressions(rules) ? withConditions(rules) : rules;
 }
 

@@ -146,6 +146,6 @@ function parseTitle(value: unknown): string {
 function findFacts(kind: RuleLine['kind'], expressions: readonly (string | undefined)[]): FactPath[] | undefined {
   const paths = expressions.flatMap((each) => (each === undefined ? [] : listPaths(each, 'context')));
   if (paths.length > 0 && kind !== 'tool')
-    throw new LineFault('only a line with tool can read context, because only governed tools send facts');
+    throw new LineFault('only a line with tool can read context, because only the calls of tools have facts');
   return paths.length === 0 ? undefined : paths;
 }

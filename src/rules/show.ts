@@ -22,7 +22,7 @@ export function parseShow(value: unknown, kind: RuleLine['kind']): ShowField[] {
       throw new LineFault(`a label in "show" must have 1 to ${MAX_LABEL_LENGTH} characters`, 'show', label);
     const field = parseField(label, entry);
     if (kind !== 'tool' && listShownPaths(field).some((path) => path.startsWith('context.')))
-      throw createFault(label, 'only a line with tool can read context, because only governed tools send facts');
+      throw createFault(label, 'only a line with tool can read context, because only the calls of tools have facts');
     return field;
   });
 }

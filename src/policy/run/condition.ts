@@ -156,8 +156,10 @@ export function inferExpressionType(text: string, names: TemplateContext, { hasT
 }
 
 /** Returns the paths below a variable that a valid expression reads or tests: `['to', 'id']` for `input.to.id`. */
-export function listPaths(text: string, variable: string): string[][] {
+export function listPaths(text: string, variable: string, { omitsTests = false } = {}): string[][] {
   const collect = (node: ASTNode): string[][] => {
+    const isTest = node.op === 'call' && node.args[0] === 'has';
+    if (omitsTests && isTest && node.args[1].every((each) => readNamePath(each) !== undefined)) return [];
     const [first, ...path] = readNamePath(node) ?? [];
     return first === variable ? [path] : listChildNodes(node.args).flatMap(collect);
   };

@@ -1,0 +1,94 @@
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { evaluateExpression, listPaths } from '../../policy/run/condition.ts';
+import { readPath } from '../show.ts';
+import { keepNeeded } from './keep.ts';
+import type { FactPlan } from './plan.ts';
+import type { Arguments, FactSource } from './source.ts';
+
+/** A fact, with the entry of `facts` that names its tool. */
+export interface NamedSource extends FactSource {
+  readonly name: string;
+}
+
+/** Returns the answer of a source's tool. */
+export type Fetch = (source: NamedSource, input: JsonObject) => Promise<Json>;
+
+/** Why a fact could not be fetched. The message has only Mandate's own words. */
+export class FactFault extends Error {
+  readonly source: NamedSource;
+  /** The words of a server or of CEL, which may quote facts. */
+  readonly detail: string | undefined;
+  /** Set if the cause is in the rules or in the definition of a tool, so that the model may read it. */
+  readonly isPublic: boolean;
+
+  constructor(source: NamedSource, cause: string, more: { readonly detail?: string; readonly isPublic?: true } = {}) {
+    super(cause);
+    this.source = source;
+    this.detail = more.detail;
+    this.isPublic = more.isPublic === true;
+  }
+}
+
+/** Returns the needed parts of the facts for a call's arguments. A fact is missing if one of its own arguments is. */
+export async function gatherFacts({ sources, needs }: FactPlan, input: JsonObject, fetch: Fetch): Promise<JsonObject> {
+  const started = new Map<string, Promise<Json | undefined>>();
+
+  const gather = async (names: readonly string[]): Promise<JsonObject> => {
+    const wanted = Object.entries(sources).filter(([name]) => names.includes(name));
+    const facts = await Promise.all(wanted.map(async ([name, source]) => [name, await start({ ...source, name })]));
+    return Object.fromEntries(facts.filter(([, value]) => value !== undefined)) as JsonObject;
+  };
+  const start = (source: NamedSource): Promise<Json | undefined> => {
+    const fact = started.get(source.name) ?? resolve(source);
+    started.set(source.name, fact);
+    return fact;
+  };
+  const resolve = async (source: NamedSource): Promise<Json | undefined> => {
+    const others = await gather(source.reads.map(([name = '']) => name));
+    // CEL limits the number of values that an expression gets.
+    const context = keepNeeded(
+      others,
+      source.reads.map((path) => ({ path })),
+    );
+    const inputs = listInputs(source, { input, context });
+    if (inputs === undefined) return undefined;
+    const values = await Promise.all(inputs.map((each) => fetch(source, each)));
+    return source.each === undefined ? values[0] : values;
+  };
+
+  return keepNeeded(await gather(Object.keys(sources)), needs);
+}
+
+/** Returns the arguments of each fetch of a fact, or undefined if one is missing. */
+function listInputs(source: NamedSource, names: JsonObject): JsonObject[] | undefined {
+  const items = source.each === undefined ? [null] : evaluate(source.each, names, source);
+  if (items === undefined) return undefined;
+  if (!Array.isArray(items)) throw new FactFault(source, `${source.each} is no list`);
+  const inputs = items.map((item) => fillIn(source.with, { ...names, item }, source));
+  return inputs.includes(undefined) ? undefined : (inputs as JsonObject[]);
+}
+
+function fillIn(template: Arguments, names: JsonObject, source: NamedSource): Json | undefined {
+  if (typeof template === 'string') return evaluate(template, names, source);
+  if (typeof template !== 'object') return template;
+  const members = Object.entries(template).map(([name, each]) => [name, fillIn(each, names, source)] as const);
+  if (members.some(([, value]) => value === undefined)) return undefined;
+  return (Array.isArray(template) ? members.map(([, value]) => value) : Object.fromEntries(members)) as Json;
+}
+
+/** Only a missing value makes a fact missing. After another error, `has(context.order)` must not simply be false. */
+function evaluate(expression: string, names: JsonObject, source: NamedSource): Json | undefined {
+  const result = evaluateExpression(expression, names, { isStrict: true });
+  // Under a strict schema, models send null for an argument that they omit.
+  if (result.ok) return result.value ?? undefined;
+  const paths = Object.keys(names).flatMap((name) => listPaths(expression, name).map((path) => [name, ...path]));
+  if (paths.some((path) => isOmitted(names, path))) return undefined;
+  throw new FactFault(source, `${expression} cannot be evaluated`, { detail: result.message });
+}
+
+/** A member of a text is not omitted: the text may be JSON, which the server would read. */
+function isOmitted(names: JsonObject, path: readonly string[]): boolean {
+  const values = path.map((_, index) => readPath(names, path.slice(0, index + 1).join('.')));
+  const end = values.findIndex((value) => value === undefined || value === null);
+  return end !== -1 && (end === 0 || typeof values[end - 1] === 'object');
+}

@@ -1,0 +1,43 @@
+import { listPaths } from '../../policy/run/condition.ts';
+import { listBudgetExpressions } from '../budget.ts';
+import type { RuleLine } from '../rule-line.ts';
+import type { LoadedRules } from '../rule-set.ts';
+import { listShownPaths } from '../show.ts';
+import { listToolLines } from '../tool-rules.ts';
+import type { Need } from './keep.ts';
+import { listFetchable, type FactSources } from './source.ts';
+
+/** The facts that one rules file needs for the calls of one tool. */
+export interface FactPlan {
+  /** The facts that its lines read, and those from which these take their arguments. */
+  readonly sources: FactSources;
+  readonly needs: readonly Need[];
+}
+
+/** Returns undefined if the lines for a tool of a server read no fact that can be fetched. */
+export function planFacts({ rules, faults }: LoadedRules, server: string, tool: string): FactPlan | undefined {
+  const { factSources } = rules;
+  if (factSources === undefined || faults !== undefined) return undefined;
+  const fetchable = listFetchable(factSources, server);
+  const needs = listToolLines(`${server}/${tool}`, rules)
+    .flatMap(listNeeds)
+    .flatMap((need) => (need.path.length === 0 ? fetchable.map((name) => ({ path: [name] })) : [need]))
+    .filter(({ path }) => fetchable.includes(path[0] ?? ''));
+  if (needs.length === 0) return undefined;
+
+  // The set grows during the loop.
+  const names = new Set(needs.map(({ path }) => path[0] ?? ''));
+  for (const name of names) for (const [other = ''] of factSources[name]?.reads ?? []) names.add(other);
+  return { sources: Object.fromEntries(Object.entries(factSources).filter(([name]) => names.has(name))), needs };
+}
+
+function listNeeds(line: RuleLine): Need[] {
+  const { when, facts = [], show = [] } = line;
+  const expressions = [...(when === undefined ? [] : [when]), ...listBudgetExpressions(line)];
+  const read = expressions.flatMap((each) => listPaths(each, 'context', { omitsTests: true }));
+  const shown = show
+    .flatMap(listShownPaths)
+    .filter((path) => path.startsWith('context.'))
+    .map((path) => path.split('.').slice(1));
+  return [...[...read, ...shown].map((path) => ({ path })), ...facts.map((path): Need => ({ path, isTest: true }))];
+}

@@ -1,0 +1,31 @@
+import { ownValue } from '../../contract/own-value.ts';
+import type { FactPath, RuleLine } from '../rule-line.ts';
+
+/** The arguments of a fetch. Each text is a CEL expression, and other values are constants. */
+export type Arguments = string | number | boolean | readonly Arguments[] | { readonly [name: string]: Arguments };
+
+/** One entry of `facts`: the tool of an MCP server that answers with a fact. */
+export interface FactSource {
+  /** Unset if each server may have the tool. */
+  readonly server?: string;
+  readonly tool: string;
+  readonly with: { readonly [name: string]: Arguments };
+  /** A CEL expression for a list. The tool is then called for each `item`, and the fact is a list. */
+  readonly each?: string;
+  /** The paths of other facts that `with` and `each` read. */
+  readonly reads: readonly FactPath[];
+  /** Its number in the rules file. */
+  readonly line: number;
+}
+
+export type FactSources = Readonly<Record<string, FactSource>>;
+
+/** Returns the names of the facts that can be fetched for the calls of a server. */
+export function listFetchable(sources: FactSources | undefined, server: string): string[] {
+  return Object.entries(sources ?? {}).flatMap(([name, source]) => ((source.server ?? server) === server ? name : []));
+}
+
+/** Returns whether the verdict of a line depends on a fact that the relay of an MCP server fetches. */
+export function readsFetchedFact({ facts = [] }: RuleLine, sources: FactSources | undefined): boolean {
+  return sources !== undefined && facts.some(([name]) => name === undefined || ownValue(sources, name) !== undefined);
+}
