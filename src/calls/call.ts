@@ -50,6 +50,8 @@ export interface CallerLink {
   readonly signal?: AbortSignal | undefined;
   /** Rejects if the caller's agent key is no longer valid. Missing for callers on this machine. */
   readonly checkKey?: (() => Promise<void>) | undefined;
+  /** Called before each wait, whether for people, a limit or an equal call. */
+  readonly beforeWait?: (() => void) | undefined;
   /** Called when the call starts to wait for people. */
   readonly onWaiting?: ((requestId: string) => void | Promise<void>) | undefined;
 }

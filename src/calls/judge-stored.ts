@@ -20,6 +20,7 @@ import {
   createApprovalToolEntrance,
   createServerToolEntrance,
   loadRestrictingRules,
+  withKnownFacts,
 } from './entrances/mcp.ts';
 import { hasEditedRules, judgeStoredVisit } from './judge-visit.ts';
 import { isUnrestricted, raiseRuling, type Ruling } from './ruling.ts';
@@ -174,12 +175,11 @@ async function createEntrance(
   const { alias, contextDigest, followsApplied, serverTool, rule } = draft.call;
   const session = { folder, loadRules: async (): Promise<LoadedRules> => loaded };
   if (tool === APPROVAL_TOOL) return createApprovalToolEntrance(session, '');
-  if (folder === '') {
-    const facts = contextDigest === undefined ? undefined : await deps.store.callLog.getFacts(requestId);
-    return createFrameworkEntrance({ tool, ...omitUndefined({ alias, context: facts?.context }) }, session.loadRules);
-  }
+  const { context } = (contextDigest === undefined ? undefined : await deps.store.callLog.getFacts(requestId)) ?? {};
+  if (folder === '') return createFrameworkEntrance({ tool, ...omitUndefined({ alias, context }) }, session.loadRules);
   const [server = '', ...name] = tool.split('/');
   const known: ServerTool = serverTool ?? { server, name: name.join('/'), isReading: rule === 'reading-tool', folder };
   const restricting = followsApplied && (await loadRestrictingRules(draft.request.agent, loaded, deps));
-  return createServerToolEntrance({ ...session, loadAppliedRules: async () => restricting }, known, input);
+  const rules = { ...session, loadAppliedRules: async () => restricting };
+  return createServerToolEntrance(rules, known, input, withKnownFacts(context));
 }

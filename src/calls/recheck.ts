@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '../contract/text.ts';
+import { needsFetchedFacts } from '../judge/facts/source.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
@@ -129,13 +130,15 @@ async function judgeAgain(
     return judgeTool({ tool, input: payload, context: facts?.context }, loaded);
   }
   const applied = draft.call.followsApplied && (await loadAppliedRules?.(draft.request.agent));
-  const byApplied =
-    applied !== undefined && applied.faults === undefined ? judgeTool({ tool, input: payload }, applied) : undefined;
+  // The stored facts have only what the earlier rules have read, so the relay judges such a call when it comes again.
+  const judgeServerTool = (loaded: LoadedRules): ToolJudgement | undefined =>
+    needsFetchedFacts(tool, loaded.rules) ? undefined : judgeTool({ tool, input: payload }, loaded);
+  const byApplied = applied !== undefined && applied.faults === undefined ? judgeServerTool(applied) : undefined;
   if (byApplied?.verdict === 'deny') return byApplied;
   if (!existsSync(folder)) return undefined;
   const loaded = loadCodingAgentRules(findProjectFolder(folder));
   if (!isNew(loaded)) return undefined;
-  if (!isFromHook) return judgeTool({ tool, input: payload }, loaded);
+  if (!isFromHook) return judgeServerTool(loaded);
   // An agent that asks with a reason knows that its call is denied.
   const isAppeal = question?.subject.context['reason'] !== undefined;
   if (isAppeal || loaded.rules.isShadow || draft.request.agent !== target['client']) return undefined;

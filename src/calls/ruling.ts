@@ -8,7 +8,8 @@ import { describeLine, type FactPath } from '../judge/rule-line.ts';
 import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
 import type { Permission } from '../judge/rules.ts';
 import { combineTerms, mergeTerms, type LineTerms } from '../judge/terms.ts';
-import type { ToolJudgement } from '../judge/tool-rules.ts';
+import { listFacts, listShownFacts, type ToolJudgement } from '../judge/tool-rules.ts';
+import type { ClientToolCall } from '../judge/tools.ts';
 import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 import { isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
@@ -97,6 +98,13 @@ export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTo
     // Workers judge the edits of approvers, and have no rules file.
     ...(Boolean(terms.editable?.length) && { rules: formatEditRules(loaded.rules, serverTool) }),
   };
+}
+
+/** Returns the facts that the lines of a call's tool read, and those that its request shows. */
+export function citeFacts(call: ClientToolCall, rules: RuleSet): Pick<Ruling, 'facts' | 'shownFacts'> {
+  if (call.context === undefined) return {};
+  const shown = listShownFacts(call, rules);
+  return { facts: listFacts(rules, call.tool), ...(shown.length > 0 && { shownFacts: shown }) };
 }
 
 /** Gives the budgets of a project's rules to that project, so that they count all its clients and only those. */

@@ -41,6 +41,7 @@ export class Wait {
     const answer = describeCall(state, { callId: call.callId, isLater: call.given.later, note: ruling?.note });
     // A deferral has ended since the step was chosen.
     if (answer.status !== 'waiting') return 'changed';
+    call.connection.beforeWait?.();
     const isPending = draft.status === 'pending';
     if (isPending && ruling !== undefined) await this.refreshFacts(requestId, ruling);
     if (isPending && execution === NO_WORKFLOW && this.startedId !== requestId) {
@@ -61,9 +62,10 @@ export class Wait {
 
   /** Waits until a person may have settled an unknown outcome. Returns false if the time is up. */
   async forSettlement({ state: { requestId: id }, version }: StoredCall): Promise<boolean> {
-    const { signal } = this.call.connection;
+    const { signal, beforeWait } = this.call.connection;
     const leftMs = this.startMs + this.waitMs - performance.now();
     if (leftMs <= 0) return false;
+    beforeWait?.();
     await this.deps.store.toolCalls.waitForChange({ id, version, readAtMs: this.readAtMs }, leftMs, signal);
     this.readAtMs = performance.now();
     return signal?.aborted !== true;

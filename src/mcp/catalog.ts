@@ -2,7 +2,7 @@ import type { Tool } from '@modelcontextprotocol/server';
 import { readKnownServer, saveKnownServer } from '../config/mcp/files.ts';
 import type { ServerProfile } from '../contract/mcp.ts';
 import type { NoAnswer } from './link.ts';
-import { isRpcObject, META, type Packet, type RpcFields } from './message.ts';
+import { copyEnvelope, isRpcObject, META, type Packet, type RpcFields } from './message.ts';
 import type { Upstream } from './upstream.ts';
 
 const MAX_PAGES = 1_000;
@@ -44,13 +44,9 @@ export class ToolCatalog {
     return 'why' in tools ? tools : tools.find((tool) => tool.name === name);
   }
 
-  /** Reads all pages. The protocol of 2026 needs the `_meta` of a client's request. */
+  /** Reads all pages. `meta` is that of a client's request. */
   list(meta: RpcFields): Promise<readonly Tool[] | NoAnswer> {
-    const fields = ['protocolVersion', 'clientInfo', 'clientCapabilities'].map((name) => META + name);
-    const own = Object.entries(meta).filter(([name]) => fields.includes(name));
-    return (this.listing ??= this.readPages(own.length === 0 ? {} : { _meta: Object.fromEntries(own) }).finally(
-      () => (this.listing = undefined),
-    ));
+    return (this.listing ??= this.readPages(copyEnvelope(meta)).finally(() => (this.listing = undefined)));
   }
 
   private async readPages(params: RpcFields): Promise<readonly Tool[] | NoAnswer> {

@@ -31,7 +31,23 @@ export interface RelayCaller {
   readonly signal: AbortSignal;
   /** Rejects if the agent key of a request over HTTP is no longer valid. */
   readonly checkKey?: (() => Promise<void>) | undefined;
+  /** Calls a reading tool of the same server for the rules. Missing for the pipe of an earlier version. */
+  readonly fetch?: ((request: FetchRequest) => Promise<FetchOutcome>) | undefined;
 }
+
+export interface FetchRequest {
+  readonly name: string;
+  readonly input: JsonObject;
+  readonly timeoutSeconds: number;
+}
+
+export type FetchOutcome =
+  | { readonly value: Json; readonly definition: Tool }
+  | {
+      readonly failure: 'no answer' | 'not reading' | 'error' | 'input' | 'too large';
+      /** May have the words of the server. */
+      readonly detail?: string | undefined;
+    };
 
 export interface AskedCall {
   /** The name that the client has given itself. */

@@ -12,6 +12,8 @@ export interface NoAnswer {
   readonly isForbidden?: true;
   /** Set if a remote server no longer knows the session. */
   readonly isExpired?: true;
+  /** Set if the server has asked for input during a hidden request. */
+  readonly needsInput?: true;
 }
 
 export class Unanswered extends Error {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { MAX_MESSAGE_BYTES } from '../contract/mcp.ts';
 import { findDuplicateKey, rewriteJson } from './json.ts';
@@ -105,6 +106,22 @@ export function getStatedVersion({ rpc }: Packet): string | undefined {
 
 export function createPacket(fields: Rpc): Packet {
   return { text: JSON.stringify({ jsonrpc: '2.0', ...fields }), rpc: fields };
+}
+
+/** Returns a request of Mandate's own, whose id no client has. */
+export function createOwnRequest(method: string, params: Rpc['params'] = {}): Packet {
+  return createPacket({ id: createOwnId(), method, params });
+}
+
+export function createOwnId(): string {
+  return `mandate-${randomUUID()}`;
+}
+
+/** Returns the parameters that the protocol of 2026 needs in each request, from the `_meta` of a client's one. */
+export function copyEnvelope(meta: RpcFields = {}): NonNullable<Rpc['params']> {
+  const fields = ['protocolVersion', 'clientInfo', 'clientCapabilities'].map((name) => META + name);
+  const own = Object.entries(meta).filter(([name]) => fields.includes(name));
+  return own.length === 0 ? {} : { _meta: Object.fromEntries(own) };
 }
 
 export function changePacket(packet: Packet, change: (rpc: Rpc) => object): Packet {

@@ -59,6 +59,10 @@ export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: b
   return { outcome: 'happened', result: result as Json };
 }
 
+export function needsInput({ rpc }: Packet): boolean {
+  return rpc.result?.['resultType'] === 'input_required';
+}
+
 export function readError({ error, result }: Rpc): string | undefined {
   if (error) return typeof error.message === 'string' ? error.message : JSON.stringify(error);
   if (result?.['isError'] !== true) return undefined;

@@ -5,6 +5,8 @@ export const CHANGED_TOOL = 'The definition of the tool has changed since the re
 
 export const NOT_SENT = 'This call was not executed. Continue with other work, and tell the person who runs you.';
 
+export const OUTDATED = 'Mandate was upgraded during this session. Tell the person who runs you to restart the client.';
+
 export function say(text: string): CallToolResult {
   return { content: [{ type: 'text', text }] };
 }

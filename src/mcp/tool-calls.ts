@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import { GATEWAY_CHECK } from '../contract/mcp.ts';
 import type { ToolCatalog } from './catalog.ts';
+import { fetchFact } from './fetch.ts';
 import type { AskedCall, ContinuedCall, ReadLease, RelayCaller, RelayGate, RelayStep, RunOutcome } from './gate.ts';
 import { findHeaderMismatch } from './headers.ts';
 import { parseExactly, parseMarked, rewriteJson } from './json.ts';
@@ -18,7 +19,7 @@ import {
   type Rpc,
   type RpcFields,
 } from './message.ts';
-import { readError, readOutcome } from './outcome.ts';
+import { needsInput, readError, readOutcome } from './outcome.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, NOT_SENT, refuse, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';
 
@@ -105,7 +106,8 @@ export class ToolCaller {
       );
     }
 
-    const step = (await this.continueRound(call, packet)) ?? (await request.keepWaiting(this.gate.ask(call, request)));
+    const caller: RelayCaller = { ...request, fetch: served && ((wanted) => fetchFact(wanted, served, packet)) };
+    const step = (await this.continueRound(call, packet)) ?? (await request.keepWaiting(this.gate.ask(call, caller)));
     if (step.do === 'continue') {
       const named = { name: step.name, arguments: parseMarked(step.exactInput) };
       const original = changePacket(packet, (rpc) => ({ ...rpc, params: { ...rpc.params, ...named } }));
@@ -260,10 +262,6 @@ function toSending({ cancelled }: ClientRequest, { server }: Upstream, definitio
 /** A tool of a server can have any field. */
 function isFailure(value: Tool | Packet | NoAnswer): value is NoAnswer {
   return !('name' in value) && 'why' in value;
-}
-
-function needsInput({ rpc }: Packet): boolean {
-  return rpc.result?.['resultType'] === 'input_required';
 }
 
 function isLaterRound({ rpc: { params } }: Packet): boolean {

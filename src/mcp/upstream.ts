@@ -1,9 +1,18 @@
-import { randomUUID } from 'node:crypto';
 import type { Launch, McpServer } from '../contract/mcp.ts';
 import { createRedactor, LONG_SECRET, type Redact } from './credentials.ts';
 import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
 import { startLocal } from './local.ts';
-import { CANCELLED, changePacket, createPacket, isRequest, PROGRESS, type Packet, type Rpc } from './message.ts';
+import {
+  CANCELLED,
+  changePacket,
+  createOwnId,
+  createOwnRequest,
+  failWith,
+  isRequest,
+  PROGRESS,
+  type Packet,
+  type Rpc,
+} from './message.ts';
 import type { RenewLogin } from './oauth/renewal.ts';
 import { createStoredAuth } from './oauth/stored-auth.ts';
 import { RemoteLink } from './remote.ts';
@@ -22,6 +31,8 @@ const SETTING_UP: readonly unknown[] = [
   'resources/unsubscribe',
 ];
 const LEFT: NoAnswer = { why: 'was not asked, because the client has left', isSent: false, isFinal: true };
+const ASKING_FOR_INPUT: readonly unknown[] = ['elicitation/create', 'sampling/createMessage'];
+const NEEDS_INPUT: NoAnswer = { why: 'has asked for input', isSent: true, isFinal: true, needsInput: true };
 
 export interface UpstreamOptions {
   readonly server: McpServer;
@@ -44,6 +55,8 @@ export interface Sending {
   readonly schema?: unknown;
   /** Receives an answer that arrives after the wait. */
   readonly onLate?: (answer: Packet) => void;
+  /** Set if the client must neither see the request nor give it input. */
+  readonly isHidden?: true;
 }
 
 interface Connection {
@@ -55,6 +68,7 @@ interface Connection {
 
 interface Waiting {
   readonly progressToken?: unknown;
+  readonly isHidden?: true | undefined;
   readonly timer?: NodeJS.Timeout | undefined;
   readonly end: (outcome: Packet | NoAnswer) => void;
 }
@@ -93,7 +107,7 @@ export class Upstream {
     params: NonNullable<Rpc['params']>,
     timeoutSeconds = this.startSeconds,
   ): Promise<Packet | NoAnswer> {
-    return this.request(createPacket({ id: createId(), method, params }), { timeoutSeconds });
+    return this.request(createOwnRequest(method, params), { timeoutSeconds });
   }
 
   /** Sends a notification, or the answer to a request of the server. Neither starts the server. */
@@ -138,7 +152,7 @@ export class Upstream {
     const events: LinkEvents = {
       onPacket: (packet, about) => {
         try {
-          this.receive(waiting, packet, about);
+          this.receive(connection, packet, about);
         } catch (error) {
           // JSON can be nested too deeply for the stack.
           const why = `has sent a message that cannot be passed on: ${(error as Error).message}`;
@@ -183,7 +197,7 @@ export class Upstream {
         connection.link.send(packet);
         continue;
       }
-      const again = changePacket(packet, (rpc) => ({ ...rpc, id: createId() }));
+      const again = changePacket(packet, (rpc) => ({ ...rpc, id: createOwnId() }));
       const outcome = await this.exchange(connection, again, { timeoutSeconds: this.startSeconds });
       const refusal = 'rpc' in outcome && isFirst(packet) ? outcome.rpc.error : undefined;
       if (!('why' in outcome) && refusal === undefined) continue;
@@ -197,7 +211,7 @@ export class Upstream {
 
   private exchange(connection: Connection, packet: Packet, sending: Sending): Promise<Packet | NoAnswer> {
     const { link, waiting } = connection;
-    const { signal, timeoutSeconds, schema, onLate } = sending;
+    const { signal, timeoutSeconds, schema, onLate, isHidden } = sending;
     const { id, params } = packet.rpc;
     if (signal?.aborted === true || this.isClosed) return Promise.resolve(LEFT);
     if (!this.all.has(connection)) return Promise.resolve({ why: 'has ended', isSent: false });
@@ -221,16 +235,19 @@ export class Upstream {
       };
       const timer = timeoutSeconds === undefined ? undefined : setTimeout(onTimeout, timeoutSeconds * 1_000);
       signal?.addEventListener('abort', onAbort);
-      waiting.set(id, { end, timer, progressToken: params?._meta?.['progressToken'] });
+      waiting.set(id, { end, timer, isHidden, progressToken: params?._meta?.['progressToken'] });
       link.send(packet, schema);
     });
   }
 
-  private receive(waiting: Connection['waiting'], received: Packet, about: unknown): void {
+  private receive(connection: Connection, received: Packet, about: unknown): void {
+    const { waiting } = connection;
     const isClean = this.redact(received.rpc) === received.rpc;
     const packet = isClean ? received : changePacket(received, (rpc) => ({ ...this.redact(rpc), id: rpc.id }));
     const { id, method, params } = packet.rpc;
     if (method === undefined && id !== null && id !== undefined) return waiting.get(id)?.end(packet);
+    if (ASKING_FOR_INPUT.includes(method) && refuseHiddenInput(connection, packet, about)) return;
+    if (!isRequest(packet) && waiting.get(about)?.isHidden) return;
     const token = method === PROGRESS ? params?.['progressToken'] : undefined;
     const owner = token === undefined ? undefined : [...waiting].find(([, each]) => each.progressToken === token);
     owner?.[1].timer?.refresh();
@@ -250,6 +267,15 @@ export class Upstream {
   }
 }
 
-function createId(): string {
-  return `mandate-${randomUUID()}`;
+/**
+ * Ends the hidden requests to which a request for input may belong, because a local server does not say whose it is.
+ * Returns true if it can belong to no other, and so is refused.
+ */
+function refuseHiddenInput({ waiting, link }: Connection, request: Packet, about: unknown): boolean {
+  const owners = [...waiting].flatMap(([id, each]) => ((about ?? id) === id ? each : []));
+  const hidden = owners.filter(({ isHidden }) => isHidden);
+  for (const { end } of hidden) end(NEEDS_INPUT);
+  if (hidden.length === 0 || hidden.length < owners.length) return false;
+  link.send(failWith(request, 'Mandate has made this call for its rules, and cannot give input.'));
+  return true;
 }

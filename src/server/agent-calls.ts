@@ -125,14 +125,16 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     const { decision, faults } = judged;
     // A hook that has given up asks again or records its own verdict.
     if (hook.signal.aborted) return UNAVAILABLE;
+    // The gateways of this machine do not serve other machines, and know only the rules of their own project.
+    const isLeftToGateway = (): boolean =>
+      adopted === undefined && judged.isRestrictedElsewhere !== true && options.isBehindGateway?.(call) === true;
+    if (decision.needsRelay && isLeftToGateway()) return NO_OBJECTION;
     if (decision.verdict === 'deny') {
       if (options.calls !== undefined) await withdrawDeniedCall(call, decision, options.calls);
       return deny(decision, explainDenial(decision, call, faults));
     }
     if (needsGate(call, decision, options.calls)) {
-      // The gateways of this machine do not serve other machines, and know only the rules of their own project.
-      const mayUseGateway = adopted === undefined && judged.isRestrictedElsewhere !== true;
-      if (mayUseGateway && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
+      if (isLeftToGateway()) return NO_OBJECTION;
       return hook.mayWait ? answerAskingCall(call, judged, options, hook) : MUST_WAIT;
     }
     if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });

@@ -7,6 +7,7 @@ import { createAllowedCallCounter } from '../../src/server/agent-calls/allowed-c
 import { governCall, recordRun } from '../../src/server/mcp/governed.ts';
 import { OpenCalls } from '../../src/server/mcp/open-calls.ts';
 import type { McpSession, McpShared } from '../../src/server/mcp/session.ts';
+import { SubjectLocks } from '../../src/server/mcp/subjects.ts';
 import type { CallWorld } from './call-world.ts';
 
 /** Mandate's side of the MCP server `bank`, without relays. A new one is like a restart of Mandate. */
@@ -25,6 +26,7 @@ export class McpCalls {
       log: () => undefined,
       openCalls: new OpenCalls({ store, dataFolder }),
       running: new Set(),
+      subjects: new SubjectLocks(),
       breakers: new Map(),
       allowedCalls: createAllowedCallCounter(store),
     };

@@ -24,8 +24,10 @@ export function refuseCallEdit(
   const context = facts ?? {};
   const wrongValue = refuseEditedValues(show, { input: given, context }, { input: payload, context });
   if (wrongValue !== undefined) return wrongValue;
-  if (serverTool !== undefined) return explainDenial(judgeServerCall(serverTool, { given, input: payload }, { rules }));
-  const refusal = refuseEdit({ tool, input: given }, payload, { rules });
+  const refusal =
+    serverTool === undefined
+      ? refuseEdit({ tool, input: given }, payload, { rules })
+      : explainDenial(judgeServerCall(serverTool, { given, input: payload }, { rules }));
   if (refusal !== undefined || facts === undefined) return refusal;
 
   const changed = Object.keys(findChanges(given, payload) ?? {});

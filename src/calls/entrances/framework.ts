@@ -1,8 +1,8 @@
 import type { ToolCall } from '../../contract/call/call.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
-import { judgeTool, listFacts, listShownFacts } from '../../judge/tool-rules.ts';
+import { judgeTool } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
-import { combineRulings, isUnrestricted, toRuling, type Ruling } from '../ruling.ts';
+import { citeFacts, combineRulings, isUnrestricted, toRuling, type Ruling } from '../ruling.ts';
 
 /** Returns the entrance of `POST /api/calls`, where the `tool` lines of the agent's rules decide. */
 export function createFrameworkEntrance(
@@ -19,9 +19,7 @@ export function createFrameworkEntrance(
       const isRestricted =
         other !== undefined && other.rule !== '' && !isUnrestricted(other) && other.line !== own.line;
       const ruling = isRestricted ? combineRulings(own, other) : own;
-      if (context === undefined) return ruling;
-      const shown = listShownFacts({ tool, input, context }, loaded.rules);
-      return { ...ruling, facts: listFacts(loaded.rules, tool), ...(shown.length > 0 && { shownFacts: shown }) };
+      return { ...ruling, ...citeFacts({ tool, input, context }, loaded.rules) };
     },
     describe: () => ({}),
     isDecidedFor: () => true,

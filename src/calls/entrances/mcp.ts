@@ -11,7 +11,7 @@ import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
 import type { CallDeps } from '../deps.ts';
-import { combineRulings, toRuling, type Ruling } from '../ruling.ts';
+import { citeFacts, combineRulings, toRuling, type Ruling } from '../ruling.ts';
 
 /** The folder and the rules of an MCP session. */
 export interface McpRules {
@@ -19,6 +19,20 @@ export interface McpRules {
   readonly loadRules: () => Promise<LoadedRules>;
   /** Returns rules that an operator has applied. They can only make a verdict stricter. */
   readonly loadAppliedRules?: () => Promise<LoadedRules | undefined>;
+}
+
+/** The facts of a call, apart for each rules file, so that a project cannot redefine those of applied rules. */
+export interface ServerFacts {
+  readonly own?: JsonObject | undefined;
+  readonly applied?: JsonObject | undefined;
+}
+
+export type GetFacts = (input: JsonObject, own: LoadedRules, applied: LoadedRules | undefined) => ServerFacts;
+
+interface ServerToolOptions {
+  /** Forces a question, and is shown to approvers. */
+  readonly concern?: string | undefined;
+  readonly getFacts?: GetFacts;
 }
 
 export const APPROVAL_TOOL = `mandate/${REQUEST_APPROVAL.name}`;
@@ -29,12 +43,12 @@ const DEFAULTS = ['reading-tool', 'changing-tool'];
 const CONTEXTS = new WeakMap<McpRules, Context>();
 const PROJECTS = new WeakMap<McpRules, string>();
 
-/** Returns the entrance of a wrapped server's tool. A `concern` forces a question, and is shown to approvers. */
+/** Returns the entrance of a wrapped server's tool. */
 export function createServerToolEntrance(
   session: McpRules,
   tool: ServerTool,
   given: JsonObject,
-  concern?: string,
+  { concern, getFacts = () => ({}) }: ServerToolOptions = {},
 ): Entrance {
   const [judgeOwn, judgeApplied] = [
     createJudge(session, tool, given, session.folder),
@@ -42,18 +56,27 @@ export function createServerToolEntrance(
   ];
   return {
     async judge(input) {
-      const own = judgeOwn(input, await session.loadRules());
-      const loaded = await session.loadAppliedRules?.();
-      const applied = loaded && judgeApplied(input, loaded);
+      const [ofProject, ofOperator] = [await session.loadRules(), await session.loadAppliedRules?.()];
+      const facts = getFacts(input, ofProject, ofOperator);
+      const own = judgeOwn({ input, context: facts.own }, ofProject);
+      const applied = ofOperator && judgeApplied({ input, context: facts.applied }, ofOperator);
       const isSilent = applied === undefined || (applied.line === undefined && DEFAULTS.includes(applied.rule));
       const followsApplied = session.loadAppliedRules !== undefined || undefined;
-      return { ...(isSilent ? own : combineRulings(own, applied)), concern, followsApplied };
+      const ruling = isSilent ? own : combineRulings(own, applied);
+      // Whichever file a request cites, its approval rests on the shown facts of both.
+      const shown = [...new Set([...(own.shownFacts ?? []), ...(applied?.shownFacts ?? [])])];
+      return { ...ruling, concern, followsApplied, ...(shown.length > 0 && { shownFacts: shown }) };
     },
     describe: () => ({ folder: session.folder, question: { context: { project: nameProject(session) } } }),
     isDecidedFor: () => true,
     offersSession: true,
     awaitsSettlement: true,
   };
+}
+
+/** Returns the options for a call whose facts are already known, as those of a recorded call are. */
+export function withKnownFacts(context: JsonObject | undefined): ServerToolOptions {
+  return { getFacts: () => ({ own: context, applied: context }) };
 }
 
 /** Returns the rules that restrict a key's calls of a project's server: applied ones, or those of the key's own project. */
@@ -93,25 +116,32 @@ function nameProject(session: McpRules): string {
   return project;
 }
 
+interface Values {
+  readonly input: JsonObject;
+  readonly context: JsonObject | undefined;
+}
+
 function createJudge(
   session: McpRules,
   serverTool: ServerTool,
   given: JsonObject,
   folder: string,
-): (input: JsonObject, loaded: LoadedRules) => Ruling {
+): (values: Values, loaded: LoadedRules) => Ruling {
   // A waiting call is judged twice a second, and reading a command can take as long.
-  let last: { loaded: LoadedRules; input: JsonObject; ruling: Ruling } | undefined;
+  let last: { loaded: LoadedRules; values: Values; ruling: Ruling } | undefined;
   const getContext = (tool: string, input: JsonObject): Context => {
     // Only commands depend on the branch, which is all of a session's context that changes.
     const context = (isPlainMcpCall(tool, input) && CONTEXTS.get(session)) || createLocalContext(session.folder, true);
     CONTEXTS.set(session, context);
     return context;
   };
-  return (input, loaded) => {
+  return (values, loaded) => {
     const isSame = last?.loaded.rules === loaded.rules && last.loaded.faults === loaded.faults;
-    if (last === undefined || !isSame || readsTime(loaded.rules) || !isDeepStrictEqual(last.input, input)) {
-      const judgement = judgeServerCall(serverTool, { given, input }, loaded, getContext);
-      last = { loaded, input, ruling: toRuling(judgement, { loaded, folder }, serverTool) };
+    if (last === undefined || !isSame || readsTime(loaded.rules) || !isDeepStrictEqual(last.values, values)) {
+      const judgement = judgeServerCall(serverTool, { given, ...values }, loaded, getContext);
+      const call = { tool: `${serverTool.server}/${serverTool.name}`, ...values };
+      const ruling = { ...toRuling(judgement, { loaded, folder }, serverTool), ...citeFacts(call, loaded.rules) };
+      last = { loaded, values, ruling };
     }
     return last.ruling;
   };

@@ -46,7 +46,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const config = readConfig(process.env);
   const machine = { dataFolder: config.dataFolder, env: process.env };
   const findWrapped = (): ServerTool | undefined => findWrappedTool(tool, findProjectFolder(process.cwd()), machine);
-  // Only the tools of an agent with a key have facts.
+  // The calls of hooks have no facts.
   const mayBeHooked = context === undefined && findWrapped() === undefined;
   if (agent === undefined && mayBeHooked && isClientTool(tool)) {
     await printHookJudgement({ tool, input }, { tried: tried?.loaded, now, json, mayMeanKey: true });
@@ -66,7 +66,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const loaded = atTime(source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const wrapped = isLocal ? findWrapped() : undefined;
-  const judgement = wrapped ? judgeServerCall(wrapped, { given: input, input }, loaded) : judgeTool(call, loaded);
+  const judgement = wrapped ? judgeServerCall(wrapped, { given: input, ...call }, loaded) : judgeTool(call, loaded);
   const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
   const matching = explainTool(call, loaded.rules);
   const unset = context === undefined ? listFacts(loaded.rules, tool) : [];

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { findProjectFolder, findRulesFile } from '../../judge/project.ts';
 import type {
   AskedCall,
+  FetchRequest,
   Greeting,
   ReadLease,
   RelayCaller,
@@ -32,6 +33,8 @@ export class SocketGate implements RelayGate {
   private readonly greeting: Greeting;
   private readonly options: ReachOptions;
   private readonly questions = new Map<unknown, Question>();
+  /** By the attempt of each call that asks. */
+  private readonly fetches = new Map<unknown, RelayCaller['fetch']>();
   /** Each ends a wait that only a connection can end otherwise. */
   private readonly waits = new Set<() => void>();
   private socket: Socket | undefined;
@@ -46,7 +49,7 @@ export class SocketGate implements RelayGate {
     void this.connect();
   }
 
-  ask(call: AskedCall, { signal }: RelayCaller): Promise<RelayStep> {
+  ask(call: AskedCall, { signal, fetch }: RelayCaller): Promise<RelayStep> {
     if (signal.aborted) return Promise.reject(new Error('The client has left.'));
     const id = this.lastId + 1;
     signal.addEventListener('abort', () => {
@@ -55,7 +58,8 @@ export class SocketGate implements RelayGate {
       if (this.socket === undefined) this.fail(id, 'The client has left.');
       else if (this.questions.has(id)) this.socket.once('close', () => this.fail(id, 'The client has left.'));
     });
-    return this.request('ask', call);
+    this.fetches.set(call.attempt, fetch);
+    return this.request<RelayStep>('ask', { ...call, canFetch: true }).finally(() => this.fetches.delete(call.attempt));
   }
 
   admit(request: Parameters<RelayGate['admit']>[0]): Promise<ReadLease> {
@@ -141,6 +145,18 @@ export class SocketGate implements RelayGate {
     this.questions.delete(answer.id);
   }
 
+  /** Answers on the socket that has asked. After a restart, Mandate fetches anew. */
+  private async answerFetch({ id, params }: Rpc, socket: Socket): Promise<void> {
+    const reply = (answer: object): string => `${JSON.stringify({ jsonrpc: '2.0', id, ...answer })}\n`;
+    try {
+      const fetch = this.fetches.get(params?.['attempt']);
+      if (fetch === undefined) throw new Error('The client has left.');
+      socket.write(reply({ result: await fetch(params as unknown as FetchRequest) }));
+    } catch (error) {
+      socket.write(reply({ error: { code: RPC_CODES.internal, message: (error as Error).message } }));
+    }
+  }
+
   private async connect(): Promise<void> {
     if (this.socket !== undefined || this.isConnecting || this.isLeaving) return;
     this.isConnecting = true;
@@ -158,7 +174,11 @@ export class SocketGate implements RelayGate {
 
   private resume(socket: Socket): void {
     this.socket = socket;
-    onEachLine(socket, (line = '{}') => this.settle(JSON.parse(line) as Rpc));
+    onEachLine(socket, (line = '{}') => {
+      const rpc = JSON.parse(line) as Rpc;
+      if (rpc.method === 'fetch') void this.answerFetch(rpc, socket);
+      else this.settle(rpc);
+    });
     socket.setMaxListeners(0).on('error', () => socket.destroy());
     socket.on('close', () => {
       this.socket = undefined;

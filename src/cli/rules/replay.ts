@@ -1,10 +1,11 @@
 import { summarizeCall } from '../../kinds/tool-call.ts';
-import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
+import { createServerToolEntrance, withKnownFacts } from '../../calls/entrances/mcp.ts';
 import { placeBudgets, toRuling, type Ruling } from '../../calls/ruling.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import { evaluateCondition } from '../../judge/conditions.ts';
 import { listBudgetExpressions, type BudgetUses } from '../../judge/budget.ts';
+import { readsFetchedFact } from '../../judge/facts/source.ts';
 import { citeLine, citeWithNumber, findMissingFact, namesTool } from '../../judge/rule-line.ts';
 import { atTime, type LoadedRules } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
@@ -121,7 +122,7 @@ export async function judgeRecordedCall(call: PastToolCall, candidate: Candidate
   const { serverTool, input } = call;
   if (serverTool === undefined) return toRuling(judgeTool(call, loaded), { loaded, folder: '' });
   const session = { folder: call.folder, loadRules: async () => loaded, loadAppliedRules: async () => applied };
-  return createServerToolEntrance(session, serverTool, input).judge(input);
+  return createServerToolEntrance(session, serverTool, input, withKnownFacts(call.context)).judge(input);
 }
 
 function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUses | undefined {
@@ -132,20 +133,20 @@ function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefine
   return recorded && placeBudgets(use, { loaded: recorded, folder });
 }
 
-/** Returns a fact that the call lacks, that its verdict depends on, and that its program had no reason to send. */
+/** Returns a fact that the call lacks, that its verdict depends on, and that its program or relay had no reason to supply. */
 function findNewFact(
   call: PastToolCall,
   decided: Verdict,
   recorded: LoadedRules | undefined,
   { rules }: LoadedRules,
 ): string | undefined {
-  if (call.serverTool !== undefined) return undefined;
   const known = (recorded ? listFacts(recorded.rules, call.tool) : []).map((path) => `context.${path.join('.')}.`);
   const fails = (expression: string | undefined): boolean =>
     expression !== undefined && !evaluateCondition(expression, call.input, call.context).ok;
   for (const line of rules.lines) {
     const isBelow = rules.version === undefined && (line.line ?? 0) > (decided.line ?? Infinity);
     if (line.facts === undefined || isBelow) continue;
+    if (call.serverTool !== undefined && !readsFetchedFact(line, rules.factSources)) continue;
     const fact = namesTool(line, call.tool) ? findMissingFact(line, call) : undefined;
     if (fact === undefined || known.some((each) => each.startsWith(`${fact}.`))) continue;
     if (fails(line.when) || (line.line === decided.line && listBudgetExpressions(line).some(fails))) return fact;

@@ -21,7 +21,11 @@ export class FactFault extends Error {
   /** Set if the cause is in the rules or in the definition of a tool, so that the model may read it. */
   readonly isPublic: boolean;
 
-  constructor(source: NamedSource, cause: string, more: { readonly detail?: string; readonly isPublic?: true } = {}) {
+  constructor(
+    source: NamedSource,
+    cause: string,
+    more: { readonly detail?: string | undefined; readonly isPublic?: true } = {},
+  ) {
     super(cause);
     this.source = source;
     this.detail = more.detail;

@@ -1,5 +1,5 @@
 import { ownValue } from '../../contract/own-value.ts';
-import type { FactPath, RuleLine } from '../rule-line.ts';
+import { namesTool, type FactPath, type RuleLine } from '../rule-line.ts';
 
 /** The arguments of a fetch. Each text is a CEL expression, and other values are constants. */
 export type Arguments = string | number | boolean | readonly Arguments[] | { readonly [name: string]: Arguments };
@@ -28,4 +28,14 @@ export function listFetchable(sources: FactSources | undefined, server: string):
 /** Returns whether the verdict of a line depends on a fact that the relay of an MCP server fetches. */
 export function readsFetchedFact({ facts = [] }: RuleLine, sources: FactSources | undefined): boolean {
   return sources !== undefined && facts.some(([name]) => name === undefined || ownValue(sources, name) !== undefined);
+}
+
+/** Returns whether only the relay can judge the calls of a tool. */
+export function needsFetchedFacts(
+  tool: string,
+  { lines, factSources }: { readonly lines: readonly RuleLine[]; readonly factSources?: FactSources },
+): boolean {
+  return (
+    factSources !== undefined && lines.some((line) => readsFetchedFact(line, factSources) && namesTool(line, tool))
+  );
 }

@@ -1,4 +1,5 @@
 import type { Context } from '../context.ts';
+import { needsFetchedFacts, readsFetchedFact } from '../facts/source.ts';
 import type { JudgedCommand } from '../judge.ts';
 import { isMcpTool } from '../mcp.ts';
 import { completeTerms } from '../terms.ts';
@@ -8,9 +9,13 @@ import type { ClientToolCall } from '../tools.ts';
 /** The comment with which an agent requests an approval for a denied call: `# ask: REASON`. */
 const ASKS = /\s#\s*ask:\s*(\S[^\n]*)$/;
 
+const NOT_WRAPPED = '; Mandate fetches facts only from a server that a person has wrapped with "mandate mcp wrap"';
+
 export interface RuleDecision extends Judgement {
   /** The agent's reason for requesting a denied call. */
   readonly reason?: string;
+  /** Set if the lines of an MCP tool read fetched facts. If its server is wrapped, the relay decides instead. */
+  readonly needsRelay?: true;
 }
 
 /**
@@ -23,7 +28,7 @@ export function decideCall(
   rules: RuleSet,
   commands?: readonly JudgedCommand[],
 ): RuleDecision {
-  const judgement = judgeCall(call, context, rules, commands);
+  const judgement = noteFetchedFacts(judgeCall(call, context, rules, commands), call, rules);
   if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, because: judgement.because };
   const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
   const isRequested = judgement.verdict === 'deny' && judgement.isFinal !== true && reason !== undefined;
@@ -33,6 +38,14 @@ export function decideCall(
   return mayAsk && rules.approvers !== undefined
     ? { ...decision, terms: completeTerms(decision.terms, rules.approvers) }
     : decision;
+}
+
+/** A hook has no connection to a server, so a restriction that reads a fetched fact applies. */
+function noteFetchedFacts(judgement: Judgement, { tool }: ClientToolCall, rules: RuleSet): RuleDecision {
+  if (judgement.verdict === 'allow' || !isMcpTool(tool) || !needsFetchedFacts(tool, rules)) return judgement;
+  const cited = rules.lines.find(({ line }) => line !== undefined && line === judgement.line);
+  const remedy = cited && readsFetchedFact(cited, rules.factSources) ? NOT_WRAPPED : '';
+  return { ...judgement, because: judgement.because + remedy, needsRelay: true };
 }
 
 /** Returns the text that explains a denied call to the model, with a note about the rules if there is one. */

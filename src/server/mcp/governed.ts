@@ -6,8 +6,10 @@ import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, say } from '../../mcp/results.ts';
+import type { CallFacts, GateFields } from './call-facts.ts';
 import { quoteEarlierError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';
+import { NotRead } from './reading.ts';
 import type { Exchange, McpShared } from './session.ts';
 
 // After this time, people see a running call as unknown. Its report still settles it.
@@ -21,6 +23,8 @@ export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInpu
   /** Whether the tool has an output schema. */
   readonly hasSchema: boolean;
   readonly earlierError?: string | undefined;
+  /** Missing for Mandate's own tools. */
+  readonly facts?: CallFacts;
 }
 
 interface Reply {
@@ -37,7 +41,8 @@ export function getScope({ agent, session }: Exchange): string {
 /** Returns the permit of a call once it may run, or tells the model why it does not. */
 export async function governCall(call: McpCall, exchange: Exchange, continues?: ContinuedCall): Promise<RelayStep> {
   const { session, agent, attempt, signal } = exchange;
-  const { calls, openCalls } = session.shared;
+  const { shared } = session;
+  const { calls, openCalls } = shared;
   const scope = getScope(exchange);
   const open = await openCalls.hold({
     ...call,
@@ -58,10 +63,11 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
         : await advance(call, open, exchange, continues?.waits ?? true);
     if ('do' in step) return step;
     if (step.isFinal && !signal.aborted) openCalls.markAnswered(open, step.isRejected && session.id);
-    openCalls.release(open.key, attempt);
+    release(open.key, attempt, shared);
     return { do: 'answer', result: step.result };
   } catch (error) {
-    openCalls.release(open.key, attempt);
+    release(open.key, attempt, shared);
+    if (error instanceof NotRead) throw error;
     const why = errorMessage(error).replace(/[.]$/, '');
     const next = 'Make exactly the same call again later; it is never executed twice.';
     return { do: 'answer', result: refuse(`Mandate has not executed this call now: ${why}. ${next}`) };
@@ -69,7 +75,8 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
 }
 
 /** Records how a permitted call ended. A report may come twice, late, or after a restart. */
-export async function recordRun(report: PermitReport, { calls, openCalls, running }: McpShared): Promise<void> {
+export async function recordRun(report: PermitReport, shared: McpShared): Promise<void> {
+  const { calls, openCalls, running } = shared;
   const { agent, key, id, attempt } = report.permit;
   try {
     const erred = report.outcome === 'unknown' && report.hasEnded ? openCalls.sent.get(key) : undefined;
@@ -81,8 +88,13 @@ export async function recordRun(report: PermitReport, { calls, openCalls, runnin
     if (sent?.id === id) openCalls.markAnswered(sent);
   } finally {
     running.delete(digestOf(attempt));
-    openCalls.release(key, attempt);
+    release(key, attempt, shared);
   }
+}
+
+function release(key: string, attempt: string, { openCalls, subjects }: McpShared): void {
+  openCalls.release(key, attempt);
+  subjects.release(attempt);
 }
 
 function toOutcome(report: PermitReport): CallOutcome {
@@ -104,23 +116,18 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { tool, input } = call;
   const { rules } = await session.loadRules();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
-  const answer = await calls.govern(
-    agent,
-    {
-      session: open.session,
-      tool,
-      input,
-      key,
-      callId: key,
-      attempt,
-      waitSeconds,
-      repeatable: false,
-      store: true,
-      timeoutSeconds: REPORT_SECONDS,
-    },
-    { signal, checkKey },
-    open.concern === undefined ? withEarlierError(call) : withConcern(call.entrance, open.concern),
-  );
+  const entrance = open.concern === undefined ? withEarlierError(call) : withConcern(call.entrance, open.concern);
+  const given = { session: open.session, tool, input, key, callId: key, attempt };
+  // After a wait, the gate demands new facts, so other calls may have their turn meanwhile.
+  const link = { signal, checkKey, beforeWait: () => shared.subjects.release(attempt) };
+  const govern = (fields: GateFields): Promise<CallAnswer> =>
+    calls.govern(
+      agent,
+      { ...given, ...fields, repeatable: false, store: true, timeoutSeconds: REPORT_SECONDS },
+      link,
+      entrance,
+    );
+  const answer = await (call.facts?.passGate(govern, entrance, waitSeconds) ?? govern({ waitSeconds }));
   if (answer.status !== 'run') return toReply(answer, call, open, exchange);
   const { id, edits, reversible } = answer;
   const permit = { agent, key, id, attempt };

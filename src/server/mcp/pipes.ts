@@ -1,11 +1,12 @@
+import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { AskedCall, PermitReport, RelayGate, RunPermit } from '../../mcp/gate.ts';
+import type { AskedCall, FetchOutcome, FetchRequest, PermitReport, RelayGate, RunPermit } from '../../mcp/gate.ts';
+import { OUTDATED } from '../../mcp/results.ts';
 import { onEachLine, parsePacket, RPC_CODES, type Rpc } from '../../mcp/message.ts';
 
-const OUTDATED = 'Mandate was upgraded during this session. Tell the person who runs you to restart the client.';
 const LEFT = 'The client has ended during the call.';
 
 /**
@@ -16,16 +17,31 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
   const waits = new Map<string, AbortController>();
   const permits = new Map<string, RunPermit>();
   const working = new Set<Promise<unknown>>();
+  const fetches = new Map<unknown, (answer: Rpc) => void>();
+  const write = (message: object): boolean =>
+    socket.writable && socket.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
+  const fetchFor = (attempt: string, request: FetchRequest): Promise<FetchOutcome> =>
+    new Promise((resolve, reject) => {
+      if (!socket.writable) throw new Error(LEFT);
+      const id = randomUUID();
+      fetches.set(id, ({ result, error }) => {
+        fetches.delete(id);
+        if (error === undefined) resolve(result as FetchOutcome);
+        else reject(new Error(error.message));
+      });
+      write({ id, method: 'fetch', params: { ...request, attempt } });
+    });
   const perform = async ({ method, params }: Rpc): Promise<unknown> => {
     // Only the pipes of this user can open the socket.
     const given = params as never;
     switch (method) {
       case 'ask': {
-        const { attempt }: AskedCall = given;
+        const { attempt, canFetch }: AskedCall & { readonly canFetch?: true } = given;
         const wait = new AbortController();
         setMaxListeners(0, wait.signal);
         waits.set(attempt, wait);
-        const step = await gate.ask(given, { signal: wait.signal });
+        const fetch = canFetch && ((request: FetchRequest) => fetchFor(attempt, request));
+        const step = await gate.ask(given, { signal: wait.signal, fetch });
         if (step.do !== 'run') waits.delete(attempt);
         else if (socket.writable) permits.set(attempt, step.permit);
         else await gate.report({ outcome: 'unsent', error: LEFT, permit: step.permit, isDelivered: false });
@@ -49,6 +65,7 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
   const take = (line = ''): void => {
     const rpc = parsePacket(line)?.rpc;
     if (rpc === undefined) return void socket.destroy();
+    if (rpc.method === undefined) return fetches.get(rpc.id)?.(rpc);
     const work = perform(rpc)
       .then(
         (result = null) => ({ result }),
@@ -56,11 +73,7 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
       )
       .then((answer) => {
         working.delete(work);
-        return (
-          rpc.id !== undefined &&
-          socket.writable &&
-          socket.write(`${JSON.stringify({ jsonrpc: '2.0', id: rpc.id, ...answer })}\n`)
-        );
+        return rpc.id !== undefined && write({ id: rpc.id, ...answer });
       });
     working.add(work);
   };
@@ -68,6 +81,7 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
   onEachLine(socket, take, 4 * MAX_MESSAGE_BYTES);
   await new Promise((resolve) => socket.once('close', resolve).resume());
   for (const wait of waits.values()) wait.abort();
+  for (const settle of fetches.values()) settle({ error: { code: RPC_CODES.internal, message: LEFT } });
   await Promise.all(working);
   if (isEnding()) return;
   for (const permit of permits.values())

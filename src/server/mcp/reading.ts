@@ -16,21 +16,21 @@ const DEFAULT_BREAKER = { threshold: 3, recoverySeconds: 30, probeLeaseSeconds: 
 /** Thrown with a sentence for the model. */
 export class NotRead extends Error {}
 
-/**
- * Counts a reading call in its session. Returns false instead if its tool or its agent is paused. Throws {@link NotRead} during a
- * global stop, or if the agent is revoked.
- */
+/** Counts a reading call in its session. Returns false instead if it is paused. Throws like {@link isPaused}. */
 export async function admitReading(session: McpSession, agent: string, tool?: string): Promise<boolean> {
-  const { store, allowedCalls } = session.shared;
-  const sessionId = `${agent}/${session.id}`;
-  const { stop, pause } = await store.agentSessions.getStatus(
-    sessionId,
+  if (await isPaused(session, agent, tool)) return false;
+  session.shared.allowedCalls.count({ sessionId: `${agent}/${session.id}`, folder: session.folder });
+  return true;
+}
+
+/** Returns whether a tool or its agent is paused. Throws {@link NotRead} during a global stop, or after a revocation. */
+export async function isPaused({ id, shared }: McpSession, agent: string, tool?: string): Promise<boolean> {
+  const { stop, pause } = await shared.store.agentSessions.getStatus(
+    `${agent}/${id}`,
     tool === undefined ? undefined : { agent, tool },
   );
   if (stop !== undefined) throw new NotRead(explainStop(stop));
-  if (pause !== undefined) return false;
-  allowedCalls.count({ sessionId, folder: session.folder });
-  return true;
+  return pause !== undefined;
 }
 
 /** Admits a call by the breaker of a tool or method. Throws {@link NotRead} while that is open. */

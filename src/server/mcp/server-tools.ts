@@ -8,6 +8,7 @@ import type { AskedCall, Greeting, RelayStep } from '../../mcp/gate.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { refuse } from '../../mcp/results.ts';
 import { describeMachine } from '../../mcp/wrapped-tool.ts';
+import { CallFacts } from './call-facts.ts';
 import { governCall } from './governed.ts';
 import { describeNewDefinition, formatDefinition, pinDefinition } from './pinned.ts';
 import { admitReading, passBreaker } from './reading.ts';
@@ -31,21 +32,21 @@ export async function decideServerTool(
     folder,
     ...(target.isLocal && describeMachine(shared)),
   };
-  const entrance = createServerToolEntrance(session, serverTool, input, concern);
+  const facts = new CallFacts({ target, name, isReading }, input, exchange);
+  const entrance = createServerToolEntrance(session, serverTool, input, { concern, getFacts: facts.get });
   // A server may have tools that it does not list, but people are not asked about a model's typing errors.
-  if (
-    definition === undefined &&
-    ((await entrance.judge(input)).rule === 'changing-tool' || (await hasRestrictedTool(session, target)))
-  ) {
+  const isUnmatched = async (): Promise<boolean> =>
+    (await createServerToolEntrance(session, serverTool, input).judge(input)).rule === 'changing-tool';
+  if (definition === undefined && ((await isUnmatched()) || (await hasRestrictedTool(session, target)))) {
     const what = `The MCP server ${target.name} has no tool ${JSON.stringify(name.slice(0, 100))}`;
     return { do: 'answer', result: refuse(`${what}. Nothing was executed. Use a tool from its list.`) };
   }
   if (
     isReading &&
-    isUnrestricted(await entrance.judge(input)) &&
     concern === undefined &&
     continues === undefined &&
     !shared.calls.isRestricted(tool) &&
+    isUnrestricted(await facts.judge(entrance)) &&
     (await admitReading(session, agent, tool))
   )
     return { do: 'read', lease: passBreaker(session, name) };
@@ -57,6 +58,7 @@ export async function decideServerTool(
     rounds,
     earlierError,
     entrance,
+    facts,
     definition: sha256Hex(formatDefinition(definition)),
     hasSchema,
   };

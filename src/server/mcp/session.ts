@@ -8,6 +8,7 @@ import type { Store } from '../../store/open.ts';
 import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';
 import type { PageEvent } from '../log.ts';
 import type { OpenCalls } from './open-calls.ts';
+import type { SubjectLocks } from './subjects.ts';
 
 export interface McpOptions {
   readonly store: Store;
@@ -24,6 +25,7 @@ export interface McpShared extends McpOptions {
   readonly openCalls: OpenCalls;
   /** The attempts whose relays have a permit from this process, and have not reported yet. */
   readonly running: Set<string>;
+  readonly subjects: SubjectLocks;
   readonly breakers: Map<string, Breaker>;
   readonly allowedCalls: AllowedCallCounter;
 }

@@ -8,6 +8,7 @@ import { createHttpSessions, type HttpSessions } from './http.ts';
 import { OpenCalls } from './open-calls.ts';
 import { servePipe } from './pipes.ts';
 import type { McpOptions, McpShared } from './session.ts';
+import { SubjectLocks } from './subjects.ts';
 
 /** The MCP sessions of this process. */
 export interface McpSessions extends Pick<HttpSessions, 'answer'> {
@@ -22,6 +23,7 @@ export function createMcpSessions(options: McpOptions): McpSessions {
     ...options,
     openCalls: new OpenCalls(options),
     running: new Set(),
+    subjects: new SubjectLocks(),
     breakers: new Map(),
     allowedCalls: createAllowedCallCounter(options.store),
   };

@@ -39,7 +39,7 @@ export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
             {input}
           </textarea>
         </label>
-        {isAgent && (
+        {(isAgent || shown.loaded.rules.factSources !== undefined) && (
           <label class="field">
             Facts, as JSON
             <textarea name="facts" rows={2} placeholder='{"order": {"status": "paid"}}' {...LITERAL}>

@@ -55,8 +55,8 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
   const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict => {
-    const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given };
-    const judged = judgeServerCall(serverTool, { given, input: given }, loaded, () => place);
+    const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given, context };
+    const judged = judgeServerCall(serverTool, { given, input: given, context }, loaded, () => place);
     return { ...toVerdict(judged), notes: formatLineNotes(explainCall(call, place, loaded.rules)) };
   };
   const judgeOfClient = (call: { tool: string; input: JsonObject }): TrialVerdict => ({

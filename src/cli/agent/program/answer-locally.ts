@@ -64,13 +64,15 @@ async function judgeWithoutServer(call: HookCall, invocation: ScopedInvocation, 
   const stop = findCopiedStop(copy?.stops ?? [], { ...call, sessionId: toSessionId(call) });
   if (stop !== undefined) return deny(stop, stop.message);
   const { rules, decision, cause, denial, isRestrictedElsewhere, answerAllowed } = await judgeHere(call, hookFolder);
+  // A gateway knows only the rules of its own project.
+  const isLeftToGateway = (): boolean => !isRestrictedElsewhere && isBehindGateway(hookFolder, call);
+  if (decision.needsRelay && isLeftToGateway()) return NO_OBJECTION;
   if (decision.verdict === 'deny') return deny(cause, denial);
   if (decision.verdict === 'allow' && !mayBeRestricted(call, hookFolder, server)) {
     saveLocalCall(hookFolder, call);
     return answerAllowed();
   }
-  // A gateway knows only the rules of its own project.
-  if (!isRestrictedElsewhere && isBehindGateway(hookFolder, call)) return NO_OBJECTION;
+  if (isLeftToGateway()) return NO_OBJECTION;
   const question = askInTerminal(call, cause, terminal);
   if (question !== undefined) return question;
   const asking = { call, cause: decision.verdict === 'ask' ? cause : RESTRICTED, waitSeconds: rules.waitSeconds };

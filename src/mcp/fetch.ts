@@ -1,0 +1,64 @@
+import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
+import type { Json, JsonObject } from '../contract/json.ts';
+import type { FetchOutcome, FetchRequest } from './gate.ts';
+import { parseExactly, parseMarked } from './json.ts';
+import { isReadingTool } from './judgement.ts';
+import { changePacket, copyEnvelope, createOwnRequest, isRpcObject, type Packet, type Rpc } from './message.ts';
+import { needsInput, readError } from './outcome.ts';
+import type { Served } from './tool-calls.ts';
+
+const MAX_RESULT_MB = 4;
+
+/** Calls a reading tool for the rules, on the connection of a client's `call`. The client sees nothing of it. */
+export async function fetchFact(
+  { name, input, timeoutSeconds }: FetchRequest,
+  { upstream, catalog }: Served,
+  call: Packet,
+): Promise<FetchOutcome> {
+  const found = await catalog.find(name, call);
+  if (found !== undefined && !('name' in found)) return { failure: 'no answer', detail: upstream.explain(found) };
+  if (found === undefined || !isReadingTool(found)) return { failure: 'not reading' };
+
+  const request = changePacket(createOwnRequest('tools/call'), (rpc) => ({
+    ...rpc,
+    params: { ...copyEnvelope(call.rpc.params?._meta), name, arguments: restoreIntegers(input, found) },
+  }));
+  const answer = await upstream.request(request, { timeoutSeconds, schema: found.inputSchema, isHidden: true });
+  if ('why' in answer)
+    return answer.needsInput ? { failure: 'input' } : { failure: 'no answer', detail: upstream.explain(answer) };
+  if (needsInput(answer)) return { failure: 'input' };
+  const error = readError(answer.rpc);
+  if (error !== undefined || !isRpcObject(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
+  if (Buffer.byteLength(answer.text) > MAX_RESULT_MB * 1_024 * 1_024)
+    return { failure: 'too large', detail: `at most ${MAX_RESULT_MB} MB are allowed` };
+  return { value: readValue((parseExactly(answer.text) as Rpc).result as CallToolResult), definition: found };
+}
+
+/** Rules read an integer above 2⁵³ as a text, but a tool that takes a number needs one. */
+function restoreIntegers(input: JsonObject, { inputSchema }: Tool): object {
+  const restore = (name: string, value: Json): unknown => {
+    const schema: unknown = inputSchema?.properties?.[name];
+    const isNumber = isRpcObject(schema) && (schema['type'] === 'integer' || schema['type'] === 'number');
+    return isNumber && typeof value === 'string' && /^-?[1-9]\d{15,}$/.test(value) ? parseMarked(value) : value;
+  };
+  return Object.fromEntries(Object.entries(input).map(([name, value]) => [name, restore(name, value)]));
+}
+
+/** Returns the structured content of a result, or else the JSON in its text, or else that text. */
+function readValue({ structuredContent, content }: CallToolResult): Json {
+  const parts: readonly unknown[] = Array.isArray(content) ? content : [];
+  const text = parts
+    .map((part) => (isRpcObject(part) && typeof part['text'] === 'string' ? part['text'] : ''))
+    .join('');
+  const members = Object.values(structuredContent ?? {});
+  // Many servers only wrap their text, as in `{"result": "…"}`.
+  const isWrapper = members.length === 1 && members[0] === text;
+  if (structuredContent !== undefined && structuredContent !== null && !isWrapper) return structuredContent as Json;
+  try {
+    // `parseExactly` needs valid JSON.
+    JSON.parse(text);
+  } catch {
+    return text;
+  }
+  return parseExactly(text) as Json;
+}
