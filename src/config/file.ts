@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { Kind } from '../contract/dispatch/kinds.ts';
 import { AlertChannels, Hardening } from '../contract/dispatch/limits.ts';
 import { StandingApprovalApprovers } from '../contract/standing-approval.ts';
-import { createSecondsSchema } from '../contract/duration.ts';
+import { createSecondsSchema } from '../contract/seconds-schema.ts';
 import { listFaults, summarizeIssues } from '../contract/issues.ts';
 import { ChannelName, Priority, RouteName } from '../contract/notification.ts';
 import { Operators } from '../contract/run/order.ts';

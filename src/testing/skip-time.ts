@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import { MandateError, parseInput } from '../client/error.ts';
-import { createSecondsSchema } from '../contract/duration.ts';
+import { createSecondsSchema } from '../contract/seconds-schema.ts';
 import { nextRequestStep } from '../policy/approval/next.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { isEnded } from '../policy/approval/state.ts';

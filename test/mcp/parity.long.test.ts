@@ -211,3 +211,45 @@ it.runIf(inject('chromium') !== '')('clicks a button in Chromium again after it 
     (text) => text.replace(/Call log:(?:[^"\\]|\\.)*/, ''),
   );
 });
+
+it('judges a file anew that has changed since its approval', async () => {
+  const project = world.addProject(`facts:
+  ticket: { fetch: files/read_text_file, with: { path: input.path } }
+deny:
+  - { tool: files/write_file, when: context.ticket.status != "open", because: the ticket is closed }
+`);
+  const path = join(project.folder, 'ticket-7.json');
+  writeFileSync(path, '{"status": "open"}');
+  const files = await project.connect(['--name', 'files', '--for', `node '${servers.filesystem}' .`]);
+  const waiting = files.call('write_file', { path, content: '{}' });
+  await world.findRequest('write_file');
+
+  writeFileSync(path, '{"status": "closed"}');
+  await world.decide('write_file');
+
+  expect((await waiting).text).toContain('the ticket is closed');
+  expect(project.read('ticket-7.json')).toBe('{"status": "closed"}');
+});
+
+it('keeps three parallel refunds within the two items of their order', async () => {
+  const project = world.addProject(`facts:
+  order: { fetch: open_nodes, with: { names: ['input.observations[0].entityName'] } }
+allow:
+  - tool: create_entities
+  - { tool: add_observations, when: 'size(context.order.entities[0].observations) < 2' }
+deny:
+  - { tool: add_observations, when: 'size(context.order.entities[0].observations) >= 2', because: all is refunded }
+`);
+  const env = { MEMORY_FILE_PATH: join(project.folder, 'orders.jsonl') };
+  const orders = await project.connect(['--name', 'orders', '--for', `node '${servers.memory}'`], env);
+  await orders.call('create_entities', { entities: [{ name: 'A-3', entityType: 'order', observations: [] }] });
+
+  const answers = await Promise.all(
+    [1, 2, 3].map((item) =>
+      orders.call('add_observations', { observations: [{ entityName: 'A-3', contents: [`refund ${item}`] }] }),
+    ),
+  );
+
+  expect(answers.filter(({ text }) => text.includes('all is refunded'))).toHaveLength(1);
+  expect(project.read('orders.jsonl')?.match(/refund \d/g)).toHaveLength(2);
+});

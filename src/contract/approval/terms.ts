@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { Action } from '../action.ts';
 import { Digest } from '../canonical.ts';
-import { createSecondsSchema } from '../duration.ts';
+import { createSecondsSchema } from '../seconds-schema.ts';
 import { JsonObject } from '../json.ts';
 import { Line, Text } from '../text.ts';
 import { GroupName, KnownId } from './principal.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { createSecondsSchema } from '../duration.ts';
+import { createSecondsSchema } from '../seconds-schema.ts';
 import { ChannelName } from '../notification.ts';
 
 // All counted calls are stored, and read again at the next call.

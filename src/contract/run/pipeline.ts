@@ -8,7 +8,7 @@ import {
   APPROVAL_TIMEOUT_SECONDS,
 } from '../approval/terms.ts';
 import { Kind } from '../dispatch/kinds.ts';
-import { createSecondsSchema } from '../duration.ts';
+import { createSecondsSchema } from '../seconds-schema.ts';
 import { Enforcement } from '../enforcement.ts';
 import { JsonValue } from '../json.ts';
 import { ChannelName, Priority } from '../notification.ts';

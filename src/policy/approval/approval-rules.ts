@@ -16,7 +16,7 @@ import {
   subjectOf,
   type Aimed,
 } from '../../contract/dispatch/subject.ts';
-import { createSecondsSchema } from '../../contract/duration.ts';
+import { createSecondsSchema } from '../../contract/seconds-schema.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { advanceRequest } from './deadline.ts';
 import { openApproval } from './opening.ts';

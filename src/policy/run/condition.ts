@@ -12,6 +12,7 @@ import { findClosestName } from '../../contract/closest-name.ts';
 import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 import { checkTimeValue, checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
+import { checkDurationText, checkTimeText, toTime } from './time-values.ts';
 
 // Conditions use a subset of CEL, the Common Expression Language, whose cost is limited by the size of the text and the
 // data. Excluded are regular expressions and functions that create new texts or lists inside loops.
@@ -135,7 +136,8 @@ export function inferExpressionType(text: string, names: TemplateContext, { hasT
     const { unknown, fault = unknown, named } = analyzeCondition(text, names, hasTime);
     if (fault !== undefined) return { ok: false, message: fault };
     const environment = language.clone();
-    if (hasTime) environment.registerVariable(NOW, TIME_TYPE);
+    if (hasTime)
+      environment.registerVariable(NOW, TIME_TYPE).registerFunction(`timestamp(dyn, string): ${TIME_TYPE}`, toTime);
     for (const [name, value] of Object.entries(names)) {
       // Declaring all names would be slow for a large pipeline.
       const members = Object.entries(value ?? {}).filter(([member]) => named.has(`${name}.${member}`));
@@ -217,7 +219,7 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
       loops,
       reading,
     );
-  const functions = reading.hasTime ? [...FUNCTIONS, ...TIME_FUNCTIONS, 'timestamp'] : FUNCTIONS;
+  const functions = reading.hasTime ? [...FUNCTIONS, ...TIME_FUNCTIONS, 'timestamp', 'duration'] : FUNCTIONS;
   if (functions.includes(name))
     return checkTimeConstant(node) ?? inspectNodes(listChildNodes(node.args), loops, reading);
   if (node.op === 'call' || !LOOPS.includes(name)) {
@@ -235,16 +237,19 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
   return inspectNode(over, loops, reading) ?? inspectNodes(inside, [entry, ...loops], reading);
 }
 
-/** Finds a time zone or a time with which a condition could never be evaluated. */
+/** Finds a time zone, a time or a duration with which a condition could never be evaluated. */
 function checkTimeConstant(node: ASTNode & { readonly op: 'call' | 'rcall' }): string | undefined {
-  const [argument] = node.op === 'call' ? node.args[1] : node.args[2];
-  if (argument?.op !== 'value' || typeof argument.args !== 'string') return undefined;
-  if (TIME_FUNCTIONS.includes(node.args[0])) return checkTimeZone(argument.args);
-  const isTime =
-    /^\d{4}-\d\d-\d\dT[\d:.]{8,}(?:Z|[-+]\d\d:\d\d)$/.test(argument.args) && Date.parse(argument.args) >= 0;
-  return node.args[0] !== 'timestamp' || isTime
-    ? undefined
-    : `${JSON.stringify(argument.args)} is no time; write one such as 2030-12-24T18:00:00+01:00`;
+  const [name] = node.args;
+  const given = node.op === 'call' ? node.args[1] : node.args[2];
+  const [text, zone] = given.map((each) =>
+    each.op === 'value' && typeof each.args === 'string' ? each.args : undefined,
+  );
+  if (name === 'timestamp' && given.length > 1 && (text === undefined || zone === undefined))
+    return zone === undefined ? undefined : checkTimeZone(zone);
+  if (text === undefined) return undefined;
+  if (TIME_FUNCTIONS.includes(name)) return checkTimeZone(text);
+  if (name === 'timestamp') return checkTimeText(text, zone);
+  return name === 'duration' ? checkDurationText(text) : undefined;
 }
 
 /** Finds a comparison such as `now.getMonth() == 12`, which is meant for December. */

@@ -1,5 +1,7 @@
 import type { ASTNode, Environment } from '@marcbachmann/cel-js';
+import { Duration } from '@marcbachmann/cel-js/evaluator';
 import { TIME_FUNCTIONS, TIME_TYPE, toWallClock } from './time-functions.ts';
+import { toCelDuration, toTime } from './time-values.ts';
 import { UNORDERED } from './unordered.ts';
 
 // In CEL, `"true" == true` is false. Models send such values, and servers convert them, so rules must not let them pass.
@@ -32,7 +34,10 @@ export function toStrictText(node: ASTNode): string {
     case '[?]':
       return `${toStrictText(node.args[0])}${node.op.slice(0, -1)}${toStrictText(node.args[1])}]`;
     case 'call':
-      return node.args[0] === 'has' ? printHas(node.args[1]) : `${node.args[0]}(${print(node.args[1])})`;
+      if (node.args[0] === 'has') return printHas(node.args[1]);
+      if (node.args[0] === 'timestamp') return `toTime(${print(node.args[1])})`;
+      if (node.args[0] === 'duration') return `duration(toCelDuration(${print(node.args[1])}))`;
+      return `${node.args[0]}(${print(node.args[1])})`;
     case 'rcall':
       if (TIME_FUNCTIONS.includes(node.args[0]) && node.args[2].length > 0)
         return `toWallClock(${print([node.args[1], ...node.args[2]])}).${node.args[0]}()`;
@@ -65,6 +70,9 @@ export function withStrictComparisons(language: Environment): Environment {
     .registerFunction('isEqual(dyn, dyn): bool', isEqual)
     .registerFunction('compare(dyn, dyn): int', compare)
     .registerFunction(`toWallClock(${TIME_TYPE}, string): ${TIME_TYPE}`, toWallClock)
+    .registerFunction(`toTime(dyn): ${TIME_TYPE}`, toTime)
+    .registerFunction(`toTime(dyn, string): ${TIME_TYPE}`, toTime)
+    .registerFunction('toCelDuration(string): string', toCelDuration)
     .registerFunction('rejectNonObject(dyn): bool', rejectNonObject)
     .registerFunction('isAmong(dyn, dyn): bool', isAmong);
 }
@@ -94,7 +102,7 @@ function isEqual(a: unknown, b: unknown): boolean {
   if (a === null || b === null) return a === b;
   const type = nameType(a);
   if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
-  if (a instanceof Date) return Number(a) === Number(b);
+  if (type === 'a time' || type === 'a duration') return Number(a) === Number(b);
   if (typeof a !== 'object' || typeof b !== 'object') return type === 'a number' ? Number(a) === Number(b) : a === b;
   const [ours, theirs] = [toMap(a), toMap(b)];
   return (
@@ -121,6 +129,7 @@ function nameType(value: unknown): string {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'a list';
   if (value instanceof Date) return 'a time';
+  if (value instanceof Duration) return 'a duration';
   const names: Partial<Record<string, string>> = {
     string: 'a text',
     boolean: 'true or false',

@@ -5,7 +5,7 @@ import { JsonObject, type Json } from '../../contract/json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { FactFault, gatherFacts, type Fetch, type NamedSource } from '../../judge/facts/gather.ts';
 import type { FactPlan } from '../../judge/facts/plan.ts';
-import type { FetchOutcome, Greeting } from '../../mcp/gate.ts';
+import type { FetchOutcome, Greeting, ReadLease } from '../../mcp/gate.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { OUTDATED } from '../../mcp/results.ts';
 import { describeNewDefinition } from './pinned.ts';
@@ -98,7 +98,12 @@ async function fetchOne({ source, input, endMs }: OneFetch, called: CalledTool, 
   const isOwnTool = source.tool === called.name;
   if (!pinned.some((each) => each.name === source.tool && isReadingTool(each))) throw explain(notAccepted);
 
-  const lease = passBreaker(session, source.tool);
+  let lease: ReadLease;
+  try {
+    lease = passBreaker(session, source.tool);
+  } catch {
+    throw explain(`${tool} has failed repeatedly, so its circuit breaker is open; make the same call again later`);
+  }
   const timeoutMs = Math.max(endMs - performance.now(), 1);
   const request = { name: source.tool, input, timeoutSeconds: Math.ceil(timeoutMs / 1_000) };
   const outcome = await limitTime(fetch(request), timeoutMs);
