@@ -7,6 +7,7 @@ import { mayRepeat } from './may-repeat.ts';
 
 const MODE = 'ci';
 const SHOWN_FILES = 20;
+const SHOWN_CAUSE = 2_000;
 
 // Vitest and its set-ups change the variables of this process.
 const env = { ...process.env };
@@ -57,7 +58,16 @@ function printSummary(files: readonly TestModule[]): void {
   for (const file of files.toSorted((a, b) => getSeconds(b) - getSeconds(a)).slice(0, SHOWN_FILES))
     console.log(`${getSeconds(file).toFixed(0).padStart(5)} s  ${file.relativeModuleId}`);
   for (const file of flaky) console.log(`FLAKY: ${file.relativeModuleId} failed, and passed when it was repeated.`);
-  if (failure !== undefined) console.log(`FAILED: ${failure.relativeModuleId}. The remaining tests were cancelled.`);
+  if (failure === undefined) return;
+  console.log(`FAILED: ${failure.relativeModuleId}. The remaining tests were cancelled.`);
+  // A service may keep only the end of a long log.
+  console.log(describeCause(failure).slice(0, SHOWN_CAUSE));
+}
+
+function describeCause(file: TestModule): string {
+  const [test] = file.children.allTests('failed');
+  const errors = test?.result().errors ?? file.errors();
+  return [test?.fullName ?? [], errors.map(({ message }) => message)].flat().join('\n');
 }
 
 function getSeconds(file: TestModule): number {

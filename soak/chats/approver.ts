@@ -41,14 +41,16 @@ export async function approveRefunds(
     };
     const verdict = seen.isWarned && reason !== chat.reasons[0] ? chat.repeatVerdict : chat.verdict;
 
-    const sentAtMs = Date.now();
+    // Noted first, because a poller can act on a vote before its answer arrives here.
+    const vote: Vote = { chatId, reason, requestId, verdict, ...seen, sentAtMs: Date.now() };
+    votes.push(vote);
     const answer = await calls.attempt('decide about a call', () =>
       mandate.decide(requestId, { by: 'ana', verdict, reason: 'as planned' }),
     );
-    const vote = { chatId, reason, requestId, verdict, ...seen, sentAtMs };
     // Without an answer, and also after `Recorded`, the vote may count.
-    if (answer === undefined || answer.outcome === 'Recorded') votes.push(vote);
-    else if (answer.outcome === 'accepted') votes.push({ ...vote, acceptedAtMs: Date.now() });
+    if (answer === undefined || answer.outcome === 'Recorded') return;
+    if (answer.outcome === 'accepted') votes[votes.indexOf(vote)] = { ...vote, acceptedAtMs: Date.now() };
+    else votes.splice(votes.indexOf(vote), 1);
   };
 
   const settle = async (id: string): Promise<void> => {

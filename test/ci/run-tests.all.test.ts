@@ -45,6 +45,6 @@ it('stops after the first failure of the soak', async () => {
     later: "it('runs', () => fs.writeFileSync('later', ''));",
   });
 
-  expect(stdout).toContain('FAILED: soak.test.mjs');
+  expect(stdout).toMatch(/FAILED: soak\.test\.mjs.*\nfails once\nexpected false to be true/);
   expect([exitCode, existsSync(join(cwd, 'later'))]).toEqual([1, false]);
 });

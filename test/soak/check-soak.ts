@@ -20,12 +20,11 @@ export function checkSoak(store: 'sqlite' | 'postgresql'): void {
       const soak = await execa(process.execPath, ['--import', 'tsx', 'soak/main.ts', ...options], {
         cwd: ROOT,
         reject: false,
-        all: true,
       });
 
-      // What it found is in both; a test that fails must show it.
-      expect({ exitCode: soak.exitCode, said: soak.exitCode === 0 ? '' : soak.all }).toEqual({ exitCode: 0, said: '' });
+      expect(soak.stdout, `The soak has no report: ${soak.stderr.slice(-1_500)}`).not.toBe('');
       const report = JSON.parse(soak.stdout) as Report;
+      expect(soak.exitCode, `${JSON.stringify(report.faults)}\n${soak.stderr}`).toBe(0);
       expect(report).toMatchObject({ store, ok: true, doubleEffects: 0, lost: 0, ledger: { ok: true }, faults: [] });
       expect(report.dispatches).toBeGreaterThan(0);
       expect(Object.keys(report.disturbances)).toEqual(
