@@ -5,7 +5,7 @@ import { listFilesChangedByCommand, type FileChange } from './detect/changes.ts'
 import { findCatalogueCommands } from './detect/commands.ts';
 import { findDeletionByUnlistedProgram } from './detect/deletion.ts';
 import { findRemoteActivity } from './detect/elsewhere.ts';
-import { findGitRisks } from './detect/git.ts';
+import { findGitRisks, findPush } from './detect/git.ts';
 import { findMandateBypass } from './detect/guardrails.ts';
 import { findRiskyHttpRequests } from './detect/http.ts';
 import { findLeakedSecrets } from './detect/leaks.ts';
@@ -18,6 +18,7 @@ import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
 import { trackMoves } from './detect/removals.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
+import type { Push } from './git/push-state.ts';
 import { findRemovedWork } from './loss/removed-work.ts';
 import { trackSources } from './loss/sources.ts';
 import { findGitStart, findSite, type Site } from './projects/site.ts';
@@ -56,6 +57,7 @@ export interface JudgedCommand {
   readonly changes?: readonly FileChange[];
   /** The files whose content it shows or copies, with absolute paths. */
   readonly reads?: readonly FileRead[];
+  readonly push?: Push | undefined;
   /** Where it runs. Unset for the call of a tool that is no shell. */
   readonly site?: Site | undefined;
   /** The commands that have started this one, such as `npm test`. */
@@ -76,7 +78,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
-    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads'>,
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'push'>,
   ): void => {
     const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
     judged.push({ words, findings, ...files, reads, site, callers: simulator.callers });
@@ -91,6 +93,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       record(invocation.writtenWords, findings, {
         changes: listChanges(invocation, context),
         reads,
+        push: findPush(invocation, context),
       });
     },
     onFileWrite: (write) => {

@@ -3,6 +3,7 @@ import { parseGitCommand, type GitCommand } from '../git/arguments.ts';
 import { findCheckout, findGitFolder } from '../git/checkout.ts';
 import { findLostWork } from '../git/losses.ts';
 import { listRewrittenBranches } from '../git/push.ts';
+import { describePush, trackPushState, type Push } from '../git/push-state.ts';
 import { trackGitCommand } from '../git/track.ts';
 import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
@@ -18,12 +19,13 @@ export function findGitRisks({ words, scope }: Invocation, context: Context): re
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:gh pr|glab mr) checkout /.test(`${name} ${args.slice(0, 3).join(' ')}`))
-    findCheckout(scope.folder, scope, context).branch = 'the pull request';
+    Object.assign(findCheckout(scope.folder, scope, context), { branch: 'the pull request', head: undefined });
   if (name !== 'git' && name !== 'hub') return [];
   const command = parseGitCommand(args);
   if (command.has('-h', '--help')) return [];
   const folder = findGitFolder(command, scope);
-  const { root, branch, isNew } = findCheckout(folder, scope, context);
+  const checkout = findCheckout(folder, scope, context);
+  const { root, branch, isNew } = checkout;
   // A repository that the call has created has no hooks.
   const hasHooks = !isNew || scope.effects.worktrees.has(root);
   const findings = [
@@ -33,7 +35,18 @@ export function findGitRisks({ words, scope }: Invocation, context: Context): re
     ...findChangedSettings(command),
   ];
   trackGitCommand(command, folder, scope, context);
+  trackPushState(command, checkout, branch);
   return findings;
+}
+
+/** Returns the push that a program makes, if it is one. */
+export function findPush({ words, scope }: Invocation, context: Context): Push | undefined {
+  const [program = '', ...args] = words;
+  if (!args.includes('push') || getProgramName(program) !== 'git') return undefined;
+  const command = parseGitCommand(args);
+  if (command.name !== 'push' || command.has('-h', '--help')) return undefined;
+  const folder = findGitFolder(command, scope);
+  return describePush(command, folder, findCheckout(folder, scope, context), scope);
 }
 
 function describeRewrite(command: GitCommand, name: string): RuleMatch {

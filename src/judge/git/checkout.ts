@@ -39,6 +39,8 @@ export function createCheckout(root: string, branch: string | undefined): Checko
   return {
     root,
     branch,
+    head: undefined,
+    settings: [],
     isNew: true,
     isDirty: false,
     saved: 'nothing',

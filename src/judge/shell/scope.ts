@@ -4,6 +4,8 @@ import type { Platform } from '../../contract/platform.ts';
 import { hasDrive, inferPlatform, resolveWindowsPath, toWslPath } from '../windows/paths.ts';
 import { createPlaceholder } from './marks.ts';
 
+export type GitSetting = readonly [key: string, value: string];
+
 /** A checkout of a repository, and what the call has done to it so far. */
 export interface Checkout {
   readonly root: string;
@@ -12,6 +14,10 @@ export interface Checkout {
   /** Whether it counts as having uncommitted work when git gives no answer. */
   readonly isDirty: boolean;
   branch: string | undefined;
+  /** The branch that a push starts from, if the call has reached it by a command such as `git branch -m`. */
+  head: string | undefined;
+  /** The settings of git that the call has changed. */
+  settings: readonly GitSetting[];
   /** Work that the call has stashed or committed: `all` includes new files. */
   saved: 'nothing' | 'tracked' | 'all';
   /** The paths that a stash has left out, so that they are not saved. */
