@@ -31,9 +31,20 @@ export function listToolGlobs(pattern: string): string[] {
 
 /**
  * Returns whether a pattern such as `pay`, `bank/*` or `pay|refund` names a tool. A name without a server matches on
- * every server. Unless the pattern `allows`, case is ignored, and each reading of an ambiguous name counts.
+ * every server. Unless the pattern `allows`, case is ignored, each reading of an ambiguous name counts, and `u` with a
+ * combining diaeresis is `ü`.
  */
 export function matchesTool(pattern: string, tool: string, { allows = false } = {}): boolean {
+  if (matchesToolAsWritten(pattern, tool, allows)) return true;
+  if (allows) return false;
+  const composedPattern = pattern.normalize();
+  const composedTool = tool.normalize();
+  const isChanged = composedPattern !== pattern || composedTool !== tool;
+  return isChanged && matchesToolAsWritten(composedPattern, composedTool, false);
+}
+
+/** Like {@link matchesTool}, but each letter must have the same Unicode form in both. */
+export function matchesToolAsWritten(pattern: string, tool: string, allows: boolean): boolean {
   const { globs, namesServer } = parsePattern(pattern);
   const { spellings, readings } = parseTool(tool);
   if (allows) return spellings.some((name) => matchesName(globs, name, true));

@@ -1,5 +1,5 @@
 import { exceedsGlobLimits } from '../contract/glob.ts';
-import { matchesName, matchesTool, splitNames } from '../contract/tool-name.ts';
+import { matchesName, matchesTool, matchesToolAsWritten, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
 import type { LineTerms } from './terms.ts';
 import type { ClientToolCall } from './tools.ts';
@@ -95,6 +95,11 @@ export function citeWithNumber({ rule, line }: { readonly rule: string; readonly
 /** Returns whether a line names a tool. */
 export function namesTool({ kind, text, verdict, isBare }: RuleLine, tool: string): boolean {
   return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });
+}
+
+/** Like {@link namesTool}, but each letter must have the same Unicode form in both. */
+export function namesToolAsWritten({ kind, text, verdict, isBare }: RuleLine, tool: string): boolean {
+  return (kind === 'tool' || isBare === true) && matchesToolAsWritten(text, tool, verdict === 'allow');
 }
 
 /** Returns whether a line is written for a tool such as `refund`, rather than `github/create_issue` or `WebFetch`. */
