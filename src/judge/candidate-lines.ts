@@ -1,4 +1,5 @@
 import type { Part } from './line-match.ts';
+import { isAboutPush } from './push-line.ts';
 import type { RuleLine } from './rule-line.ts';
 
 // A pattern without options, wildcards or quotes matches only commands that have its last word, however it is read.
@@ -7,11 +8,15 @@ const PLAIN_COMMAND = /^\w[\w-]*(?: (\w[\w./:-]*))+$/;
 const NEEDED_WORDS = new WeakMap<readonly RuleLine[], readonly (string | undefined)[]>();
 
 /** Returns the lines that may match a part of a call, so that a file with thousands of commands is judged quickly. */
-export function listCandidateLines(lines: readonly RuleLine[], { words, callers = [] }: Part): RuleLine[] {
+export function listCandidateLines(lines: readonly RuleLine[], { words, callers = [], push }: Part): RuleLine[] {
   const needed =
     NEEDED_WORDS.get(lines) ??
     lines.map(({ kind, text }) => (kind === 'run' ? PLAIN_COMMAND.exec(text)?.[1]?.toLowerCase() : undefined));
   NEEDED_WORDS.set(lines, needed);
   const given = new Set([words, ...callers].flat().map((word) => word.toLowerCase()));
-  return lines.filter((_, index) => needed[index] === undefined || given.has(needed[index]));
+  // A push can go to a branch that it does not name.
+  return lines.filter(
+    ({ text }, index) =>
+      needed[index] === undefined || given.has(needed[index]) || (push !== undefined && isAboutPush(text)),
+  );
 }

@@ -1,14 +1,24 @@
 import { listCandidateLines } from './candidate-lines.ts';
 import type { Context } from './context.ts';
-import { matchesLine, matchesLiterally, matchesWhole, type Part } from './line-match.ts';
+import { STRICTNESS } from './cover.ts';
+import {
+  matchesAsWritten,
+  matchesLine,
+  matchesLiterally,
+  matchesWhole,
+  matchesWholeByDestination,
+  type Part,
+} from './line-match.ts';
 import type { OwnWords } from './own-words.ts';
 import { matchesCommand } from './pattern.ts';
+import { exceptsDestination } from './push-line.ts';
 import { restrictsCommand } from './restriction.ts';
 import type { Evaluate, RuleLine } from './rule-line.ts';
 import type { RuleMatch } from './rules.ts';
 import { formatPlaceholders } from './shell/marks.ts';
 import { isGuardrail, meetConditionWithoutFacts, type LineMatch, type LineSet, type Matching } from './matching.ts';
 import type { ClientToolCall } from './tools.ts';
+import { weighLines, type Weighing } from './weigh.ts';
 
 /** What the parts of one call of a coding agent have in common. */
 export interface Scene {
@@ -19,34 +29,64 @@ export interface Scene {
   readonly judgeOwnWords: OwnWords;
 }
 
+type Pattern = Pick<RuleLine, 'kind' | 'text'>;
+type Matcher = (line: RuleLine, part: Part, tool: string) => boolean;
+
 /** Returns the lines that match one program or file of a call. */
 export function matchPart(part: Part, scene: Scene): Matching {
   const { call, rules, evaluate, judgeOwnWords } = scene;
   const select = ({ caller }: LineMatch): Part => (caller === undefined ? part : { words: caller, findings: [] });
-  const isExcepted = (match: LineMatch): boolean =>
-    match.line.except?.some((pattern) => isException(pattern, match.line, select(match), call.tool)) === true;
+  const matchesAll = rules.version === 2 ? matchesWholeByDestination : matchesWhole;
+  const isExcepted = (match: LineMatch, restricts: Matcher): boolean => {
+    const { line } = match;
+    // The exception of an `allow` line restricts, so it is read generously. That of a restriction must match the whole.
+    const isException = (pattern: Pattern, each: Part): boolean =>
+      line.verdict === 'allow'
+        ? restricts({ ...pattern, verdict: 'deny' }, each, call.tool)
+        : matchesAll(pattern, each, call.tool);
+    return (line.except ?? []).some((pattern) =>
+      listExceptable(pattern, line, select(match)).some((each) => isException(pattern, each)),
+    );
+  };
+  // `ask: [git push --force origin main]` holds a bare `git push -f`, but that must not turn its denial into a question.
+  const isSpelledOut = ({ line, caller }: LineMatch): boolean =>
+    line.verdict === 'allow' || caller !== undefined || matchesAsWritten(line, part, call.tool);
   const listOwn = (match: LineMatch, { rule }: RuleMatch): readonly RuleMatch[] =>
     judgeOwnWords(match.line, select(match)).filter((own) => own.rule === rule);
   // A finding that only quotes its command, such as `terraform destroy -auto-approve`, is about no single operand.
   const quotesCommand = ({ what }: RuleMatch): boolean => formatPlaceholders(part.words.join(' ')).startsWith(what);
-  return {
+  const matching: Matching = {
     matches: listCandidateLines(rules.lines, part)
       .flatMap((line) => matchPattern(line, part, scene))
-      .filter((match) => !isExcepted(match))
+      .filter((match) => !isExcepted(match, matchesAsWritten))
       .flatMap((match) => meetConditionWithoutFacts(match, call, evaluate))
       .map(keepGuardrail),
     isGuarded: part.findings.some(isGuardrail),
-    isWhole: (match) => matchesWhole(match.line, select(match), call.tool),
+    isWhole: (match) => matchesAll(match.line, select(match), call.tool),
     meetsRule: (match, finding) => listOwn(match, finding).length > 0,
     spellsOut: (match, finding) =>
+      isSpelledOut(match) &&
       listOwn(match, finding).some(({ what }) => what === finding.what || quotesCommand(finding)),
   };
+  const matches = matching.matches.filter((match) => match.line.verdict !== 'allow' || !isExcepted(match, matchesLine));
+  if (matches.length === matching.matches.length) return matching;
+  // Without an `allow` line, a call can also lose its budget, or reach a more generous line of a file without version.
+  const narrowed = { ...matching, matches };
+  return isMilder(weighLines(narrowed, rules), weighLines(matching, rules)) ? matching : narrowed;
+}
+
+function isMilder(ours: Weighing, theirs: Weighing): boolean {
+  const rate = ({ deciding }: Weighing): number => STRICTNESS[deciding[0]?.line.verdict ?? 'allow'];
+  if (rate(ours) !== rate(theirs)) return rate(ours) < rate(theirs);
+  return rate(ours) === STRICTNESS.allow && ours.budgeted.length < theirs.budgeted.length;
 }
 
 function matchPattern(line: RuleLine, part: Part, { call: { tool }, rules }: Scene): LineMatch[] {
   if (line.kind === 'rule')
     return part.findings.flatMap((finding) => (findRuleName(finding, rules) === line.text ? [{ line, finding }] : []));
   if (matchesLine(line, part, tool)) return [{ line, isLoose: !matchesLiterally(line, part, tool) }];
+  const followsPush = rules.version === 2 && line.verdict === 'allow' && line.kind === 'run';
+  if (followsPush && part.push !== undefined && exceptsDestination(line.text, part.push)) return [{ line }];
   if (line.kind !== 'run' || line.verdict === 'deny' || part.findings.length === 0) return [];
   // A line about `npm test` can lift the built-in rules for the commands of its script.
   const caller = part.callers?.find((words) =>
@@ -69,14 +109,10 @@ function findRuleName({ rule, formerRule }: RuleMatch, { lines }: LineSet): stri
   return verdicts.includes('allow') && isFormerInForce ? formerRule : rule;
 }
 
-/** The exception of an `allow` line restricts, so it is read generously. That of a restriction must match the whole. */
-function isException(pattern: Pick<RuleLine, 'kind' | 'text'>, line: RuleLine, part: Part, tool: string): boolean {
+/** The exception of a `rule` line may also name the command that has started a part, such as `npm test`. */
+function listExceptable(pattern: Pattern, line: RuleLine, part: Part): Part[] {
   const callers = line.kind === 'rule' && pattern.kind === 'run' ? (part.callers ?? []) : [];
-  return [part, ...callers.map((words) => ({ words, findings: [] }))].some((each) =>
-    line.verdict === 'allow'
-      ? matchesLine({ ...pattern, verdict: 'deny' }, each, tool)
-      : matchesWhole(pattern, each, tool),
-  );
+  return [part, ...callers.map((words) => ({ words, findings: [] }))];
 }
 
 /** No line allows a change of the guardrails, or an agent could change its own rules. */

@@ -143,7 +143,7 @@ export function weighParts(
 ): (Weighing & { readonly part: Part })[] {
   const scene = { call, context, rules, evaluate, judgeOwnWords: createOwnWords(call.tool, context) };
   return commands
-    .flatMap((command) => listParts(command, context, rules.lines))
+    .flatMap((command) => listParts(command, context, rules))
     .map((part) => ({ part, ...weighLines(matchPart(part, scene), rules) }));
 }
 

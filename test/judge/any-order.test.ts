@@ -23,7 +23,8 @@ import {
   type Sample,
 } from './rules-model.ts';
 
-const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'wip', isDirty: false };
+// No pattern names this branch, because the model does not know where a bare push goes.
+const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'cart', isDirty: false };
 const RUNS = 100;
 
 const load = (file: File): RuleSet => parseCodingAgentRules('rules.yaml', writeFile(file));
