@@ -3,6 +3,7 @@ import { withConditions } from './conditions.ts';
 import { isWithinLine, STRICTNESS } from './cover.ts';
 import { explainDeadLine } from './dead-line.ts';
 import { isBudgetOf } from './earlier-line.ts';
+import { splitHomeGlobs } from './home-pattern.ts';
 import { overlaps } from './overlap.ts';
 import type { RuleLine } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -39,6 +40,9 @@ function silences(other: RuleLine, line: RuleLine, isAbove: boolean, rules: Rule
   if (other.verdict === line.verdict)
     return rules.version === undefined && isAbove && line.verdict === 'allow' && isWithin(line, other);
   if (!isWithin(line, other)) return false;
+  // `~/.npmrc` leaves the project's `.npmrc` to other lines.
+  if (rules.version === 2 && splitHomeGlobs(other).inHome.length > 0 && splitHomeGlobs(line).others.length > 0)
+    return false;
   if (rules.version === undefined ? isAbove : other.verdict === 'deny') {
     // In version 2, such a line names the people whom `# ask:` reaches.
     return rules.version === undefined || line.terms === undefined;

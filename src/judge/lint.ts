@@ -1,11 +1,12 @@
 import { listSpellings, listToolGlobs, matchesTool, splitNames, toServerName } from '../contract/tool-name.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
-import { listBudgetExpressions } from './budget.ts';
+import { listBudgetExpressions, listBudgets } from './budget.ts';
 import { covers } from './cover.ts';
 import { explainDeadLine } from './dead-line.ts';
 import { compareLines, quoteLine } from './line-conflicts.ts';
 import { checkApprovers, type KnownPeople } from './lint-approvers.ts';
+import { checkOpenEnds } from './lint-exceptions.ts';
 import { findMeant } from './meant-name.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
 import { listShownPaths } from './show.ts';
@@ -41,6 +42,8 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
       checkBuiltInRules(each, inherited, rules),
       checkUnknownServer(each, known),
       checkOwnServer(each, known),
+      checkBudgetKey(each),
+      ...checkOpenEnds(each, rules),
       ...checkTools(each, known),
       ...checkArguments(each, known),
       ...checkFacts(each, known),
@@ -62,6 +65,15 @@ function checkBuiltInRules(line: RuleLine, inherited: RuleLine | undefined, { ve
   const isPlain = line.verdict === 'allow' && line.when === undefined && line.budget === undefined;
   return isPlain && inherited !== undefined && covers(line, inherited)
     ? `${quoteLine(line)} also allows every command of a coding agent, so "extends: built-in" ${version === 2 ? 'asks about' : 'stops'} none; name the tools or commands to allow`
+    : undefined;
+}
+
+// `input.command.contains("prod")` has only two values.
+const WHOLE_COMMAND = /\binput(?:\.command\b|\[["']command["']\])(?!\s*\.)/;
+
+function checkBudgetKey(line: RuleLine): string | undefined {
+  return listBudgets(line).some(({ by = '' }) => WHOLE_COMMAND.test(by))
+    ? `the budget of ${quoteLine(line)} has a total for each text of a command, so appending "2>&1" starts another; remove "by", or write one line for each command`
     : undefined;
 }
 
