@@ -2,7 +2,15 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { splitNames } from '../contract/tool-name.ts';
 import { measureBudgets, type BudgetUses } from './budget.ts';
 import { withConditions } from './conditions.ts';
-import { citeLine, explainLine, namesTool, type FactPath, type RuleLine, type ShowField } from './rule-line.ts';
+import {
+  citeLine,
+  explainLine,
+  namesTool,
+  namesToolAsWritten,
+  type FactPath,
+  type RuleLine,
+  type ShowField,
+} from './rule-line.ts';
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
@@ -115,7 +123,7 @@ function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {
   const isExcepted = ({ verdict, except = [] }: RuleLine): boolean =>
     except.some(({ kind, text }) => namesTool({ kind, text, verdict: verdict === 'allow' ? 'deny' : 'allow' }, tool));
   return lines.flatMap((line): LineMatch[] => {
-    if (namesTool(line, tool)) return isExcepted(line) ? [] : [{ line }];
+    if (namesTool(line, tool)) return isExcepted(line) ? [] : [{ line, isLoose: !namesToolAsWritten(line, tool) }];
     return restrictsOwnTool(line, tool) && !isExcepted(line) ? [{ line, isLoose: true }] : [];
   });
 }

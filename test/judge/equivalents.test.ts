@@ -53,5 +53,7 @@ it.each([
 
   const rules = parseCodingAgentRules('rules.yaml', `deny: [{ tool: ${written} }]`);
   expect(judgeTool({ tool: called, input: {} }, { rules }).verdict).toBe('deny');
+  const ordered = parseCodingAgentRules('rules.yaml', `ask: [{ tool: ${written} }]\ndeny: [{ tool: '*' }]`);
+  expect(judgeTool({ tool: called, input: {} }, { rules: ordered }).verdict).toBe('deny');
   expect(judgeCall({ tool: `mcp__crm__${called}`, input: {} }, EXAMPLE, rules).verdict).toBe('deny');
 });
