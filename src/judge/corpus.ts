@@ -28,7 +28,10 @@ const HOMES: Readonly<Record<Platform, string>> = {
   windows: 'c:/Users/dev',
 };
 
-function createExampleContext({ platform = 'linux', context = {} }: ExampleCall): Context {
+export function createExampleContext({
+  platform = 'linux',
+  context = {},
+}: Pick<ExampleCall, 'platform' | 'context'>): Context {
   const { branch = 'feature/cart', dirty = true } = context;
   const home = HOMES[platform];
   return { platform, project: `${home}/shop`, home, branch, isDirty: dirty };

@@ -12,7 +12,7 @@ import type { ClientToolCall } from './tools.ts';
 import type { Weighing } from './weigh.ts';
 
 /** A line that matches a call, and what became of it. */
-interface LineNote {
+export interface LineNote {
   /** Built-in lines have none. */
   readonly line?: number;
   readonly verdict: Permission;

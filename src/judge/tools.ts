@@ -37,6 +37,8 @@ const EDITING_TOOLS =
 const HARMLESS_TOOLS =
   /^(?:(?:read|list|get|view|search|fetch|ask|todo|task|team|cron|lsp)\w*|\w*search|glob|grep|rg|ls|web_?fetch|agent|subagent|run_?subagent|execute|question|\w*skill|slashcommand|(?:enter|exit)_?(?:plan_?mode|worktree)|plan_(?:enter|exit)|update_(?:plan|todo|topic)|write_todos|manage_todo_list|\w*memory|(?:bash|agent)output|kill(?:shell|bash)|stop_(?:bash|powershell)|sendmessage|(?:spawn|wait|close|resume|invoke)_agent|send_input|request_user_input|report_intent|create_directory|schedulewakeup|notebookread|report_?findings|workflow|write_(?:stdin|agent)|sql|session_store_sql|(?:kill_command_or|spawn)_subagent|scheduler_\w+|send_feedback|image_(?:gen|edit)|\w+_to_video)$/i;
 const MCP_TOOLS = /^mcp[_:]/i;
+const CLIENT_TOOLS =
+  /^(?:Bash|PowerShell|Read|Write|(?:Multi|Notebook)?Edit|Grep|Glob|Web(?:Fetch|Search)|apply_patch|run_shell_command)$/;
 const FOLDER_FIELDS = ['workdir', 'cwd', 'working_directory', 'dir_path', 'directory'];
 const PATH_FIELDS = ['file_path', 'filePath', 'notebook_path', 'path', 'target_file', 'target_notebook'];
 
@@ -45,6 +47,11 @@ export const INCIDENTAL_FIELDS: readonly string[] = ['description', 'timeout', '
 
 export function isShellTool(tool: string): boolean {
   return SHELL_TOOLS.test(tool);
+}
+
+/** Returns whether a name is that of a coding agent's tool. An agent with a key may well have a tool `search`. */
+export function isClientTool(tool: string): boolean {
+  return MCP_TOOLS.test(tool) || CLIENT_TOOLS.test(tool);
 }
 
 /** Returns whether the judge knows what a tool does. Calls of other tools are judged only by the names of their fields. */

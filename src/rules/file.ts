@@ -10,28 +10,40 @@ import { decodeTextFile } from '../files/decode-text.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames } from './fields.ts';
 import { checkFactsOfLine, parseFactSources } from './facts.ts';
 import { parseRuleLine } from './line.ts';
+import { MAX_TESTS, parseRuleTest, type RuleTest } from './tests.ts';
 import { parseYaml } from '../files/yaml.ts';
 
 export { findRulesFile, RULES_FILE };
 
 const LISTS = ['allow', 'deny', 'ask'] as const;
-const SETTINGS = ['version', 'extends', 'mode', 'approvers', 'wait', 'facts', ...LISTS];
+const SETTINGS = ['version', 'extends', 'mode', 'approvers', 'wait', 'facts', ...LISTS, 'tests'];
 const MAX_FILE_BYTES = 200_000;
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const LONGEST_WAIT_SECONDS = 12 * 3600;
+
+interface RulesFile {
+  readonly rules: RuleSet;
+  /** Apart from the rules, which are cached and stored for calls. */
+  readonly tests: readonly RuleTest[];
+}
+
+/** Returns the rules of a file. Throws like {@link parseRulesFile}. */
+export function parseCodingAgentRules(file: string, text: string): RuleSet {
+  return parseRulesFile(file, text).rules;
+}
 
 /**
  * Parses a rules file. Throws an Error with one line per mistake: its position, and the nearest valid name if there is
  * one.
  */
-export function parseCodingAgentRules(file: string, text: string): RuleSet {
+export function parseRulesFile(file: string, text: string): RulesFile {
   const yaml = parseYaml(file, text);
   const faults: string[] = [];
   const addFault = (segments: readonly (string | number)[], message: string): void => {
     faults.push(`${file}:${yaml.locate(segments)}: ${message}`);
   };
   const { value } = yaml;
-  if (value === null || value === undefined) return DEFAULT_RULES;
+  if (value === null || value === undefined) return { rules: DEFAULT_RULES, tests: [] };
   if (!isPlainObject(value))
     throw new Error(`${file}:1:1: the file must consist of named settings, such as the lists ${LISTS.join(', ')}`);
 
@@ -53,28 +65,37 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
     if (!(error instanceof LineFault)) throw error;
     addFault(['facts', ...error.path], error.message);
   }
-  const lines: RuleLine[] = [];
-  // Lines keep their order, which has a meaning in a file without version.
-  for (const verdict of Object.keys(value).filter((name) => isRuleListName(name))) {
-    const list = value[verdict] ?? [];
+  const parseList = <Item>(name: string, parse: (entry: unknown, number: number) => Item): Item[] => {
+    const list = value[name] ?? [];
     if (!Array.isArray(list)) {
-      addFault([verdict], `${verdict} must be a list`);
-      continue;
+      addFault([name], `${name} must be a list`);
+      return [];
     }
-    for (const [index, entry] of (list as readonly unknown[]).entries()) {
+    return (list as readonly unknown[]).flatMap((entry, index) => {
       try {
-        const line = parseRuleLine(verdict, entry, approvers);
-        // Older files with such a line are in use, so there it is a problem that `mandate status` names.
-        const dead = version === 2 ? explainDeadLine(line) : undefined;
-        if (dead !== undefined) throw new LineFault(dead);
-        if (factSources !== undefined) checkFactsOfLine(line, factSources);
-        lines.push({ ...line, line: Number.parseInt(yaml.locate([verdict, index])) });
+        return [parse(entry, Number.parseInt(yaml.locate([name, index])))];
       } catch (error) {
         if (!(error instanceof LineFault)) throw error;
-        addFault([verdict, index, ...error.path], error.message);
+        addFault([name, index, ...error.path], error.message);
+        return [];
       }
-    }
-  }
+    });
+  };
+  // Lines keep their order, which has a meaning in a file without version.
+  const verdicts = Object.keys(value).filter((name) => isRuleListName(name));
+  const lines = verdicts.flatMap((verdict) =>
+    parseList(verdict, (entry, number): RuleLine => {
+      const line = parseRuleLine(verdict, entry, approvers);
+      // Older files with such a line are in use, so there it is a problem that `mandate status` names.
+      const dead = version === 2 ? explainDeadLine(line) : undefined;
+      if (dead !== undefined) throw new LineFault(dead);
+      if (factSources !== undefined) checkFactsOfLine(line, factSources);
+      return { ...line, line: number };
+    }),
+  );
+  const tests = parseList('tests', parseRuleTest);
+  if (tests.length > MAX_TESTS)
+    addFault(['tests'], `the file has ${tests.length} tests; at most ${MAX_TESTS} are allowed`);
   if (value['extends'] === 'built-in') lines.push(...DEFAULT_RULES.lines);
   else if (value['extends'] !== undefined) addFault(['extends'], 'extends must be built-in');
   // An unreadable command could do anything, so it is denied unless the file has a line for it.
@@ -96,7 +117,7 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
     ...(approvers !== undefined && { approvers }),
     ...(factSources !== undefined && { factSources }),
   };
-  return hasExpressions(rules) ? withConditions(rules) : rules;
+  return { rules: hasExpressions(rules) ? withConditions(rules) : rules, tests };
 }
 
 function isRuleListName(name: string): name is (typeof LISTS)[number] {

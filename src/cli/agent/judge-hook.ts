@@ -3,7 +3,6 @@ import { toBudgetFields } from '../../judge/budget.ts';
 import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { nameFallback } from '../../judge/hook/faults.ts';
-import { isMcpTool } from '../../judge/mcp.ts';
 import { describeRulesOff, judgeInTime } from '../../judge/rule-set.ts';
 import type { ClientToolCall } from '../../judge/tools.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -13,15 +12,8 @@ import { EXIT, invalidInput } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { predictHook, type HookPrediction, type TrialOptions } from './predict-hook.ts';
 
-const CLIENT_TOOLS =
-  /^(?:Bash|PowerShell|Read|Write|(?:Multi|Notebook)?Edit|Grep|Glob|Web(?:Fetch|Search)|apply_patch|run_shell_command)$/;
 const VERBS = { allow: 'Allowed', ask: 'A person decides', deny: 'Denied' } as const;
 const FOR_KEYS = 'This is the answer of a hook to a coding agent. For an agent with a key, add: --agent NAME';
-
-/** Returns whether a name is that of a coding agent's tool. An agent with a key may well have a tool `search`. */
-export function isClientTool(tool: string): boolean {
-  return isMcpTool(tool) || CLIENT_TOOLS.test(tool);
-}
 
 /** Prints what the hook of a coding agent would do with a call. */
 export async function printHookJudgement(

@@ -13,6 +13,7 @@ import { atTime, DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+import { isClientTool } from '../../judge/tools.ts';
 import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -21,7 +22,7 @@ import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer, formatFields } from '../output.ts';
 import { findSourceOfNewKey, readRulesInForce, requireAgent, type LoadedSource } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
-import { isClientTool, printHookJudgement } from './judge-hook.ts';
+import { printHookJudgement } from './judge-hook.ts';
 
 const RESULTS = { allow: 'allowed', ask: 'a person decides', unmatched: 'a person decides', deny: 'denied' } as const;
 

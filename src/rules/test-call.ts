@@ -1,0 +1,83 @@
+import { posix } from 'node:path';
+import { createExampleContext } from '../judge/corpus.ts';
+import { explainCall, explainTool, type LineNote } from '../judge/explain.ts';
+import { listFetchable } from '../judge/facts/source.ts';
+import type { Context } from '../judge/context.ts';
+import { decideCall } from '../judge/hook/decide.ts';
+import type { RuleLine } from '../judge/rule-line.ts';
+import { judgeInTime, weighParts, type RuleSet } from '../judge/rule-set.ts';
+import { judgeServerCall } from '../judge/server-call.ts';
+import { judgeTool, listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
+import { isClientTool, type ClientToolCall } from '../judge/tools.ts';
+import type { RuleTest } from './tests.ts';
+
+/** What the rules say about the call of a test. */
+export interface Trial {
+  readonly call: ClientToolCall;
+  readonly judgement: Pick<ToolJudgement, 'verdict' | 'because' | 'budget'> & Partial<Pick<ToolJudgement, 'terms'>>;
+  /** The lines whose patterns match, whatever their conditions say. */
+  readonly named: readonly RuleLine[];
+  /** The lines that match, with their conditions applied. */
+  readonly matching: readonly RuleLine[];
+  readonly notes: readonly LineNote[];
+}
+
+/** Judges the call of a test as its hook, its relay or `govern` would, in the example project. */
+export function judgeTestCall(test: RuleTest, rules: RuleSet): Trial {
+  const { kind, text, input, context, branch } = test;
+  const example = createExampleContext(branch === undefined ? {} : { context: { branch } });
+  if (kind === 'run') return tryClientCall({ tool: 'Bash', input: { command: text } }, example, rules);
+  if (kind !== 'tool') {
+    const path = posix.resolve(example.project, text.replace(/^~(?=\/|$)/, example.home));
+    return tryClientCall({ tool: kind === 'read' ? 'Read' : 'Write', input: { file_path: path } }, example, rules);
+  }
+  if (isClientTool(text)) return tryClientCall({ tool: text, input }, example, rules);
+  return text.includes('/') ? tryServerCall(test, example, rules) : tryTool({ tool: text, input, context }, rules);
+}
+
+function tryClientCall(call: ClientToolCall, example: Context, rules: RuleSet): Trial {
+  const commands = judgeInTime(call, example);
+  const listMatching = (lines: readonly RuleLine[]): RuleLine[] =>
+    weighParts(call, example, { ...rules, lines }, commands).flatMap(({ matching }) =>
+      matching.matches.map(({ line }) => line),
+    );
+  const originals = new Map(rules.lines.map((line) => [omitCondition(line), line]));
+  return {
+    call,
+    judgement: decideCall(call, example, rules, commands),
+    named: listMatching([...originals.keys()]).flatMap((line) => originals.get(line) ?? []),
+    matching: listMatching(rules.lines),
+    notes: explainCall(call, example, rules, commands),
+  };
+}
+
+function omitCondition({ when: _when, facts: _facts, ...line }: RuleLine): RuleLine {
+  return line;
+}
+
+function tryTool(call: ClientToolCall, rules: RuleSet): Trial {
+  return {
+    call,
+    judgement: judgeTool(call, { rules }),
+    named: listToolLines(call.tool, rules),
+    matching: weighTool(call, rules).matching.matches.map(({ line }) => line),
+    notes: explainTool(call, rules),
+  };
+}
+
+function tryServerCall({ text, input, context }: RuleTest, example: Context, rules: RuleSet): Trial {
+  const [server = '', ...rest] = text.split('/');
+  const name = rest.join('/');
+  const values = { input, context, fetchable: listFetchable(rules.factSources, server) };
+  const byLine = tryTool({ tool: text, ...values }, rules);
+  const byRule = tryClientCall({ tool: `mcp__${server}__${name}`, ...values }, example, rules);
+  // Only the running server can say that a tool only reads.
+  const tool = { server, name, isReading: false, folder: example.project };
+  return {
+    call: byLine.call,
+    judgement: judgeServerCall(tool, { given: input, input, context }, { rules }, () => example),
+    named: [...byLine.named, ...byRule.named],
+    matching: [...byLine.matching, ...byRule.matching],
+    notes: [...byLine.notes, ...byRule.notes],
+  };
+}
