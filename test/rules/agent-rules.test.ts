@@ -179,12 +179,17 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     expect(await judge('support', createAgentRules(store, join(root, 'missing.yaml')))).toBe('deny');
   });
 
-  it('stay as they are if an order is faulty, mistyped or not an operator’s', async () => {
+  it('stay as they are if an order is faulty, fails its tests, is mistyped or not an operator’s', async () => {
     await order({ order: 'apply', text: DENY });
 
     expect(await order({ order: 'apply', file: 'team.yaml', text: FAULTY })).toMatchObject({
       outcome: 'Invalid',
       message: expect.stringMatching(/^team\.yaml:2:/),
+    });
+    const failing = `tests: [{ tool: refund, expect: deny }]\n${ALLOW}`;
+    expect(await order({ order: 'apply', file: 'team.yaml', text: failing })).toMatchObject({
+      outcome: 'Invalid',
+      message: expect.stringMatching(/^team\.yaml:1: expected deny/),
     });
     expect(await order({ order: 'apply', text: ALLOW, agent: 'suport' })).toMatchObject({
       outcome: 'Invalid',

@@ -3,6 +3,7 @@ import { findClosestName } from '../../contract/closest-name.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import { shortenVersion } from '../../policy/rule-source.ts';
+import { describeFailures, runRuleTests } from '../../rules/run-tests.ts';
 import { listAgentsWithKeys } from '../../rules/view.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
@@ -25,7 +26,8 @@ export async function applyRules(order: Verified<'orderRules'>, store: Store): P
   }
   if (text === undefined) return { outcome: 'Invalid', message: 'text: the order needs the text of a rules file' };
   const { faults, version = '' } = loadRulesText(file, text);
-  if (faults !== undefined) return { outcome: 'Invalid', message: `${faults}\nNothing was applied.` };
+  const refusal = faults ?? describeFailures(runRuleTests(file, text));
+  if (refusal !== undefined) return { outcome: 'Invalid', message: `${refusal}\nNothing was applied.` };
   const isNew = await store.rules.save({ ...key, file, folder: null, version, faults: null, text }, order);
   const short = shortenVersion(version);
   return isNew

@@ -16,6 +16,7 @@ import { findProjectFolder } from '../../judge/project.ts';
 import { DEFAULT_RULES, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { chooseSource, describeSource, findSource } from '../../policy/rule-source.ts';
+import { describeFailures, runRuleTests } from '../../rules/run-tests.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { invalidInput, usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
@@ -45,7 +46,7 @@ export function addApplyCommand(program: Command): void {
     .option('--json', 'print one JSON document: {outcome, message, version?, difference?, recorded?, warnings?}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate apply ${RULES_FILE}\n  mandate apply support.yaml --agent support --dry-run\n  mandate apply --undo --agent support\n\nExit codes: 0 applied or unchanged, 2 the file has mistakes, 3 refused`,
+      `\nExamples:\n  mandate apply ${RULES_FILE}\n  mandate apply support.yaml --agent support --dry-run\n  mandate apply --undo --agent support\n\nExit codes: 0 applied or unchanged, 2 the file has mistakes or fails its tests, 3 refused`,
     )
     .action(async (file: string | undefined, options: ApplyOptions) => {
       if (options.undo === undefined && file !== undefined) return applyFile(file, options);
@@ -63,7 +64,8 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
   const file = given === '-' ? RULES_FILE : basename(given);
   const text = await readText(given);
   const loaded = loadRulesText(file, text);
-  if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: 'file', hint: 'Nothing was applied.' });
+  const refusal = loaded.faults ?? describeFailures(runRuleTests(file, text));
+  if (refusal !== undefined) throw invalidInput(refusal, { field: 'file', hint: 'Nothing was applied.' });
   const config = readConfig(process.env);
   const inForce = await readRulesInForce(config);
   // Otherwise the server refuses an unknown agent.
