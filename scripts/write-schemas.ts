@@ -2,10 +2,12 @@
 import { writeFile } from 'node:fs/promises';
 import { format } from 'prettier';
 import { agentProtocolJsonSchema, pipelineJsonSchema } from './json-schemas.ts';
+import { rulesJsonSchema } from './rules-schema.ts';
 
 const SCHEMAS = [
   { file: 'docs/agent-protocol.schema.json', schema: agentProtocolJsonSchema() },
   { file: 'docs/pipeline.schema.json', schema: pipelineJsonSchema() },
+  { file: 'docs/rules.schema.json', schema: rulesJsonSchema() },
 ];
 
 for (const { file, schema } of SCHEMAS) {
