@@ -3,6 +3,7 @@ import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { explainGoneFile, type HookRules } from '../../judge/hook/faults.ts';
+import type { FactSource } from '../../judge/facts/source.ts';
 import { describeMeaning } from '../../judge/line-conflicts.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { describeBudget, listBudgets } from '../../judge/budget.ts';
@@ -13,10 +14,12 @@ import { RULES, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
+import { runRuleTests, summarizeTests, type TestReport } from '../../rules/run-tests.ts';
 import { abbreviateNameList, colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { wrapList, wrapText, fitText } from '../wrap-text.ts';
 import { findSourceOfNewKey, readRulesInForce, type LoadedSource } from './agent-rules.ts';
+import { warnAboutFetches } from './fetch-warnings.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
 import { countText } from '../../policy/review/phrases.ts';
 
@@ -37,9 +40,11 @@ interface FileRules {
   readonly meaning: string;
   readonly note: string | undefined;
   readonly lines: readonly (RuleLine & { readonly builtIn: boolean })[];
+  readonly facts: readonly (FactSource & { readonly name: string })[];
+  readonly tests: TestReport;
 }
 
-interface CallRules extends FileRules {
+export interface CallRules extends FileRules {
   /** Where the rules of agents come from, if it is not this project's file. */
   readonly source: string | undefined;
   /** The agents with a key that have these rules. */
@@ -71,6 +76,7 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
         ...(gone ? [`${gone.detail}; ${gone.todo}`] : []),
         ...(isProject && misnamed ? [misnamed] : []),
         ...listFindings(basename(name ?? RULES_FILE), loaded),
+        ...(isProject ? warnAboutFetches(loaded.rules.factSources, project, config.dataFolder) : []),
       ],
     };
   };
@@ -93,9 +99,11 @@ function isSame(one: LoadedSource | undefined, other: LoadedSource | undefined):
 function toCallRules(
   appliesTo: readonly Scope[],
   file: string | undefined,
-  { rules, faults, version, isKept }: HookRules,
+  { rules, faults, version, isKept, text }: HookRules,
 ): FileRules {
   const isProject = appliesTo.includes('project');
+  // The text of a faulty or vanished file is that of an earlier version.
+  const isCurrent = file !== undefined && text !== undefined && faults === undefined;
   return {
     appliesTo,
     file: file ?? null,
@@ -110,6 +118,8 @@ function toCallRules(
     lines: rules.lines
       .filter((line) => (isProject ? !isOverridden(line, rules.lines) : line.kind === 'tool'))
       .map((line) => ({ ...line, builtIn: DEFAULT_RULES.lines.includes(line) })),
+    facts: Object.entries(rules.factSources ?? {}).map(([name, source]) => ({ name, ...source })),
+    tests: isCurrent ? runRuleTests(basename(file), text) : { passed: 0, failures: [] },
   };
 }
 
@@ -130,7 +140,11 @@ export function formatCallRules(files: readonly CallRules[], isDetailed: boolean
 /** Names the agents that follow other rules than this project's, and says whether those need attention. */
 export function summarizeOtherRules(files: readonly CallRules[]): string[] {
   const agents = files.flatMap((each) => each.agents);
-  const problems = files.flatMap(({ mistakes, warnings }) => [...mistakes, ...warnings]).length;
+  const problems = files.flatMap(({ mistakes, tests, warnings }) => [
+    ...mistakes,
+    ...tests.failures,
+    ...warnings,
+  ]).length;
   const ofNewKey = files.find((each) => each.agents.length === 0 && each.file !== null)?.source;
   return [
     agents.length > 0 && `Agents with other rules: ${abbreviateNameList(agents)}.`,
@@ -157,7 +171,7 @@ function describeMistakes({ appliesTo, isKept }: CallRules): string {
 }
 
 function formatFile(rules: CallRules, isDetailed: boolean): string {
-  const { appliesTo, file, mode, approvers, mistakes, warnings, agents, note, lines } = rules;
+  const { appliesTo, file, mode, approvers, mistakes, warnings, agents, note, lines, facts, tests } = rules;
   const title = appliesTo.length === 1 ? TITLES[appliesTo[0] ?? 'project'] : 'calls';
   const source = escapeControls(rules.source ?? file ?? `no ${RULES_FILE} here; create one with: mandate init`);
   const [own, builtIn] = [lines.filter((line) => !line.builtIn), lines.filter((line) => line.builtIn)];
@@ -176,9 +190,11 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
     ...mistakes.map((text) => fitText(`  ${colors.red('mistake')}  `, escapeControls(text))),
     ...warnings.map((text) => fitText(`  ${colors.yellow('warning')}  `, escapeControls(text))),
     ...own.flatMap(formatLine),
+    ...(facts.length === 0 ? [] : ['Facts', ...facts.map(formatFact)]),
     ...(builtIn.length === 0 ? [] : ['Built-in rules']),
     ...(isDetailed ? builtIn.flatMap(formatLine) : listNames(builtIn)),
     ...(mistakes.length === 0 ? ['Without a matching line', ...unmatched] : []),
+    ...formatTests(tests),
     '',
     ...notes.filter((text) => typeof text === 'string').map((text) => wrapText('', escapeControls(text))),
   ].join('\n');
@@ -201,6 +217,19 @@ function formatLine(line: RuleLine): string[] {
     fitText(`${formatLabel(verdict)}${kind === 'rule' ? '' : `${kind}: `}`, escapeControls(describeLine(line))),
     ...(details.length === 0 ? [] : [colors.dim(wrapText(' '.repeat(11), escapeControls(details.join('; '))))]),
   ];
+}
+
+function formatFact({ name, server, tool, each }: CallRules['facts'][number]): string {
+  const fetch = server === undefined ? tool : `${server}/${tool}`;
+  return fitText(
+    `  context.${name}  `,
+    escapeControls(`from ${fetch}${each === undefined ? '' : `, for each of ${each}`}`),
+  );
+}
+
+function formatTests(report: TestReport): string[] {
+  const failures = report.failures.map((text) => fitText(`  ${colors.red('failed')} `, escapeControls(text)));
+  return report.passed + failures.length === 0 ? [] : ['Tests', ...failures, `  ${summarizeTests(report)}`];
 }
 
 function listNames(lines: readonly RuleLine[]): string[] {

@@ -1,24 +1,31 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { listTeamRules } from '../agent/setup/team.ts';
-import { printAnswer } from '../output.ts';
+import { EXIT } from '../errors.ts';
+import { printAnswer, printToStderr } from '../output.ts';
 import { formatApprovalRules, listApprovalRules, formatConfiguredRules } from './approval-rules.ts';
-import { formatCallRules, listCallRules, summarizeOtherRules } from './call-rules.ts';
+import { formatCallRules, listCallRules, summarizeOtherRules, type CallRules } from './call-rules.ts';
+import { readRulesSchema, SCHEMA_FILE } from './schema-file.ts';
 
 interface RulesOptions {
   readonly all?: boolean;
   readonly calls?: boolean;
   readonly json?: boolean;
+  readonly schema?: boolean;
 }
 
 export function addRulesCommand(program: Command): void {
   program
     .command('rules')
-    .description('show the rules that apply in this folder')
+    .description('show the rules of this folder, and run their tests')
     .option('--all', "also show other agents' rules and the default approval rules, as in a pipe")
     .option('--calls', 'show only the rules for calls, and explain each built-in rule')
     .option('--json', 'print the approval rules as one JSON document; with --calls, the rules for calls')
+    .addOption(
+      new Option('--schema', 'print the JSON Schema of the rules file, for editors').conflicts(['all', 'calls']),
+    )
     .addHelpText(
       'after',
       `
@@ -30,9 +37,15 @@ Examples:
   mandate rules
   mandate rules --all
   mandate rules --calls --json
-  MANDATE_CONFIG=mandate.yaml mandate rules`,
+  mandate rules --schema > ${SCHEMA_FILE}
+  MANDATE_CONFIG=mandate.yaml mandate rules
+
+Exit codes: 1 if this folder's rules file has a mistake or fails a test, otherwise 0`,
     )
-    .action(printRules);
+    .action(async (options: RulesOptions) => {
+      if (options.schema === true) process.stdout.write(readRulesSchema());
+      else await printRules(options);
+    });
 }
 
 const TEST_HINT = "Test a call with: mandate judge 'COMMAND'";
@@ -41,6 +54,10 @@ const CALLS_HINT = 'Explain the built-in rules with: mandate rules --calls';
 async function printRules({ all = false, calls = false, json = false }: RulesOptions): Promise<void> {
   const config = readConfig(process.env);
   const callRules = await listCallRules(config);
+  const problems = listOwnProblems(callRules);
+  if (problems.length > 0) process.exitCode = EXIT.failed;
+  // That document has only the approval rules, so it would not explain the exit code.
+  if (json && !calls) for (const problem of problems) printToStderr(escapeControls(problem));
   const isBrief = !all && process.stdout.isTTY;
   const shown = isBrief ? callRules.slice(0, 1) : callRules;
   const others = summarizeOtherRules(callRules.slice(shown.length));
@@ -62,6 +79,13 @@ async function printRules({ all = false, calls = false, json = false }: RulesOpt
       [...others, allHint, CALLS_HINT, TEST_HINT],
     );
   });
+}
+
+/** Leaves out the files of other agents, because another project must not fail the CI of this one. */
+function listOwnProblems(callRules: readonly CallRules[]): string[] {
+  return callRules
+    .filter(({ appliesTo }) => appliesTo.includes('project'))
+    .flatMap(({ mistakes, tests }) => [...mistakes, ...tests.failures]);
 }
 
 /** Joins paragraphs, each of which is a list of lines. */

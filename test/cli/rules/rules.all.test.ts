@@ -1,6 +1,8 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { saveKnownServer, type KnownServer } from '../../../src/config/mcp/files.ts';
+import { identifyServer, saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
 import { runHosted } from '../support/hosts.ts';
 import { openCli, type Cli } from '../support/mandate-cli.ts';
 
@@ -104,10 +106,95 @@ describe('mandate rules', () => {
   });
 });
 
+describe('a rules file with tests', () => {
+  const PASSING = 'deny: [{ run: make }]\ntests:\n  - { run: make, expect: deny }\n';
+  const FAILING = `${PASSING}  - { run: make all, expect: allow }\n`;
+  const FAILURE = 'mandate.rules.yaml:4: expected allow, but got deny from line 1 (make)';
+
+  it('makes "mandate rules" exit with 1 if one fails, also with --json and without a data folder', async () => {
+    const cwd = await createProject(FAILING);
+    const run = (...args: string[]) => runHosted(['rules', ...args], { MANDATE_DATA: join(cwd, 'none') }, cwd);
+
+    const [text, json, calls] = [await run(), await run('--json'), await run('--calls', '--json')];
+
+    expect([text.exitCode, json.exitCode, calls.exitCode]).toEqual([1, 1, 1]);
+    expect(unwrap(text.stdout)).toContain(`failed ${FAILURE} 1 of 2 tests passed.`);
+    expect(json.stderr).toContain(FAILURE);
+    expect(JSON.parse(calls.stdout)).toMatchObject([{ tests: { passed: 1, failures: [FAILURE] } }]);
+  });
+
+  it('makes it exit with 1 for a mistake, without running the tests of the last good version', async () => {
+    const cwd = await createProject(PASSING);
+    const run = () => runHosted(['rules'], { MANDATE_DATA: cli.folder }, cwd);
+    expect((await run()).exitCode).toBe(0);
+    await writeFile(join(cwd, 'mandate.rules.yaml'), 'alow: []');
+
+    const { exitCode, stdout } = await run();
+
+    expect(exitCode).toBe(1);
+    expect(stdout).not.toContain('passed');
+  });
+
+  it('does not decide the exit code in another project', async () => {
+    const env = { MANDATE_DATA: cli.folder, MANDATE_RULES: join(await createProject(FAILING), 'mandate.rules.yaml') };
+
+    const { exitCode, stdout } = await runHosted(['rules'], env, await createProject(PASSING));
+
+    expect(exitCode).toBe(0);
+    expect(unwrap(stdout)).toContain(FAILURE);
+  });
+
+  it('is refused by "mandate apply" if one fails', async () => {
+    const args = ['apply', 'mandate.rules.yaml', '--dry-run'];
+
+    const { exitCode, stderr } = await runHosted(args, { MANDATE_DATA: cli.folder }, await createProject(FAILING));
+
+    expect(exitCode).toBe(2);
+    expect(unwrap(stderr)).toContain(FAILURE);
+  });
+});
+
+it('lists the facts, and warns of those that a wrapped server cannot deliver', async () => {
+  const project = await createProject(`facts:
+  order: { fetch: shop/get_order }
+  user: { fetch: shop/get_usr }
+  stock: { fetch: check_stock }
+  page: { fetch: wiki/get_page, each: input.pages }
+`);
+  const server = { name: 'shop', launch: { command: 'shop', args: [], env: {} } };
+  const file = join(project, '.mcp.json');
+  saveWrappedFile(cli.folder, {
+    file,
+    project,
+    client: 'claude',
+    servers: [server],
+    entries: {},
+    before: '',
+    after: '',
+  });
+  const reading = ['get_order', 'get_user'].map((name) => ({ name, annotations: { readOnlyHint: true } }));
+  const known = { pinned: [...reading, { name: 'check_stock' }] } as unknown as KnownServer;
+  saveKnownServer(cli.folder, identifyServer(server, project), known);
+
+  const { exitCode, stdout } = await runHosted(['rules'], { MANDATE_DATA: cli.folder }, project);
+
+  expect(exitCode).toBe(0);
+  expect(stdout.match(/warning.*/g)).toEqual([
+    expect.stringMatching(/:3: the fact "user" .* did you mean get_user\?/),
+    expect.stringMatching(/:4: the fact "stock" .* that check_stock only reads/),
+  ]);
+  expect(unwrap(stdout)).toContain('context.page from wiki/get_page, for each of input.pages');
+});
+
+async function createProject(rules?: string): Promise<string> {
+  const folder = await mkdtemp(join(cli.folder, 'project-'));
+  if (rules !== undefined) await writeFile(join(folder, 'mandate.rules.yaml'), rules);
+  return folder;
+}
+
 /** Runs the command in a new project with this rules file. */
 async function printRules(rules?: string, args: readonly string[] = [], settings = {}): Promise<string> {
-  const cwd = await mkdtemp(join(cli.folder, 'project-'));
-  if (rules !== undefined) await writeFile(join(cwd, 'mandate.rules.yaml'), rules);
+  const cwd = await createProject(rules);
   return (await runHosted(['rules', ...args], { MANDATE_DATA: cli.folder, ...settings }, cwd)).stdout;
 }
 
