@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 import { Option, type Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { ADAPTERS } from '../../adapters/adapters.ts';
-import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
+import { findRulesFile } from '../../rules/file.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
 import { getHomeFolder } from '../../files/home.ts';
@@ -22,7 +22,7 @@ import { installHookFiles } from './launcher/install.ts';
 import { judgePastCalls } from './past-calls.ts';
 import { pastReportText } from './past-report.ts';
 import { hasTeamHook, listInstalledClients, type SetupFolders } from './setup/client-settings.ts';
-import { createDefaultRulesText } from './setup/default-rules.ts';
+import { planDefaultRules } from './setup/default-rules.ts';
 import { forgetGoneRules, planReturnOfRules } from './setup/gone-rules.ts';
 import { hookProjects, listPersonalHookProjects, planMark } from './setup/hook-project.ts';
 import { informHooks } from './setup/inform-hooks.ts';
@@ -80,7 +80,7 @@ export function addInitCommand(program: Command): void {
     .option('--undo', 'remove the hooks and restore the changed files')
     .addHelpText(
       'after',
-      `\nCreates mandate.rules.yaml, and adds a hook to each installed client:\n${CLIENT_NAMES}.\nWith MANDATE_URL and MANDATE_AGENT_KEY, the hooks ask through that server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
+      `\nCreates mandate.rules.yaml, and a copy of its schema for editors.\nAdds a hook to each installed client:\n${CLIENT_NAMES}.\nWith MANDATE_URL and MANDATE_AGENT_KEY, the hooks ask through that server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
     )
     .action(updateHooks);
 }
@@ -121,10 +121,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
   changes.push(...hooked.flatMap(planMark));
   const returning = planReturnOfRules(project, dataFolder);
   if (returning !== undefined) changes.push(returning);
-  else if (findRulesFile(project) === undefined) {
-    const after = createDefaultRulesText(options.shadow === true);
-    changes.push({ file: join(project, RULES_FILE), before: undefined, after });
-  }
+  else if (findRulesFile(project) === undefined) changes.push(...planDefaultRules(project, options.shadow === true));
   printChanges(project, changes);
   for (const each of replaced) print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} loses its hook`);
   const hasChanges = changes.length > 0 || replaced.length > 0;

@@ -7,7 +7,7 @@ import { readRegularFile } from '../../files/read-file.ts';
 import { findRulesFile, RULES_FILE } from '../../judge/project.ts';
 import { loadCodingAgentRules, loadRulesText } from '../../rules/file.ts';
 import { namesTool } from '../../judge/rule-line.ts';
-import { createDefaultRulesText } from '../agent/setup/default-rules.ts';
+import { planDefaultRules } from '../agent/setup/default-rules.ts';
 import { askLine } from '../confirm.ts';
 import { listReadyLines } from './ready-lines.ts';
 import { attempt, print, printFailure } from './report.ts';
@@ -57,7 +57,8 @@ function listAsking(server: string, changing: readonly string[], project: string
 function allowTools(server: string, tools: readonly string[], project: string): void {
   const file = findRulesFile(project) ?? join(project, RULES_FILE);
   attempt(`${relative(project, file)} was not changed`, () => {
-    const text = existsSync(file) ? readRegularFile(file).toString() : createDefaultRulesText(false);
+    if (!existsSync(file)) for (const each of planDefaultRules(project, false)) writeFileSync(each.file, each.after);
+    const text = readRegularFile(file).toString();
     writeFileSync(file, addAllowLine(text, toLine(server, tools)));
     print(`${relative(project, file)} allows ${tools.length} tools of ${server}`.replace(/ 1 tools/, ' 1 tool'));
   });

@@ -1,4 +1,5 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { RULES_FILE } from '../../judge/project.ts';
 import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
 import type { RepeatedCall } from '../../policy/call/repeated-call.ts';
 
@@ -25,6 +26,11 @@ export function createAllowLine({ tool, input, isFromHook }: RepeatedCall, subje
 export function createAllowLineForCommand(call: RepeatedCall): string | undefined {
   const command = call.command?.replace(/\s+# ask:.*$/, '') ?? '';
   return PLAIN_COMMAND.test(command) ? createAllowLine(call, `run: ${quoteForYaml(command)}`) : undefined;
+}
+
+/** Returns a whole rules file around a line. Its test fails if the built-in rules are turned off. */
+export function createFirstFile(line: string): string {
+  return `version: 2\nextends: built-in\nallow:\n  ${line}\ntests:\n  - { write: ${RULES_FILE}, expect: deny }`;
 }
 
 /** Other arguments, such as `workdir`, would change what the command does. */

@@ -2,6 +2,7 @@ import { RULES_FILE } from '../../judge/project.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { createFirstFile } from './allow-line.ts';
 import type { Suggestion } from './suggest-rules.ts';
 
 const MAX_NAMES = 3;
@@ -45,7 +46,7 @@ function Item({ approvers, count, title, requestId, line, agent, project, isFirs
         {count.toLocaleString('en')} times and never rejected it.
       </p>
       <pre>
-        <code>{isFirstLine ? `version: 2\nextends: built-in\nallow:\n  ${line}` : line}</code>
+        <code>{isFirstLine ? createFirstFile(line) : line}</code>
       </pre>
       <small>
         {isFirstLine ? (

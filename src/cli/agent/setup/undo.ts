@@ -9,6 +9,7 @@ import { containsMandateHook, PROJECT_MARK } from '../../../judge/hook/folder.ts
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
+import { SCHEMA_FILE } from '../../rules/schema-file.ts';
 import { releaseHookFiles } from '../launcher/install.ts';
 import {
   hasSharedHook,
@@ -37,8 +38,11 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   const others = projects.filter((each) => existsSync(each));
   const hookFiles = CLIENT_IDS.flatMap((client) => listAllHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
-  for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules])]) {
+  const schema = { ...rules, file: join(project, SCHEMA_FILE) };
+  for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules, schema])]) {
     const { file, isUsers } = each;
+    // A rules file that stays still names its schema.
+    if (each === schema && existsSync(rules.file)) continue;
     try {
       if (isUsers && others.length > 0) {
         if (file in files && !isLeaving)
