@@ -17,3 +17,14 @@ ask:
     editable: [amount]
     show:
       Amount: { money: input.amount, currency: USD }
+
+# Run them with: mandate rules
+tests:
+  - { run: git push --force origin main, expect: deny }
+  - { run: npm run release, expect: ask }
+  - { tool: refund, input: { order: A-1, amount: 40 }, expect: allow }
+  - { tool: refund, input: { order: A-1, amount: 250 }, expect: ask }
+  - { tool: refund, input: { order: A-1, amount: 9000 }, expect: deny }
+  - { tool: bank/pay, input: { amount: 20 }, expect: allow }
+  - { tool: bank/pay, input: { amount: 500 }, expect: ask }
+  - { tool: bank/pay, input: { amount: 900 }, expect: deny }

@@ -9,3 +9,9 @@ ask:
   # So short that you can watch it pass.
   - { tool: refund, when: input.order == "hurry", deadline: 5s }
   - { tool: refund, when: input.order != "hurry", editable: [amount] }
+
+tests:
+  - { tool: refund, input: { order: A-1, amount: 40 }, expect: allow }
+  - { tool: refund, input: { order: hurry, amount: 40 }, expect: ask }
+  - { tool: refund, input: { order: A-1, amount: 250 }, expect: ask }
+  - { tool: refund, input: { order: A-1, amount: 9000 }, expect: deny }
