@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
+import type { Context } from '../judge/context.ts';
 import { createExampleContext } from '../judge/corpus.ts';
 import { explainCall, explainTool, type LineNote } from '../judge/explain.ts';
 import { listFetchable } from '../judge/facts/source.ts';
-import type { Context } from '../judge/context.ts';
 import { decideCall } from '../judge/hook/decide.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { judgeInTime, weighParts, type RuleSet } from '../judge/rule-set.ts';
@@ -41,18 +41,23 @@ function tryClientCall(call: ClientToolCall, example: Context, rules: RuleSet): 
     weighParts(call, example, { ...rules, lines }, commands).flatMap(({ matching }) =>
       matching.matches.map(({ line }) => line),
     );
-  const originals = new Map(rules.lines.map((line) => [omitCondition(line), line]));
+  const unconditional = omitConditions(rules.lines);
   return {
     call,
     judgement: decideCall(call, example, rules, commands),
-    named: listMatching([...originals.keys()]).flatMap((line) => originals.get(line) ?? []),
+    named: listMatching(unconditional).flatMap((line) => rules.lines[unconditional.indexOf(line)] ?? []),
     matching: listMatching(rules.lines),
     notes: explainCall(call, example, rules, commands),
   };
 }
 
-function omitCondition({ when: _when, facts: _facts, ...line }: RuleLine): RuleLine {
-  return line;
+// The judge builds an index for each list of lines, which takes longer than a test.
+const UNCONDITIONAL = new WeakMap<readonly RuleLine[], readonly RuleLine[]>();
+
+function omitConditions(lines: readonly RuleLine[]): readonly RuleLine[] {
+  const known = UNCONDITIONAL.get(lines) ?? lines.map(({ when: _when, facts: _facts, ...line }) => line);
+  UNCONDITIONAL.set(lines, known);
+  return known;
 }
 
 function tryTool(call: ClientToolCall, rules: RuleSet): Trial {

@@ -26,7 +26,7 @@ export interface RuleTest {
 export const MAX_TESTS = 1_000;
 
 /** Has an offset, because a local time is another moment on each machine. */
-export const TIME_FORM = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:\d\d)$/;
+export const TIME_FORM = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)$/;
 
 const KINDS = ['run', 'tool', 'write', 'read'] as const;
 const TEST_FIELDS = [...KINDS, 'input', 'context', 'expect', 'approvers', 'at', 'branch', 'times'];

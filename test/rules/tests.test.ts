@@ -33,6 +33,7 @@ describe('a test in a rules file', () => {
     ['tool: pay, expect: ask', 'deny: [{ tool: pay, when: has(context.order) && context.order.total > 80 }]'],
     ['tool: pay, expect: ask', 'deny: [{ tool: refund, when: context.order.total > 80 }]'],
     ['run: make, at: 2030-01-01T14:00+01:00, expect: deny', NIGHT],
+    ['run: make, at: 2030-01-01 13:59:59 +0100, expect: allow', NIGHT],
     ['run: make, at: 2030-01-01T12:59Z, expect: allow', NIGHT],
     ['run: ls, expect: allow', NIGHT],
     ['tool: pay, input: { amount: 50 }, times: 2, expect: allow', `allow: [{ tool: pay, ${BUDGET} }]`],
