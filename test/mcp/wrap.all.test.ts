@@ -232,7 +232,7 @@ describe('mandate mcp wrap', () => {
       await wrap({ bank, other: bank }, ['nothing', 'note', '']);
       const created = project.read('mandate.rules.yaml') ?? '';
       expect(created.match(/^ *[^#\s].*/gm)?.join('\n')).toMatch(
-        /^version: 2\nextends: built-in\n.*\nallow:\n {2}- \{ tool: 'bank\/note', irreversible: false \}$/s,
+        /^version: 2\nextends: built-in\n.*\nallow:\n {2}- \{ tool: 'bank\/note', irreversible: false \}\ntests:/s,
       );
 
       project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
