@@ -51,15 +51,16 @@ const OURS = 'WorkflowType IN ("action", "approval", "governedRun")';
  * the database lacks, which show that it was restored. Several processes can sweep.
  */
 export function startEndingOrphanedWork({ everyMs = EVERY_MS, ...options }: SweepOptions): BackgroundTask {
-  let comparedAt = -Infinity;
+  let dueAt: number | undefined;
   const sweep = async (stopping: AbortSignal): Promise<void> => {
     await guardAgainstLoss(options);
     await sweepRecentFailures(options, stopping);
     const now = performance.now();
     const isSetBack = (await options.store.globalStops.getGlobalStop())?.by === SET_BACK_BY;
-    if (!isSetBack && now < comparedAt + COMPARE_EVERY_MS) return;
-    await sweepAll(options, stopping);
-    comparedAt = now;
+    if (!isSetBack && dueAt !== undefined && now < dueAt) return;
+    if (!(await sweepAll(options, stopping))) return;
+    // After a restore, the youngest requests have lost their workflows too, but this comparison has left them out.
+    dueAt = now + (isSetBack || dueAt === undefined ? LISTED_AFTER_MS : COMPARE_EVERY_MS);
   };
   return runInBackground(sweep, options.onTrouble, everyMs);
 }
@@ -73,14 +74,15 @@ async function sweepRecentFailures(options: SweepOptions, stopping: AbortSignal)
   }
 }
 
-/** Compares all open requests and runs with all running workflows. */
-async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<void> {
+/** Compares all open requests and runs with all running workflows. Returns false if one must be looked at again. */
+async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<boolean> {
   const { workflows, store } = options;
   const before = new Date(Date.now() - LISTED_AFTER_MS).toISOString();
   const running = new Map<string, WorkflowInfo>();
   const query = `${OURS} AND ExecutionStatus = "Running"`;
   for await (const info of listWorkflows(workflows, query)) running.set(info.workflowId, info);
   await cancelWorkflowsLostFromStore([...running.values()], before, options);
+  let isComplete = true;
   for (const table of [store.requests, store.runs]) {
     for (let after: string | undefined = ''; after !== undefined && !stopping.aborted;) {
       const page: readonly { id: string; workflowId: string }[] = await table.listOpen({
@@ -88,10 +90,13 @@ async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<v
         createdBefore: before,
         limit: PAGE,
       });
-      for (const { workflowId } of page) if (!running.has(workflowId)) await sweepWorkflow(workflowId, options);
+      for (const { workflowId } of page) {
+        if (!running.has(workflowId) && (await sweepWorkflow(workflowId, options)) === 'changed') isComplete = false;
+      }
       after = page.at(-1)?.id;
     }
   }
+  return isComplete;
 }
 
 /** Cancels workflows that the database has lost. Their next activity then reports the loss to the requester. */
@@ -107,8 +112,8 @@ async function cancelWorkflowsLostFromStore(
   }
 }
 
-/** Cleans up after a workflow, if it has closed. */
-async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise<void> {
+/** Cleans up after a workflow, if it has closed. Returns `changed` if its request has changed in the meantime. */
+async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise<'changed' | void> {
   const { workflows, store, onTrouble, limits = NO_LIMITS } = options;
   try {
     const id = requestIdOf(workflowId);
@@ -122,7 +127,7 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
     const { draft } = existing.state;
     if (draft?.status === 'executing' || draft?.status === 'needs_reconciliation')
       await startOutcomeLookUp(workflowId, draft.request, workflows);
-    else await cancelOrphanedRequest(id, existing, status === undefined, store);
+    else return await cancelOrphanedRequest(id, existing, status === undefined, store);
   } catch (error) {
     // An error in one workflow must not prevent the cleanup of the others.
     onTrouble(error);
@@ -162,10 +167,11 @@ async function cancelOrphanedRequest(
   judgedRequest: StoredRequest,
   isMissing: boolean,
   store: SweepOptions['store'],
-): Promise<void> {
+): Promise<'changed' | undefined> {
   const nowMs = Date.now();
-  await store.requests.updateRequest({ id, call: `sweep/${judgedRequest.version}`, nowMs }, (current) => {
-    if (current?.version !== judgedRequest.version) return NO_ANSWER;
+  const caller = { id, call: `sweep/${judgedRequest.version}`, nowMs };
+  return store.requests.updateRequest<'changed' | undefined>(caller, (current) => {
+    if (current?.version !== judgedRequest.version) return { createCallerAnswer: () => 'changed' };
     const changes = createEmptyChanges();
     const state = cancelUnstartedParts(current.state, CLOSED, changes, nowMs);
     // Otherwise a person may have ended the workflow, which must end the approval too.

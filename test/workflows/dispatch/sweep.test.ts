@@ -34,8 +34,8 @@ afterAll(async () => {
   await receiver.close();
 });
 
-function sweep(): BackgroundTask {
-  const { client, store } = mandate;
+function sweep(store = mandate.store): BackgroundTask {
+  const { client } = mandate;
   return startEndingOrphanedWork({
     workflows: client.workflow,
     store,
@@ -127,12 +127,20 @@ it('an action whose workflow was deleted ends, and one whose workflow runs is le
   for (const each of [deleted, running]) age.run('2026-01-01', idOf(each));
   database.close();
 
-  const comparing = sweep();
+  // The first look finds an older version, as if an agent had changed the request at that moment.
+  const { requests } = mandate.store;
+  let looks = 0;
+  const get: typeof requests.get = async (id) => {
+    const stored = await requests.get(id);
+    const isFirst = id === idOf(deleted) && (looks += 1) === 1;
+    return stored && isFirst ? { ...stored, version: stored.version - 1 } : stored;
+  };
+  const comparing = sweep({ ...mandate.store, requests: { ...requests, get } });
   const ended = await becomes(deleted, 'cancelled');
   // It finishes its current page.
   await comparing.stop();
 
-  expect(ended).toMatchObject({ requestId: idOf(deleted) });
+  expect([ended, looks]).toMatchObject([{ requestId: idOf(deleted) }, 2]);
   expect(await outcomeOf(running)).toMatchObject({ status: 'pending' });
   expect(troubles).toEqual([]);
 });
