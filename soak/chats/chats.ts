@@ -40,6 +40,7 @@ export async function runChats(environment: Environment, { random, tally, leavin
   const chats: Chat[] = [];
   const answers: ChatAnswer[] = [];
   const votes: Vote[] = [];
+  const createdAtMs: Record<string, number | undefined> = {};
   const ended = new AbortController();
 
   const call = async (chat: Chat, reason: string): Promise<void> => {
@@ -68,7 +69,10 @@ export async function runChats(environment: Environment, { random, tally, leavin
       refunds: shop.listRefunds(),
       votes: [...votes],
     };
-    return { ...seen, causes: await readCauses(environment, seen) };
+    const failed = seen.news.filter(({ status }) => status === 'failed').map(({ actionId }) => actionId);
+    for (const id of [...seen.votes.map(({ requestId }) => requestId), ...failed])
+      createdAtMs[id] ??= (await store.requests.get(id))?.state.createdAtMs;
+    return { ...seen, createdAtMs, causes: await readCauses(environment, seen) };
   };
 
   const pollers = createPool({

@@ -36,6 +36,8 @@ export interface ChatFacts {
   readonly news: readonly News[];
   /** By request: the cause that Mandate shows to people for an approved call that has not run. */
   readonly causes: Readonly<Record<string, string | undefined>>;
+  /** When Mandate created the action of each vote and of each failure. */
+  readonly createdAtMs: Readonly<Record<string, number | undefined>>;
 }
 
 type CallFacts = Omit<ChatFacts, 'chats'> & { readonly chat: ChatFacts['chats'][number] };
@@ -99,15 +101,17 @@ function checkPermission({ chat, refunds, votes }: CallFacts): Found[] {
   });
 }
 
-function checkNews({ chat, answers, news, refunds, votes }: CallFacts): Found[] {
+function checkNews({ chat, answers, news, refunds, votes, createdAtMs }: CallFacts): Found[] {
   const answer = answers.at(-1)?.status;
   if (answer === undefined) return [{ book: 'lost', why: 'has got no answer' }];
   if (answer === 'invalid' || answer === 'conflict' || (answer === 'done' && refunds.length === 0))
     return [{ book: 'disagrees', why: `was answered with ${answer}, and paid ${refunds.length} times` }];
   if (answer !== 'waiting') return [];
-  // A model whose first answer was lost calls again. If that call has failed by then, a new one begins.
-  const earlierIds = votes.map(({ requestId }) => requestId).filter((id) => id !== votes.at(-1)?.requestId);
-  const latest = news.filter(({ actionId, status }) => status !== 'failed' || !earlierIds.includes(actionId));
+  // A model whose first answer was lost calls again. If that call has failed by then, or its facts have changed, a new
+  // one begins. The first may have had no vote: it has inherited an approval, or was replaced before one.
+  const askedAtMs = createdAtMs[votes.at(-1)?.requestId ?? ''] ?? -Infinity;
+  const isEarlier = (actionId: string): boolean => (createdAtMs[actionId] ?? Infinity) < askedAtMs;
+  const latest = news.filter(({ actionId, status }) => status !== 'failed' || !isEarlier(actionId));
   // The settlement of an unknown outcome must follow it.
   const ends = [...new Set(latest.map(({ status }) => status))].filter((status) => status !== 'unknown');
   const [end] = ends;

@@ -27,6 +27,7 @@ const PAID: ChatFacts = {
   refunds: [aRefund(20)],
   news: told('done'),
   causes: {},
+  createdAtMs: { r5: 5, r10: 10, r15: 15 },
 };
 
 const UNPAID = { refunds: [], news: [] };
@@ -65,6 +66,16 @@ it.each<[string, Partial<ChatFacts>, string[]]>([
     'a second call after a failure, whose end is not delivered',
     { votes: [aVote(10), aVote(15)], news: told('failed') },
     ['undelivered'],
+  ],
+  [
+    'a second call after the failure of an action without a vote',
+    { news: [{ ...FIRST, actionId: 'r5', status: 'failed' }, ...told('done')] },
+    [],
+  ],
+  [
+    'a failure of an action that has inherited the last approval, and a payment',
+    { news: [{ ...FIRST, actionId: 'r15', status: 'failed' }, ...told('done')] },
+    ['disagrees'],
   ],
   ['two different ends', { news: told('done', 'failed') }, ['disagrees']],
   ['a paid refund that has failed', { news: told('failed') }, ['disagrees']],
