@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '../contract/text.ts';
-import { needsFetchedFacts } from '../judge/facts/source.ts';
+import { readsFetchedFact } from '../judge/facts/source.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
+import { assumeGoodFacts } from '../judge/rule-line.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
@@ -130,9 +131,13 @@ async function judgeAgain(
     return judgeTool({ tool, input: payload, context: facts?.context }, loaded);
   }
   const applied = draft.call.followsApplied && (await loadAppliedRules?.(draft.request.agent));
-  // The stored facts have only what the earlier rules have read, so the relay judges such a call when it comes again.
-  const judgeServerTool = (loaded: LoadedRules): ToolJudgement | undefined =>
-    needsFetchedFacts(tool, loaded.rules) ? undefined : judgeTool({ tool, input: payload }, loaded);
+  // The stored facts have only what the earlier rules have read, so lines about fetched ones wait for the relay.
+  const judgeServerTool = ({ rules }: LoadedRules): ToolJudgement => {
+    const lines = rules.lines.flatMap((line) =>
+      readsFetchedFact(line, rules.factSources) ? assumeGoodFacts(line) : line,
+    );
+    return judgeTool({ tool, input: payload }, { rules: { ...rules, lines } });
+  };
   const byApplied = applied !== undefined && applied.faults === undefined ? judgeServerTool(applied) : undefined;
   if (byApplied?.verdict === 'deny') return byApplied;
   if (!existsSync(folder)) return undefined;

@@ -16,7 +16,7 @@ export const evaluateCondition: Evaluate = (expression, input, context = {}, now
   return withoutNulls.ok ? withoutNulls : result;
 };
 
-function omitNulls(value: Json): Json {
+export function omitNulls(value: Json): Json {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(omitNulls);
   return Object.fromEntries(

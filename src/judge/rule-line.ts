@@ -164,6 +164,13 @@ export function applyCondition(line: RuleLine, call: ClientToolCall, evaluate = 
   return { ...met, because: `the condition cannot be evaluated (${cause})${purpose}`, fault };
 }
 
+/** Returns what remains of a line if the facts that it reads turn out in favour of the call. */
+export function assumeGoodFacts(line: RuleLine): RuleLine[] {
+  if (line.facts === undefined) return [line];
+  const { facts: _facts, budget: _budget, ...plain } = line;
+  return line.verdict === 'deny' ? [] : [{ ...plain, verdict: 'allow', when: 'true' }];
+}
+
 /** Returns the name of the first fact that a line reads and a call lacks, such as `context.order`. */
 export function findMissingFact({ facts = [] }: RuleLine, { context = {} }: ClientToolCall): string | undefined {
   for (const path of facts) {

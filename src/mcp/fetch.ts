@@ -1,8 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import type { Json, JsonObject } from '../contract/json.ts';
 import type { FetchOutcome, FetchRequest } from './gate.ts';
 import { parseExactly, parseMarked } from './json.ts';
-import { isReadingTool } from './judgement.ts';
+import { isReadingTool, pickDefinition } from './judgement.ts';
 import { changePacket, copyEnvelope, createOwnRequest, isRpcObject, type Packet, type Rpc } from './message.ts';
 import { needsInput, readError } from './outcome.ts';
 import type { Served } from './tool-calls.ts';
@@ -11,13 +12,16 @@ const MAX_RESULT_MB = 4;
 
 /** Calls a reading tool for the rules, on the connection of a client's `call`. The client sees nothing of it. */
 export async function fetchFact(
-  { name, input, timeoutSeconds }: FetchRequest,
+  { name, input, timeoutSeconds, accepted }: FetchRequest,
   { upstream, catalog }: Served,
   call: Packet,
 ): Promise<FetchOutcome> {
   const found = await catalog.find(name, call);
-  if (found !== undefined && !('name' in found)) return { failure: 'no answer', detail: upstream.explain(found) };
-  if (found === undefined || !isReadingTool(found)) return { failure: 'not reading' };
+  if (found === undefined) return { failure: 'unlisted' };
+  if (!('name' in found)) return { failure: 'no answer', detail: upstream.explain(found) };
+  if (!isReadingTool(found)) return { failure: 'not reading' };
+  const isSame = (tool: Tool): boolean => isDeepStrictEqual(pickDefinition(tool), pickDefinition(found));
+  if (accepted?.some(isSame) === false) return { failure: 'not accepted' };
 
   const request = changePacket(createOwnRequest('tools/call'), (rpc) => ({
     ...rpc,
@@ -31,7 +35,8 @@ export async function fetchFact(
   if (error !== undefined || !isRpcObject(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
   if (Buffer.byteLength(answer.text) > MAX_RESULT_MB * 1_024 * 1_024)
     return { failure: 'too large', detail: `at most ${MAX_RESULT_MB} MB are allowed` };
-  return { value: readValue((parseExactly(answer.text) as Rpc).result as CallToolResult), definition: found };
+  const value = readValue((parseExactly(answer.text) as Rpc).result as CallToolResult);
+  return value === undefined ? { failure: 'no text' } : { value };
 }
 
 /** Rules read an integer above 2⁵³ as a text, but a tool that takes a number needs one. */
@@ -45,15 +50,16 @@ function restoreIntegers(input: JsonObject, { inputSchema }: Tool): object {
 }
 
 /** Returns the structured content of a result, or else the JSON in its text, or else that text. */
-function readValue({ structuredContent, content }: CallToolResult): Json {
+function readValue({ structuredContent, content }: CallToolResult): Json | undefined {
   const parts: readonly unknown[] = Array.isArray(content) ? content : [];
-  const text = parts
-    .map((part) => (isRpcObject(part) && typeof part['text'] === 'string' ? part['text'] : ''))
-    .join('');
+  const texts = parts.flatMap((part) => readText(part) ?? []);
+  const text = texts.join('');
   const members = Object.values(structuredContent ?? {});
   // Many servers only wrap their text, as in `{"result": "…"}`.
   const isWrapper = members.length === 1 && members[0] === text;
   if (structuredContent !== undefined && structuredContent !== null && !isWrapper) return structuredContent as Json;
+  // An image is no empty text, in which a rule would find nothing.
+  if (texts.length === 0 && parts.length > 0) return undefined;
   try {
     // `parseExactly` needs valid JSON.
     JSON.parse(text);
@@ -61,4 +67,11 @@ function readValue({ structuredContent, content }: CallToolResult): Json {
     return text;
   }
   return parseExactly(text) as Json;
+}
+
+/** Returns the text of a part of a result, or of the file that it embeds. */
+function readText(part: unknown): string | undefined {
+  if (!isRpcObject(part)) return undefined;
+  const text = isRpcObject(part['resource']) ? part['resource']['text'] : part['text'];
+  return typeof text === 'string' ? text : undefined;
 }

@@ -39,12 +39,15 @@ export interface FetchRequest {
   readonly name: string;
   readonly input: JsonObject;
   readonly timeoutSeconds: number;
+  /** The relay sends the call only if the tool has one of these definitions. Without them, any that only reads. */
+  readonly accepted?: readonly Tool[] | undefined;
 }
 
 export type FetchOutcome =
-  | { readonly value: Json; readonly definition: Tool }
+  | { readonly value: Json }
   | {
-      readonly failure: 'no answer' | 'not reading' | 'error' | 'input' | 'too large';
+      readonly failure:
+        'unlisted' | 'not reading' | 'not accepted' | 'no answer' | 'error' | 'input' | 'too large' | 'no text';
       /** May have the words of the server. */
       readonly detail?: string | undefined;
     };

@@ -5,3 +5,8 @@ import { isReadingName } from '../contract/reading-name.ts';
 export function isReadingTool({ name, annotations }: Tool): boolean {
   return annotations?.readOnlyHint === true && isReadingName(name);
 }
+
+/** Returns the part of a tool that people accept, which is what a model reads about it. */
+export function pickDefinition({ title, description, inputSchema, annotations }: Tool): object {
+  return { title, description, inputSchema, annotations };
+}

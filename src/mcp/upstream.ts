@@ -31,6 +31,7 @@ const SETTING_UP: readonly unknown[] = [
   'resources/unsubscribe',
 ];
 const LEFT: NoAnswer = { why: 'was not asked, because the client has left', isSent: false, isFinal: true };
+const LOG = 'notifications/message';
 const ASKING_FOR_INPUT: readonly unknown[] = ['elicitation/create', 'sampling/createMessage'];
 const NEEDS_INPUT: NoAnswer = { why: 'has asked for input', isSent: true, isFinal: true, needsInput: true };
 
@@ -247,7 +248,7 @@ export class Upstream {
     const { id, method, params } = packet.rpc;
     if (method === undefined && id !== null && id !== undefined) return waiting.get(id)?.end(packet);
     if (ASKING_FOR_INPUT.includes(method) && refuseHiddenInput(connection, packet, about)) return;
-    if (!isRequest(packet) && waiting.get(about)?.isHidden) return;
+    if (method === LOG && isAboutHidden(waiting, about)) return;
     const token = method === PROGRESS ? params?.['progressToken'] : undefined;
     const owner = token === undefined ? undefined : [...waiting].find(([, each]) => each.progressToken === token);
     owner?.[1].timer?.refresh();
@@ -267,15 +268,20 @@ export class Upstream {
   }
 }
 
-/**
- * Ends the hidden requests to which a request for input may belong, because a local server does not say whose it is.
- * Returns true if it can belong to no other, and so is refused.
- */
+/** Returns the requests to which a message may belong. A local server does not say which one it is. */
+function listOwners(waiting: Connection['waiting'], about: unknown): Waiting[] {
+  return [...waiting].flatMap(([id, each]) => ((about ?? id) === id ? each : []));
+}
+
+function isAboutHidden(waiting: Connection['waiting'], about: unknown): boolean {
+  const owners = listOwners(waiting, about);
+  return owners.length > 0 && owners.every(({ isHidden }) => isHidden);
+}
+
+/** Ends the hidden requests that may have asked for input. Returns true if no other can have, and the server is refused. */
 function refuseHiddenInput({ waiting, link }: Connection, request: Packet, about: unknown): boolean {
-  const owners = [...waiting].flatMap(([id, each]) => ((about ?? id) === id ? each : []));
-  const hidden = owners.filter(({ isHidden }) => isHidden);
-  for (const { end } of hidden) end(NEEDS_INPUT);
-  if (hidden.length === 0 || hidden.length < owners.length) return false;
-  link.send(failWith(request, 'Mandate has made this call for its rules, and cannot give input.'));
-  return true;
+  const isRefused = isAboutHidden(waiting, about);
+  for (const { isHidden, end } of listOwners(waiting, about)) if (isHidden) end(NEEDS_INPUT);
+  if (isRefused) link.send(failWith(request, 'Mandate has made this call for its rules, and cannot give input.'));
+  return isRefused;
 }

@@ -113,7 +113,7 @@ async function cancelWorkflowsLostFromStore(
 }
 
 /** Cleans up after a workflow, if it has closed. Returns `changed` if its request has changed in the meantime. */
-async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise<'changed' | void> {
+async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise<'changed' | null | void> {
   const { workflows, store, onTrouble, limits = NO_LIMITS } = options;
   try {
     const id = requestIdOf(workflowId);
@@ -167,10 +167,10 @@ async function cancelOrphanedRequest(
   judgedRequest: StoredRequest,
   isMissing: boolean,
   store: SweepOptions['store'],
-): Promise<'changed' | undefined> {
+): Promise<'changed' | null> {
   const nowMs = Date.now();
   const caller = { id, call: `sweep/${judgedRequest.version}`, nowMs };
-  return store.requests.updateRequest<'changed' | undefined>(caller, (current) => {
+  return store.requests.updateRequest<'changed' | null>(caller, (current) => {
     if (current?.version !== judgedRequest.version) return { createCallerAnswer: () => 'changed' };
     const changes = createEmptyChanges();
     const state = cancelUnstartedParts(current.state, CLOSED, changes, nowMs);

@@ -34,6 +34,7 @@ it.each<[Json, string]>([
   ['2027-12-20T10:00:00', 'the time has no zone'],
   ['2027-02-30', 'needs a date'],
   ['12/11/2027', 'needs a date'],
+  ['not yet delivered, try 2', 'needs a date'],
   ['2027-12-20 10:00 Europe/Bern', 'is unknown'],
   [20_271_220, 'needs a Unix time'],
   [[1], 'needs a date'],
@@ -62,6 +63,10 @@ it.each([
     'unmatched',
     'unmatched',
   ]);
+});
+
+it('never reads a time in the zone of the machine if the condition names another', () => {
+  expect(evaluateCondition("timestamp(input.at, 'Asia/Tokyo')", { at: 'December 20, 2027 10:00' }).ok).toBe(false);
 });
 
 it('compares a duration only with another one', () => {

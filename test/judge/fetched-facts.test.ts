@@ -15,6 +15,7 @@ facts:
   buyer: { fetch: get_user, with: { filter: { ids: [context.order.user] }, view: "'full'", limit: 1 } }
   parcels: { fetch: get_parcel, each: context.order.parcels, with: { code: item.code } }
   invoice: { fetch: get_invoice, with: { number: int(input.invoice.number) } }
+  items: { fetch: get_parcel, each: input.items, with: { code: 'has(item.code) ? item.code : item.id' } }
 `;
 const ANSWERS: Record<string, (input: JsonObject) => Json> = {
   get_order: () => ({ total: 80, user: 'u-7', address: 'Elm Street', parcels: [{ code: 'a' }, { code: 'b' }] }),
@@ -63,8 +64,20 @@ describe('the facts of a call', () => {
     expect(await gather({ when: 'has(context.buyer)' }, input)).toEqual({ facts: {}, fetches: [] });
   });
 
-  it.each<Json>([{ number: 'seven' }, '{"number": 7}'])('fail for the argument %j', async (invoice) => {
-    await expect(gather({ when: 'has(context.invoice)' }, { invoice })).rejects.toThrow('cannot be evaluated');
+  it.each<Json>([{ number: 'seven' }, { number: '9007199254740993' }, '{"number": 7}'])(
+    'fail for the argument %j',
+    async (invoice) => {
+      await expect(gather({ when: 'has(context.invoice)' }, { invoice })).rejects.toThrow(
+        /cannot be evaluated|lose digits/,
+      );
+    },
+  );
+
+  it('are not hidden by a null, or by one incomplete item', async () => {
+    const line = { when: 'has(context.items)' };
+
+    expect((await gather(line, { items: [{ code: null, id: 'a' }] })).facts).toEqual({ items: ['a is delivered'] });
+    await expect(gather(line, { items: [{ code: 'a' }, {}] })).rejects.toThrow('an item of input.items lacks');
   });
 
   it('are not fetched for lines that read none, or from another server', async () => {
@@ -137,9 +150,9 @@ it.each([
   ],
   [
     `${FACTS}deny: [{ tool: shop/refund, when: context.ordr.late }]`,
-    '8:8: the fact "ordr" is unknown; did you mean order',
+    '9:8: the fact "ordr" is unknown; did you mean order',
   ],
-  [`${FACTS}ask: [{ tool: bank/pay, show: { Name: context.buyer.name } }]`, '8:7: the fact "buyer" comes from shop'],
+  [`${FACTS}ask: [{ tool: bank/pay, show: { Name: context.buyer.name } }]`, '9:7: the fact "buyer" comes from shop'],
 ])('refuses the file %j', (text, fault) => {
   expect(loadRulesText('rules.yaml', text).faults).toMatch(new RegExp(`^rules.yaml:${fault}`));
 });

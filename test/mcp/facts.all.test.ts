@@ -8,6 +8,7 @@ import { findRunningHookServer, postToServer } from '../../src/cli/agent/hook-se
 import { readAddress } from '../../src/config/mcp/files.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import { until } from '../support/until.ts';
+import { startConformant } from './support/conformant.ts';
 import { McpWorld, type Project, type Session } from './support/mcp-world.ts';
 
 const SHOP = fileURLToPath(new URL('fixtures/shop.mjs', import.meta.url));
@@ -62,18 +63,45 @@ async function openShop(rules = RULES, project = world.addProject(rules)): Promi
 
 it('judges a call by fetched facts in each form of answer, and fetches nothing for other calls', async () => {
   const shop = await openShop();
-  for (const form of ['text', 'object', 'wrapped']) {
+  const logged: unknown[] = [];
+  shop.client.setNotificationHandler('notifications/message', (message) => void logged.push(message));
+  for (const form of ['text', 'object', 'file', 'wrapped']) {
     shop.save(form, { form, total: 80 });
     expect([await shop.refund(form, 30), await shop.refund(form, 80)]).toEqual([saying('Refunded 30'), TOO_MUCH]);
   }
   await shop.call('note', { order: 'text' });
 
+  expect(logged).toEqual([]);
   expect(shop.project.calls().slice(-4)).toEqual([
     'get_order wrapped',
     'refund wrapped 30',
     'get_order wrapped',
     'note text',
   ]);
+});
+
+it('fetches from a remote server in the protocol without sessions', async () => {
+  const project = world.addProject(`facts: { greeting: { fetch: test_simple_text } }
+deny: [{ tool: test_image_content, when: context.greeting == "Simple", because: it has greeted }]
+`);
+  const options = { versionNegotiation: { mode: { pin: '2026-07-28' } } } as const;
+  const session = await project.connect(['--name', 'remote', '--for', await startConformant()], {}, options);
+
+  expect(await session.call('test_image_content')).toEqual(saying('test_image_content (line 2): it has greeted', true));
+});
+
+it('fetches once for each item, up to the limit, and leaves no subject held after a failure', async () => {
+  const shop = await openShop(`${FACTS}  all: { fetch: get_order, each: input.orders, with: { id: item } }
+  next: { fetch: get_order, with: { id: context.order.next } }
+wait: 1s
+allow:
+  - { tool: shop/note, when: 'context.all.all(each, each.total > 0) && (!has(context.next) || context.next.total > 0)' }
+`);
+  const orders = Array.from({ length: 21 }, (_, index) => `item-${index}`);
+  for (const id of orders) shop.save(id, { next: 'item-1' });
+
+  expect(await shop.call('note', { orders, order: 'item-0' })).toEqual(saying('more than 20 fetches', true));
+  expect(await shop.call('note', { orders: orders.slice(1) })).toEqual(saying('Done'));
 });
 
 it('keeps parallel refunds within their order, also from two sessions', async () => {
@@ -168,15 +196,36 @@ describe('a call that asks', () => {
   });
 });
 
+it('judges recorded calls and open requests again by their stored facts', async () => {
+  const shop = await openShop(`${RULES}wait: 1s\n`);
+  shop.save('recorded', { total: 500 });
+  await shop.refund('recorded', 70);
+  for (const amount of [150, 160]) await shop.refund('recorded', amount);
+  await world.cli.json(['people', 'add', 'max']);
+  const edited = RULES.replace('editable:', 'approvers: [max], editable:')
+    .replace('<= 100', '<= 50')
+    .replace('deny:\n', 'deny:\n  - { tool: shop/refund, when: input.amount == 160 }\n');
+  shop.project.write('new.yaml', edited);
+
+  const replay = await shop.project.run(['judge', '--past', '1d', '--project', '.', '--rules', 'new.yaml']);
+  shop.project.write('mandate.rules.yaml', `${edited}wait: 1s\n`);
+  await shop.call('note');
+
+  expect(replay.stdout).toMatch(/1 allow → ask.*\n.*recorded.*70/);
+  await until('the denied request to end', async () => (await world.listRequests('recorded')).length === 1);
+  const id = await world.findRequest('recorded');
+  await until('the stand-in', async () => /may decide +max/.test((await world.cli.run(['show', id])).stdout));
+});
+
 describe('a fetch that fails', () => {
   it('stops its call, and gives the model no word of the server', async () => {
     const shop = await openShop();
     let isAsked = false;
     shop.client.setRequestHandler('elicitation/create', async () => ((isAsked = true), { action: 'decline' }));
-    for (const fault of ['ask', 'round', 'huge', 'die', 'silence', 'text']) shop.save(fault, { fault });
+    for (const fault of ['ask', 'round', 'huge', 'image', 'die', 'silence', 'text']) shop.save(fault, { fault });
     shop.save('wordy', { customer: 'x'.repeat(40_000) });
 
-    for (const id of ['die', 'ask', 'round', 'huge', 'wordy', 'silence'])
+    for (const id of ['die', 'ask', 'round', 'huge', 'image', 'wordy', 'silence'])
       expect(await shop.refund(id, 1)).toEqual(NOT_FETCHED);
     const unknown = await shop.refund('unknown', 1);
 
@@ -203,9 +252,9 @@ describe('a fetch that fails', () => {
 
   it('never calls a tool that may change something, or that the server lacks', async () => {
     const shop = await openShop(RULES.replace('get_order', 'peek'));
-    expect(await shop.refund('any', 1)).toEqual(saying('does not declare that shop/peek only reads', true));
+    expect(await shop.refund('any', 1)).toEqual(saying('shop/peek is not declared as a tool that only reads', true));
     shop.project.write('mandate.rules.yaml', RULES.replace('get_order', 'get_orders'));
-    expect(await shop.refund('any', 1)).toEqual(saying('the server has no tool get_orders', true));
+    expect(await shop.refund('any', 1)).toEqual(saying('shop/get_orders is no tool of the server', true));
     expect(shop.project.calls()).toEqual([]);
   });
 
@@ -217,6 +266,7 @@ describe('a fetch that fails', () => {
     const shop = await openShop(RULES, first.project);
 
     expect(await shop.refund('redefined', 1)).toEqual(saying('shop/get_order is new or has changed', true));
+    expect(shop.project.calls()).toEqual([]);
     await Promise.all([shop.call('get_order', { id: 'redefined' }), world.decide('redefined')]);
     expect(await shop.refund('redefined', 1)).toEqual(saying('Refunded 1'));
   });

@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { withConditions } from '../../judge/conditions.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
-import type { RuleLine } from '../../judge/rule-line.ts';
+import { assumeGoodFacts, type RuleLine } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { findShow, judgeTool, refuseEdit, type ToolJudgement } from '../../judge/tool-rules.ts';
@@ -17,6 +17,7 @@ export function refuseCallEdit(
 ): string | undefined {
   if (draft?.call?.rules === undefined) return undefined;
   const stored = withConditions(JSON.parse(draft.call.followed?.rules ?? draft.call.rules) as RuleSet);
+  // An edit may change the facts, as one of `order` does. So a line that reads them counts in its favour until the claim.
   const rules = { ...stored, lines: stored.lines.flatMap(assumeGoodFacts) };
   const [tool, given] = [getTool(draft), draft.request.action.payload];
   const { serverTool, line: cited } = draft.call;
@@ -35,13 +36,6 @@ export function refuseCallEdit(
     line.verdict === 'deny' && changed.every((name) => isLimited(name, line)) ? line : assumeGoodFacts(line),
   );
   return explainDenial(judgeTool({ tool, input: payload, context: facts }, { rules: { ...stored, lines } }));
-}
-
-/** An edit may change the facts, as one of `order` does. So a line that reads them counts in its favour until the claim. */
-function assumeGoodFacts(line: RuleLine): RuleLine[] {
-  if (line.facts === undefined) return [line];
-  const { facts: _facts, budget: _budget, ...plain } = line;
-  return line.verdict === 'deny' ? [] : [{ ...plain, verdict: 'allow', when: 'true' }];
 }
 
 /**

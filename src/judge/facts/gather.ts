@@ -1,5 +1,6 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { evaluateExpression, listPaths } from '../../policy/run/condition.ts';
+import { omitNulls } from '../conditions.ts';
 import { readPath } from '../show.ts';
 import { keepNeeded } from './keep.ts';
 import type { FactPlan } from './plan.ts';
@@ -69,7 +70,10 @@ function listInputs(source: NamedSource, names: JsonObject): JsonObject[] | unde
   if (items === undefined) return undefined;
   if (!Array.isArray(items)) throw new FactFault(source, `${source.each} is no list`);
   const inputs = items.map((item) => fillIn(source.with, { ...names, item }, source));
-  return inputs.includes(undefined) ? undefined : (inputs as JsonObject[]);
+  if (!inputs.includes(undefined)) return inputs as JsonObject[];
+  if (inputs.every((each) => each === undefined)) return undefined;
+  // One incomplete item must not hide the others from the rules.
+  throw new FactFault(source, `an item of ${source.each} lacks a value that "with" reads`);
 }
 
 function fillIn(template: Arguments, names: JsonObject, source: NamedSource): Json | undefined {
@@ -80,14 +84,20 @@ function fillIn(template: Arguments, names: JsonObject, source: NamedSource): Js
   return (Array.isArray(template) ? members.map(([, value]) => value) : Object.fromEntries(members)) as Json;
 }
 
-/** Only a missing value makes a fact missing. After another error, `has(context.order)` must not simply be false. */
+/** Returns undefined only if each value that an expression reads is missing. After another error, `has` must not be false. */
 function evaluate(expression: string, names: JsonObject, source: NamedSource): Json | undefined {
-  const result = evaluateExpression(expression, names, { isStrict: true });
+  const run = (given: Json): ReturnType<typeof evaluateExpression> =>
+    evaluateExpression(expression, given as JsonObject, { isStrict: true });
+  const first = run(names);
   // Under a strict schema, models send null for an argument that they omit.
-  if (result.ok) return result.value ?? undefined;
+  const result = first.ok && first.value !== null ? first : run(omitNulls(names));
+  if (result.ok && result.value !== null) {
+    if (!Number.isInteger(result.value) || Number.isSafeInteger(result.value)) return result.value;
+    throw new FactFault(source, `${expression} would lose digits; pass a large integer as it is, without int()`);
+  }
   const paths = Object.keys(names).flatMap((name) => listPaths(expression, name).map((path) => [name, ...path]));
-  if (paths.some((path) => isOmitted(names, path))) return undefined;
-  throw new FactFault(source, `${expression} cannot be evaluated`, { detail: result.message });
+  if (paths.every((path) => isOmitted(names, path))) return undefined;
+  throw new FactFault(source, `${expression} cannot be evaluated`, { detail: result.ok ? undefined : result.message });
 }
 
 /** A member of a text is not omitted: the text may be JSON, which the server would read. */

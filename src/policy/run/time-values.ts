@@ -18,7 +18,8 @@ export function toTime(value: unknown, zone?: string): Date {
   const time = readTimeText(text, zone);
   if (time !== undefined) return time;
   // CEL passes a text of this length to JavaScript, which also knows the dates of HTTP and mail.
-  if (text.length >= 20 && text.length <= 30 && !Number.isNaN(Date.parse(text))) return new Date(text);
+  const isOtherForm = zone === undefined && text.length >= 20 && text.length <= 30 && /\d{4}/.test(text);
+  if (isOtherForm && !Number.isNaN(Date.parse(text))) return new Date(text);
   throw new Error(
     readDateValue(text) === undefined
       ? `timestamp() needs a date such as ${TIME_EXAMPLES}, or a Unix time`

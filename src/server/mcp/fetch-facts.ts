@@ -8,7 +8,6 @@ import type { FactPlan } from '../../judge/facts/plan.ts';
 import type { FetchOutcome, Greeting, ReadLease } from '../../mcp/gate.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { OUTDATED } from '../../mcp/results.ts';
-import { describeNewDefinition } from './pinned.ts';
 import { isPaused, NotRead, passBreaker, recordReading } from './reading.ts';
 import type { Exchange } from './session.ts';
 import { identifySubject } from './subjects.ts';
@@ -22,6 +21,14 @@ const FAILURES = {
   error: 'the server has answered with an error',
   input: 'the server has asked for input, which a fetch cannot give',
   'too large': 'the answer of the server is too large',
+  'no text': 'the answer of the server has neither text nor structured content',
+} as const;
+
+// The model may read these, because they say nothing about its subject.
+const UNUSABLE = {
+  unlisted: 'is no tool of the server',
+  'not reading': 'is not declared as a tool that only reads',
+  'not accepted': 'is new or has changed; call it once, so that a person can accept its definition',
 } as const;
 
 /** The tool whose call needs facts. */
@@ -88,15 +95,11 @@ async function fetchOne({ source, input, endMs }: OneFetch, called: CalledTool, 
   const explain = (cause: string): FactFault => new FactFault(source, cause, { isPublic: true });
   if (fetch === undefined) throw new NotRead(`Not executed. ${OUTDATED}`);
   if (await isPaused(session, agent, tool)) throw explain(`${tool} or its agent is paused`);
-  const notReading = `the server does not declare that ${tool} only reads`;
-  const notAccepted = `${tool} is new or has changed; call it once, so that a person can accept its definition`;
-  const { pinned = [], tools = [] } = readKnownServer(session.shared.dataFolder, target.id) ?? {};
-  const listed = tools.find(({ name }) => name === source.tool);
-  if (listed === undefined) throw explain(`the server has no tool ${source.tool}`);
-  if (!isReadingTool(listed)) throw explain(notReading);
+  const pinned = (readKnownServer(session.shared.dataFolder, target.id)?.pinned ?? []).filter(
+    (each) => each.name === source.tool && isReadingTool(each),
+  );
   // If a tool guards itself, the request for the call shows its new definition.
-  const isOwnTool = source.tool === called.name;
-  if (!pinned.some((each) => each.name === source.tool && isReadingTool(each))) throw explain(notAccepted);
+  const accepted = source.tool === called.name && pinned.length > 0 ? undefined : pinned;
 
   let lease: ReadLease;
   try {
@@ -105,17 +108,15 @@ async function fetchOne({ source, input, endMs }: OneFetch, called: CalledTool, 
     throw explain(`${tool} has failed repeatedly, so its circuit breaker is open; make the same call again later`);
   }
   const timeoutMs = Math.max(endMs - performance.now(), 1);
-  const request = { name: source.tool, input, timeoutSeconds: Math.ceil(timeoutMs / 1_000) };
+  const request = { name: source.tool, input, accepted, timeoutSeconds: Math.ceil(timeoutMs / 1_000) };
   const outcome = await limitTime(fetch(request), timeoutMs);
   // An error that the server sends shows that it works.
   recordReading(session, lease, 'failure' in outcome && outcome.failure === 'no answer' ? 'failure' : 'success');
-  if ('failure' in outcome) {
-    const { failure, detail } = outcome;
-    throw failure === 'not reading' ? explain(notReading) : new FactFault(source, FAILURES[failure], { detail });
-  }
-  if (!isOwnTool && describeNewDefinition(session, target.id, outcome.definition) !== undefined)
-    throw explain(notAccepted);
-  return outcome.value;
+  if ('value' in outcome) return outcome.value;
+  const { failure, detail } = outcome;
+  if (failure === 'unlisted' || failure === 'not reading' || failure === 'not accepted')
+    throw explain(`${tool} ${UNUSABLE[failure]}`);
+  throw new FactFault(source, FAILURES[failure], { detail });
 }
 
 /** The relay has its own limit, but it may hang too, or wait for the start of its server. */

@@ -3,6 +3,7 @@ import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { readKnownServer, saveKnownServer } from '../../config/mcp/files.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import { truncate } from '../../contract/text.ts';
+import { pickDefinition } from '../../mcp/judgement.ts';
 import type { McpSession } from './session.ts';
 
 const MAX_DIFF_LENGTH = 4_000;
@@ -13,8 +14,7 @@ const ACCEPTED = new WeakMap<McpSession, Set<string>>();
 /** Returns what a model reads about a tool, with sorted fields. */
 export function formatDefinition(tool: Tool | undefined): string {
   if (tool === undefined) return '';
-  const { title, description, inputSchema, annotations } = tool;
-  const sorted = canonicalize(JSON.parse(JSON.stringify({ title, description, inputSchema, annotations })));
+  const sorted = canonicalize(JSON.parse(JSON.stringify(pickDefinition(tool))));
   return `${JSON.stringify(JSON.parse(sorted), undefined, 2)}\n`;
 }
 
@@ -44,6 +44,10 @@ export function pinDefinition(session: McpSession, serverId: string, tool: Tool)
   const known = readKnownServer(dataFolder, serverId);
   if (known === undefined) return;
   const pinned = [...known.pinned.filter(({ name }) => name !== tool.name), tool];
-  saveKnownServer(dataFolder, serverId, { ...known, pinned });
+  try {
+    saveKnownServer(dataFolder, serverId, { ...known, pinned });
+  } catch {
+    // The approved call already has its permit, and must be sent. The next one asks again.
+  }
   ACCEPTED.delete(session);
 }
