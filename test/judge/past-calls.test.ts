@@ -110,6 +110,27 @@ it('judges each call at its own time', () => {
   expect(judgeProject(folder, rules)).toMatchObject({ allowed: 1, stopped: [{ call: 'make friday' }] });
 });
 
+it('keeps the time of a call that a later record repeats without it', () => {
+  const cwd = join(home, 'echo');
+  const message = { content: [{ type: 'tool_use', id: 'c1', name: 'Bash', input: { command: 'make' } }] };
+  record('.claude/projects/echo/1.jsonl', [
+    { cwd, message, timestamp: '2021-01-01T12:00:00Z' },
+    { cwd, message },
+  ]);
+  const rules = parseCodingAgentRules('r.yaml', 'deny: [{ run: make, when: now.getFullYear("UTC") == 2021 }]');
+
+  expect(judgeProject(cwd, rules)).toMatchObject({ calls: 1, denied: 1 });
+});
+
+it('does not count a call as denied because its session lacks the fetched facts', () => {
+  const cwd = join(home, 'facts');
+  const content = [{ type: 'tool_use', id: 'c1', name: 'mcp__shop__refund', input: { order: 7 } }];
+  record('.claude/projects/facts/1.jsonl', [{ cwd, message: { content } }]);
+  const text = 'facts: { order: { fetch: get_order } }\ndeny: [{ tool: shop/refund, when: context.order.isLocked }]';
+
+  expect(judgeProject(cwd, parseCodingAgentRules('r.yaml', text))).toMatchObject({ denied: 0, stopped: [] });
+});
+
 it('counts the calls that version 2 would judge otherwise', () => {
   const folder = recordCommands('order', [['make test'], ['make deploy'], ['ls']]);
   const rules = parseCodingAgentRules('r.yaml', 'allow: [make test]\ndeny: [make]');

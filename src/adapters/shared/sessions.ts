@@ -59,7 +59,10 @@ function readSessionFile(file: string, sinceMs: number, readLine: ReadLine): Pas
       const line = parseEntry(text);
       if (line['type'] === 'session_meta') session = asEntry(line['payload']);
       const timeMs = Date.parse(asString(line['timestamp']) ?? '') || undefined;
-      for (const call of readLine(line, session)) calls.set(call.id, { ...call, timeMs });
+      for (const call of readLine(line, session)) {
+        // Claude Code repeats a call in the records of later requests, without its time, folder and branch.
+        if (timeMs !== undefined || calls.get(call.id)?.timeMs === undefined) calls.set(call.id, { ...call, timeMs });
+      }
     }
   } catch {
     return 'unreadable';

@@ -91,6 +91,8 @@ export function judgePastCalls(search: PastSearch, rules: RuleSet, isTried = fal
     const decide = (each: RuleSet): RuleDecision =>
       decideCall({ tool, input, client }, context, { ...each, isShadow: false, now });
     const decision = decide(place.rules);
+    // A session has no fetched facts. The relay's own record of the call has them.
+    if (decision.needsRelay) return;
     if (upgraded !== undefined && place.rules === rules)
       version2 = addComparedCall(version2 ?? NOT_COMPARED, decision, decide(upgraded));
     counts[decision.verdict] += 1;
