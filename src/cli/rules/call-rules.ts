@@ -76,7 +76,7 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
         ...(gone ? [`${gone.detail}; ${gone.todo}`] : []),
         ...(isProject && misnamed ? [misnamed] : []),
         ...listFindings(basename(name ?? RULES_FILE), loaded),
-        ...(isProject ? warnAboutFetches(loaded.rules.factSources, project, config.dataFolder) : []),
+        ...(isProject ? warnAboutFetches(loaded, project, config.dataFolder) : []),
       ],
     };
   };

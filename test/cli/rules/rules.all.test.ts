@@ -160,6 +160,9 @@ it('lists the facts, and warns of those that a wrapped server cannot deliver', a
   user: { fetch: shop/get_usr }
   stock: { fetch: check_stock }
   page: { fetch: wiki/get_page, each: input.pages }
+  buyer: { fetch: get_user, with: { idd: input.user } }
+  owner: { fetch: get_user, with: { id: input.usr } }
+deny: [{ tool: shop/refund, when: context.owner.isLocked }]
 `);
   const server = { name: 'shop', launch: { command: 'shop', args: [], env: {} } };
   const file = join(project, '.mcp.json');
@@ -172,8 +175,11 @@ it('lists the facts, and warns of those that a wrapped server cannot deliver', a
     before: '',
     after: '',
   });
-  const reading = ['get_order', 'get_user'].map((name) => ({ name, annotations: { readOnlyHint: true } }));
-  const known = { pinned: [...reading, { name: 'check_stock' }] } as unknown as KnownServer;
+  const inputSchema = { properties: { id: {}, user: {} } };
+  const reading = ['get_order', 'get_user'].map((name) => ({ name, inputSchema, annotations: { readOnlyHint: true } }));
+  const known = {
+    pinned: [...reading, { name: 'check_stock' }, { name: 'refund', inputSchema }],
+  } as unknown as KnownServer;
   saveKnownServer(cli.folder, identifyServer(server, project), known);
 
   const { exitCode, stdout } = await runHosted(['rules'], { MANDATE_DATA: cli.folder }, project);
@@ -182,6 +188,8 @@ it('lists the facts, and warns of those that a wrapped server cannot deliver', a
   expect(stdout.match(/warning.*/g)).toEqual([
     expect.stringMatching(/:3: the fact "user" .* did you mean get_user\?/),
     expect.stringMatching(/:4: the fact "stock" .* that check_stock only reads/),
+    expect.stringMatching(/:6: the fact "buyer" .* arguments of get_user, .* did you mean id\?/),
+    expect.stringMatching(/:7: the fact "owner" .* arguments of refund, .* did you mean user\?/),
   ]);
   expect(unwrap(stdout)).toContain('context.page from wiki/get_page, for each of input.pages');
 });
