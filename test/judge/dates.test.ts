@@ -22,6 +22,7 @@ it.each<[string, Json, string]>([
   ["timestamp(input.at, 'Europe/Berlin')", '2027-07-20', '2027-07-19T22:00:00Z'],
   ["timestamp(input.at, 'Asia/Kathmandu')", '2027-07-20T10:00:00.000000', '2027-07-20T04:15:00Z'],
   ["timestamp(input.at, 'Europe/Berlin')", '2027-07-20T10:00:00Z', '2027-07-20T10:00:00Z'],
+  ["timestamp(input.at, 'Europe/Berlin')", '2027-07-20 10:00:00 CEST', '2027-07-20T08:00:00Z'],
   // The clocks skip the first time, show the second twice, and have changed before the third.
   ["timestamp(input.at, 'Europe/Berlin')", '2027-03-28T02:30', '2027-03-28T01:30:00Z'],
   ["timestamp(input.at, 'Europe/Berlin')", '2027-10-31T02:30', '2027-10-31T00:30:00Z'],
@@ -31,7 +32,8 @@ it.each<[string, Json, string]>([
 });
 
 it.each<[Json, string]>([
-  ['2027-12-20T10:00:00', 'the time has no zone'],
+  ['2027-12-20T10:00:00', 'the time needs its zone'],
+  ['2027-12-20 10:00:00 CET', 'the time needs its zone'],
   ['2027-02-30', 'needs a date'],
   ['12/11/2027', 'needs a date'],
   ['not yet delivered, try 2', 'needs a date'],
@@ -65,8 +67,9 @@ it.each([
   ]);
 });
 
-it('never reads a time in the zone of the machine if the condition names another', () => {
-  expect(evaluateCondition("timestamp(input.at, 'Asia/Tokyo')", { at: 'December 20, 2027 10:00' }).ok).toBe(false);
+it('reads no time in another zone than the one that the condition names', () => {
+  for (const at of ['December 20, 2027 10:00', '2027-12-20 10:00:00 CET'])
+    expect(evaluateCondition("timestamp(input.at, 'Asia/Tokyo')", { at }).ok).toBe(false);
 });
 
 it('compares a duration only with another one', () => {

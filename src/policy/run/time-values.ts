@@ -5,6 +5,9 @@ import { checkTimeZone, toWallClock } from './time-functions.ts';
 // CEL reads only times with an offset, and durations up to hours. Tools also send plain dates and Unix times.
 
 const NAMED_ZONE = /^([\d:.TZ +-]{10,40})(?:\[([\w/+-]+)\]| (UTC|\w+\/[\w/+-]+))$/;
+const ABBREVIATED_ZONE = /^(.{10,40}) ([A-Z]{3,5})$/;
+// Each language abbreviates only the zones of its own region.
+const ABBREVIATING = ['en-US', 'en-GB', 'en-AU', 'en-IN', 'ja'];
 const UNIX_TEXT = /^\d{9,13}(?:\.\d+)?$/;
 const CEL_DURATION = /^[-+]?(?:\d{1,12}(?:\.\d{1,9})?(?:ns|us|ms|s|m|h)){1,6}$/;
 const TIME_EXAMPLES = '2030-12-24 or 2030-12-24T18:00:00+01:00';
@@ -15,15 +18,15 @@ export function toTime(value: unknown, zone?: string): Date {
   if (value instanceof Date) return value;
   if (typeof value === 'bigint' || typeof value === 'number') return readUnixTime(value);
   const text = typeof value === 'string' ? value : '';
-  const time = readTimeText(text, zone);
+  const time = readTimeText(text, zone) ?? (zone === undefined ? undefined : readAbbreviated(text, zone));
   if (time !== undefined) return time;
   // CEL passes a text of this length to JavaScript, which also knows the dates of HTTP and mail.
   const isOtherForm = zone === undefined && text.length >= 20 && text.length <= 30 && /\d{4}/.test(text);
   if (isOtherForm && !Number.isNaN(Date.parse(text))) return new Date(text);
   throw new Error(
-    readDateValue(text) === undefined
+    readDateValue(ABBREVIATED_ZONE.exec(text)?.[1] ?? text) === undefined
       ? `timestamp() needs a date such as ${TIME_EXAMPLES}, or a Unix time`
-      : `the time has no zone; name one, as in timestamp(input.due, 'Europe/Berlin')`,
+      : `the time needs its zone; name that, as in timestamp(input.due, 'Europe/Berlin')`,
   );
 }
 
@@ -43,6 +46,15 @@ function readTimeText(given: string, defaultZone: string | undefined): Date | un
   if (date.isZoned) return new Date(date.ms);
   if (zone !== undefined) return fromWallClock(date.ms, zone);
   return date.hasTime ? undefined : new Date(date.ms);
+}
+
+/** `CST` is a time in Chicago or in China, so such a text counts only if the named zone has this abbreviation. */
+function readAbbreviated(given: string, timeZone: string): Date | undefined {
+  const [, text = '', abbreviation] = ABBREVIATED_ZONE.exec(given) ?? [];
+  const time = readTimeText(text, timeZone);
+  const fits = (locale: string): boolean =>
+    time?.toLocaleTimeString(locale, { timeZone, timeZoneName: 'short' }).endsWith(` ${abbreviation}`) === true;
+  return ABBREVIATING.some(fits) ? time : undefined;
 }
 
 function readUnixTime(value: number | bigint): Date {
