@@ -6,6 +6,8 @@ import { decideCall } from '../../src/judge/hook/decide.ts';
 import { judgeServerCall } from '../../src/judge/server-call.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { identifySubject, SubjectLocks } from '../../src/server/mcp/subjects.ts';
+import type { ShownRules } from '../../src/server/rules/rule-sets.ts';
+import { tryCall } from '../../src/server/rules/try-call.ts';
 
 const PLACE = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 const FACTS = `version: 2
@@ -124,6 +126,16 @@ describe('a line', () => {
 
     expect(decide('has(context.order)')).toMatchObject({ verdict: 'deny', needsRelay: true });
     expect(decide('has(context.vip)')).not.toHaveProperty('needsRelay');
+  });
+
+  it('is tried on the page with notes that agree with the verdict', () => {
+    const loaded = loadRulesText('rules', FACTS + denying('has(context.order)'));
+    const shown = { sort: 'project', id: '/home/dev/shop/mandate.rules.yaml', loaded } as ShownRules;
+    const trial = { tool: 'shop/refund', input: '{}', facts: '{}' };
+
+    const tried = tryCall(shown, trial, { mayReadFiles: false, machine: undefined });
+
+    expect(tried).toMatchObject({ verdict: 'allow', notes: ['line 10, allow refund: counts', expect.any(String)] });
   });
 });
 

@@ -69,7 +69,8 @@ function callsTable(calls: readonly AgentSessionCall[]): string {
     calls.map((call) => [
       toTimeCell(call.time),
       resultCell(call),
-      call.rule,
+      // No rule has judged a call without its facts, so only the cause explains it.
+      call.rule === 'context' ? call.because : call.rule,
       call.call,
       ...(hasApprovers ? [call.approvedBy?.join(', ') ?? ''] : []),
       ...(hasOutput ? [call.output ?? ''] : []),

@@ -63,7 +63,7 @@ function FactList({ heading, facts, input, show, clock }: ContextProps & { headi
   return (
     <section>
       <h2>
-        {escapeMisleadingCharacters(heading)} <small>from your application, {clock.formatAge(time)}</small>
+        {escapeMisleadingCharacters(heading)} <small>looked up {clock.formatAge(time)}</small>
       </h2>
       <ValueRows pairs={rows.map((row) => [row.label, <FormattedValue shown={row} />])} />
       <details class="more all-facts" open={read.includes('')}>

@@ -6,6 +6,7 @@ import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts
 import { describeUses } from '../../judge/budget.ts';
 import type { Context } from '../../judge/context.ts';
 import { explainCall, explainTool, formatLineNotes } from '../../judge/explain.ts';
+import { listFetchable } from '../../judge/facts/source.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { judgeCall } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
@@ -55,7 +56,8 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
   const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict => {
-    const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given, context };
+    const fetchable = context && listFetchable(loaded.rules.factSources, serverTool.server);
+    const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given, context, fetchable };
     const judged = judgeServerCall(serverTool, { given, input: given, context }, loaded, () => place);
     return { ...toVerdict(judged), notes: formatLineNotes(explainCall(call, place, loaded.rules)) };
   };
