@@ -7,6 +7,11 @@ import type { Upstream } from './upstream.ts';
 
 const MAX_PAGES = 1_000;
 
+export interface Served {
+  readonly upstream: Upstream;
+  readonly catalog: ToolCatalog;
+}
+
 /** Learns what a server offers from the answers that pass, and asks for the tools if the client has not. */
 export class ToolCatalog {
   private readonly upstream: Upstream;

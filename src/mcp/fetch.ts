@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import type { Json, JsonObject } from '../contract/json.ts';
+import type { Served } from './catalog.ts';
 import type { FetchOutcome, FetchRequest } from './gate.ts';
 import { parseExactly, parseMarked } from './json.ts';
 import { isReadingTool, pickDefinition } from './judgement.ts';
 import { changePacket, copyEnvelope, createOwnRequest, isRpcObject, type Packet, type Rpc } from './message.ts';
 import { needsInput, readError } from './outcome.ts';
-import type { Served } from './tool-calls.ts';
 
 const MAX_RESULT_MB = 4;
 
@@ -57,7 +57,11 @@ function readValue({ structuredContent, content }: CallToolResult): Json | undef
   const members = Object.values(structuredContent ?? {});
   // Many servers only wrap their text, as in `{"result": "…"}`.
   const isWrapper = members.length === 1 && members[0] === text;
-  if (structuredContent !== undefined && structuredContent !== null && !isWrapper) return structuredContent as Json;
+  if (structuredContent !== undefined && structuredContent !== null && !isWrapper) {
+    // Servers in Python wrap each value that is no object, such as a list.
+    const isWrappedValue = members.length === 1 && Object.hasOwn(structuredContent, 'result');
+    return (isWrappedValue ? members[0] : structuredContent) as Json;
+  }
   // An image is no empty text, in which a rule would find nothing.
   if (texts.length === 0 && parts.length > 0) return undefined;
   try {

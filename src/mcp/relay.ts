@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readKnownServer } from '../config/mcp/files.ts';
 import { GATEWAY_CHECK, identifyClient, OWN_PROFILE, type McpServer } from '../contract/mcp.ts';
-import { readTools, ToolCatalog } from './catalog.ts';
+import { readTools, ToolCatalog, type Served } from './catalog.ts';
 import type { RelayGate } from './gate.ts';
 import {
   answerWith,
@@ -19,7 +19,7 @@ import {
 import type { RenewLogin } from './oauth/renewal.ts';
 import { NOT_SENT, refuse } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
-import { ToolCaller, type ClientRequest, type Served } from './tool-calls.ts';
+import { ToolCaller, type ClientRequest } from './tool-calls.ts';
 import { Upstream } from './upstream.ts';
 
 const OPENING: readonly unknown[] = ['server/discover', 'initialize', 'tools/list'];

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import { GATEWAY_CHECK } from '../contract/mcp.ts';
-import type { ToolCatalog } from './catalog.ts';
+import type { Served } from './catalog.ts';
 import { fetchFact } from './fetch.ts';
 import type { AskedCall, ContinuedCall, ReadLease, RelayCaller, RelayGate, RelayStep, RunOutcome } from './gate.ts';
 import { findHeaderMismatch } from './headers.ts';
@@ -39,11 +39,6 @@ export interface ClientRequest extends RelayCaller {
   readonly headers?: Headers | undefined;
   /** Sends progress to the client while Mandate decides. */
   readonly keepWaiting: <Result>(work: Promise<Result>) => Promise<Result>;
-}
-
-export interface Served {
-  readonly upstream: Upstream;
-  readonly catalog: ToolCatalog;
 }
 
 type Run = Extract<RelayStep, { do: 'run' }>;

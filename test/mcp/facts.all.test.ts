@@ -65,7 +65,7 @@ it('judges a call by fetched facts in each form of answer, and fetches nothing f
   const shop = await openShop();
   const logged: unknown[] = [];
   shop.client.setNotificationHandler('notifications/message', (message) => void logged.push(message));
-  for (const form of ['text', 'object', 'file', 'wrapped']) {
+  for (const form of ['text', 'object', 'value', 'file', 'wrapped']) {
     shop.save(form, { form, total: 80 });
     expect([await shop.refund(form, 30), await shop.refund(form, 80)]).toEqual([saying('Refunded 30'), TOO_MUCH]);
   }
@@ -233,6 +233,8 @@ describe('a fetch that fails', () => {
     expect(unknown.text).not.toContain('Mia');
     // Some servers report "not found" as a success.
     expect(await shop.refund('text', 1)).toEqual(saying('the condition cannot be evaluated', true));
+    const [session] = await world.cli.json<{ sessionId: string }[]>(['runs', '--sessions']);
+    expect((await world.cli.run(['show', session?.sessionId ?? ''])).stdout).toContain('has asked for input');
     expect([shop.listRefunds(), isAsked]).toEqual([[], false]);
   });
 
