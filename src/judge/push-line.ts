@@ -1,6 +1,6 @@
 import { cacheByText } from '../contract/cache-by-text.ts';
 import type { Destination } from './git/destination.ts';
-import { UNKNOWN, type Push } from './git/push-state.ts';
+import { ANY, type Push } from './git/push-state.ts';
 import { addOptionForms } from './option-forms.ts';
 import { compileWord, isOption, matchesWholeCommand } from './pattern.ts';
 import { toPlainPattern } from './permission.ts';
@@ -65,7 +65,7 @@ function spellOut(destination: Destination, given: readonly string[], pattern: P
   const forms = addOptionForms(['git', 'push', ...options]);
   const signs = ['', ...(forms.includes('--force') ? ['+'] : []), ...(forms.includes('--delete') ? [':'] : [])];
   const refs = [ref, ...pattern.branches.filter((branch) => mayInclude(ref, branch))];
-  return [...remotes, ...(remotes.includes(UNKNOWN) ? pattern.remotes : [])].flatMap((remote) =>
+  return [...remotes, ...(remotes.includes(ANY) ? pattern.remotes : [])].flatMap((remote) =>
     refs.flatMap((name) => signs.map((sign) => ['git', 'push', ...options, remote, sign + name.normalize()])),
   );
 }
@@ -87,8 +87,8 @@ export function exceptsDestination(text: string, push: RoutedPush): boolean {
   const [destination, further] = push.listDestinations();
   if (destination === undefined || further !== undefined) return false;
   const { remotes, ref, isForced = false, isDeleted = false } = destination;
-  const [remote = UNKNOWN] = remotes;
-  if (isForced || isDeleted || remote === UNKNOWN || ref.includes(UNKNOWN) || ref.startsWith('refs/')) return false;
+  const [remote = ANY] = remotes;
+  if (isForced || isDeleted || remote === ANY || ref.includes(ANY) || ref.startsWith('refs/')) return false;
   const words = text.split(/\s+/).filter((word) => !HARMLESS_OPTION.test(word));
   return matchesWholeCommand(words.join(' '), ['git', 'push', remote, ref]);
 }

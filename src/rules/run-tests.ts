@@ -10,7 +10,7 @@ import { approversText } from '../policy/approval/approval-rules.ts';
 import { countText } from '../policy/review/phrases.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { parseRulesFile } from './file.ts';
-import { judgeTestCall, type Trial } from './test-call.ts';
+import { judgeTestCall, type JudgedTest } from './test-call.ts';
 import type { RuleTest } from './tests.ts';
 
 export interface TestReport {
@@ -60,7 +60,7 @@ function findFailure(test: RuleTest, rules: RuleSet): string | undefined {
   return `expected the approvers ${expected}, but got ${asked} ${citeNotes(verdict, trial.notes)}`;
 }
 
-function findVerdict({ verdict, budget }: Trial['judgement'], isOverBudget: boolean): Permission {
+function findVerdict({ verdict, budget }: JudgedTest['judgement'], isOverBudget: boolean): Permission {
   if (verdict === 'deny') return verdict;
   // A hook reports a call with a budget as one that asks, and leaves the counting to the server.
   if (budget !== undefined) return isOverBudget ? 'ask' : 'allow';
@@ -74,7 +74,7 @@ function findUnfetchedFact({ tool, context = {}, fetchable }: ClientToolCall): s
 }
 
 /** A restriction that cannot be evaluated applies, so a misspelt fact would otherwise pass as a denial. */
-function findFaultyLine({ at }: RuleTest, { call, named, matching }: Trial): string | undefined {
+function findFaultyLine({ at }: RuleTest, { call, named, matching }: JudgedTest): string | undefined {
   for (const line of named) {
     const fault = findExpressionFault(line, call, at);
     if (fault !== undefined) return `line ${line.line} ${fault}`;
@@ -103,7 +103,7 @@ function findExpressionFault(line: RuleLine, call: ClientToolCall, at: number | 
 }
 
 /** Returns the judge's reason where the deciding lines do not explain the verdict, as for a negative `sum`. */
-function explainVerdict(verdict: Permission, { judgement, notes }: Trial): string {
+function explainVerdict(verdict: Permission, { judgement, notes }: JudgedTest): string {
   const counting = notes.filter(({ counts }) => counts);
   const isExplained = verdict === 'allow' || counting.length === 0 || counting.some((each) => each.verdict === verdict);
   return isExplained ? '' : judgement.because;

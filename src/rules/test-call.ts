@@ -12,7 +12,7 @@ import { isClientTool, type ClientToolCall } from '../judge/tools.ts';
 import type { RuleTest } from './tests.ts';
 
 /** What the rules say about the call of a test. */
-export interface Trial {
+export interface JudgedTest {
   readonly call: ClientToolCall;
   readonly judgement: Pick<ToolJudgement, 'verdict' | 'because' | 'budget'> & Partial<Pick<ToolJudgement, 'terms'>>;
   /** The lines whose patterns match, whatever their conditions say. */
@@ -23,7 +23,7 @@ export interface Trial {
 }
 
 /** Judges the call of a test as its hook, its relay or `govern` would, in the example project. */
-export function judgeTestCall(test: RuleTest, rules: RuleSet): Trial {
+export function judgeTestCall(test: RuleTest, rules: RuleSet): JudgedTest {
   const { kind, text, input, context, branch } = test;
   const example = createExampleContext(branch === undefined ? {} : { context: { branch } });
   if (kind === 'run') return tryClientCall({ tool: 'Bash', input: { command: text } }, example, rules);
@@ -35,7 +35,7 @@ export function judgeTestCall(test: RuleTest, rules: RuleSet): Trial {
   return text.includes('/') ? tryServerCall(test, example, rules) : tryTool({ tool: text, input, context }, rules);
 }
 
-function tryClientCall(call: ClientToolCall, example: Context, rules: RuleSet): Trial {
+function tryClientCall(call: ClientToolCall, example: Context, rules: RuleSet): JudgedTest {
   const commands = judgeInTime(call, example);
   const listMatching = (lines: readonly RuleLine[]): RuleLine[] =>
     weighParts(call, example, { ...rules, lines }, commands).flatMap(({ matching }) =>
@@ -60,7 +60,7 @@ function omitConditions(lines: readonly RuleLine[]): readonly RuleLine[] {
   return known;
 }
 
-function tryTool(call: ClientToolCall, rules: RuleSet): Trial {
+function tryTool(call: ClientToolCall, rules: RuleSet): JudgedTest {
   return {
     call,
     judgement: judgeTool(call, { rules }),
@@ -70,7 +70,7 @@ function tryTool(call: ClientToolCall, rules: RuleSet): Trial {
   };
 }
 
-function tryServerCall({ text, input, context }: RuleTest, example: Context, rules: RuleSet): Trial {
+function tryServerCall({ text, input, context }: RuleTest, example: Context, rules: RuleSet): JudgedTest {
   const [server = '', ...rest] = text.split('/');
   const name = rest.join('/');
   const values = { input, context, fetchable: listFetchable(rules.factSources, server) };

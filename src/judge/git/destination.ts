@@ -1,8 +1,8 @@
 import type { Context } from '../context.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import type { GitCommand } from './arguments.ts';
-import { getValue, listAliases, listValues, readPushSettings, type PushSettings } from './push-settings.ts';
-import { UNKNOWN, type Push } from './push-state.ts';
+import { getValue, listAliases, listSettings, readPushSettings, type PushSettings } from './push-settings.ts';
+import { ANY, type Push } from './push-state.ts';
 
 /** What a push changes on the remote. */
 interface Target {
@@ -19,7 +19,7 @@ export interface Destination extends Target {
   readonly remotes: readonly string[];
 }
 
-const ANYWHERE: Target = { ref: UNKNOWN };
+const ANYWHERE: Target = { ref: ANY };
 // Each target is compared with each line about pushes, which must not hold the hook.
 const MAX_TARGETS = 200;
 const TAGS: Target = { ref: 'refs/tags/*' };
@@ -39,12 +39,12 @@ export function listDestinations(push: Push, context: Context): readonly Destina
   // A variable may hold all operands, or only options, as in `git push $FLAGS origin`.
   const hasBranch = specs.some((spec) => spec !== 'origin' && !settings.remotes.includes(spec));
   const targets = hasBranch ? listTargets(command, specs, { branch, remote, settings }) : [ANYWHERE];
-  return targets.map((target) => ({ ...target, remotes: [UNKNOWN] }));
+  return targets.map((target) => ({ ...target, remotes: [ANY] }));
 }
 
 /** `git checkout -` and `gh pr checkout` leave a text that is no name of a branch. */
 function toKnownName(name = ''): string {
-  return name === '' || hasPlaceholder(name) || /[\s?[]|@\{/.test(name) ? UNKNOWN : name;
+  return name === '' || hasPlaceholder(name) || /[\s?[]|@\{/.test(name) ? ANY : name;
 }
 
 function listOperands({ operands, options, paths = [] }: GitCommand): readonly string[] {
@@ -53,7 +53,7 @@ function listOperands({ operands, options, paths = [] }: GitCommand): readonly s
 }
 
 function findDefaultRemote(branch: string, settings: PushSettings): string {
-  if (branch === UNKNOWN || !settings.isComplete) return UNKNOWN;
+  if (branch === ANY || !settings.isComplete) return ANY;
   const [only = 'origin'] = settings.remotes.length === 1 ? settings.remotes : [];
   const keys = [`branch.${branch}.pushremote`, 'remote.pushdefault', `branch.${branch}.remote`];
   return keys.map((key) => getValue(settings, key)).find((value) => value !== undefined) ?? only;
@@ -89,17 +89,17 @@ function listTargets(command: GitCommand, specs: readonly string[], route: Route
 
 function listDefaultTargets({ branch, remote, settings }: Route): readonly Target[] {
   if (!settings.isComplete) return [ANYWHERE];
-  const specs = listValues(settings, `remote.${remote}.push`);
+  const specs = listSettings(settings, `remote.${remote}.push`);
   if (specs.length > 0) return specs.map((spec) => readRefspec(spec, branch));
   const mode = getValue(settings, 'push.default') ?? 'simple';
   if (mode === 'nothing') return [];
-  if (mode === 'matching' || mode === UNKNOWN) return [ANYWHERE];
+  if (mode === 'matching' || mode === ANY) return [ANYWHERE];
   return [{ ref: findUpstream(branch, settings) ?? branch }];
 }
 
 /** Returns the upstream of a branch if pushes go there. By default, git refuses one that has another name. */
 function findUpstream(branch: string, settings: PushSettings): string | undefined {
-  const follows = ['upstream', 'tracking', UNKNOWN].includes(getValue(settings, 'push.default') ?? '');
+  const follows = ['upstream', 'tracking', ANY].includes(getValue(settings, 'push.default') ?? '');
   const upstream = follows ? getValue(settings, `branch.${branch}.merge`) : undefined;
   return upstream === undefined ? undefined : toBranch(upstream);
 }
@@ -107,8 +107,8 @@ function findUpstream(branch: string, settings: PushSettings): string | undefine
 /** The settings also apply to a branch that the command names without a colon, but not to `HEAD`. */
 function findNamedTarget(spec: string, { branch, remote, settings }: Route): Target {
   const written = readRefspec(spec, branch);
-  if (spec.includes(':') || written.ref.includes(UNKNOWN)) return written;
-  const mapped = listValues(settings, `remote.${remote}.push`).flatMap((each) => mapBranch(written.ref, each) ?? []);
+  if (spec.includes(':') || written.ref.includes(ANY)) return written;
+  const mapped = listSettings(settings, `remote.${remote}.push`).flatMap((each) => mapBranch(written.ref, each) ?? []);
   const upstream = findUpstream(written.ref, settings);
   const target = mapped[0] ?? (upstream === undefined ? undefined : { ref: upstream });
   if (target === undefined || HEAD.test(spec.replace(/^\+/, ''))) return written;
@@ -117,7 +117,7 @@ function findNamedTarget(spec: string, { branch, remote, settings }: Route): Tar
 
 /** Returns where a refspec of the settings, such as `refs/heads/*:refs/for/*`, sends a branch. */
 function mapBranch(branch: string, spec: string): Target | undefined {
-  if (spec === UNKNOWN) return ANYWHERE;
+  if (spec === ANY) return ANYWHERE;
   const [source = '', destination] = spec.replace(/^\+/, '').split(':');
   const [start = '', end] = source.split('*');
   const full = `refs/heads/${branch}`;
@@ -139,5 +139,5 @@ function readRefspec(spec: string, branch: string): Target {
 }
 
 function toBranch(ref: string): string {
-  return ref.startsWith('refs/*') ? UNKNOWN : ref.replace(/^(?:refs\/)?heads\//, '');
+  return ref.startsWith('refs/*') ? ANY : ref.replace(/^(?:refs\/)?heads\//, '');
 }

@@ -1,7 +1,7 @@
 import type { Context } from '../context.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import type { GitSetting } from '../shell/scope.ts';
-import { UNKNOWN, type Push } from './push-state.ts';
+import { ANY, type Push } from './push-state.ts';
 
 /** The settings of git that decide where a push goes. */
 export interface PushSettings {
@@ -23,7 +23,7 @@ export function readPushSettings({ folder, settings }: Push, { askGit }: Context
     const [key = '', value = 'true'] = entry.split(/\n(.*)/s);
     return [key, value];
   });
-  const own = settings.map(([key, value]): GitSetting => [foldKey(key), hasPlaceholder(value) ? UNKNOWN : value]);
+  const own = settings.map(([key, value]): GitSetting => [foldKey(key), hasPlaceholder(value) ? ANY : value]);
   const all = [...stored, ...own];
   const remotes = [...new Set(all.flatMap(([key]) => /^remote\.(.+)\.url$/.exec(key)?.[1] ?? []))];
   const hasUnseen = own.some(([key]) => /^include(?:if)?\./.test(key) || hasPlaceholder(key));
@@ -51,28 +51,28 @@ function expandStart([key, value]: GitSetting, remotes: readonly string[]): GitS
   ];
 }
 
-export function listValues({ entries }: PushSettings, key: string): string[] {
+export function listSettings({ entries }: PushSettings, key: string): string[] {
   return entries.flatMap(([name, value]) => (name === key ? [value] : []));
 }
 
 export function getValue(settings: PushSettings, key: string): string | undefined {
-  return listValues(settings, key).at(-1);
+  return listSettings(settings, key).at(-1);
 }
 
 /** Returns the other names of the repository that a remote or a URL stands for. */
 export function listAliases(remote: string, settings: PushSettings): string[] {
   const { remotes, entries } = settings;
   const listUrls = (name: string): string[] =>
-    ['url', 'pushurl'].flatMap((key) => listValues(settings, `remote.${name}.${key}`)).map(simplifyUrl);
+    ['url', 'pushurl'].flatMap((key) => listSettings(settings, `remote.${name}.${key}`)).map(simplifyUrl);
   if (remotes.includes(remote)) {
     const urls = listUrls(remote);
-    if (urls.includes(UNKNOWN)) return [UNKNOWN];
+    if (urls.includes(ANY)) return [ANY];
     return remotes.filter((name) => name !== remote && listUrls(name).some((url) => urls.includes(url)));
   }
   const isRewritten = entries.some(([key, start]) => /^url\..*insteadof$/.test(key) && remote.startsWith(start));
-  if (isRewritten) return [UNKNOWN];
+  if (isRewritten) return [ANY];
   if (!/[/:]|\.git$/.test(remote)) return [];
-  if (remotes.length === 0) return [UNKNOWN];
+  if (remotes.length === 0) return [ANY];
   // A host has many names, and a path may be relative, so only the name of the repository tells two URLs apart.
   const toName = (url: string): string | undefined => url.split('/').at(-1);
   return remotes.filter((name) => listUrls(name).some((url) => toName(url) === toName(simplifyUrl(remote))));

@@ -3,7 +3,7 @@ import type { Checkout, GitSetting, Scope } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
 
 /** Stands for a branch, a remote or a setting that is not known. Git allows no star in their names. */
-export const UNKNOWN = '*';
+export const ANY = '*';
 
 /** A `git push`, with what the call has done before it. Git is asked about it only if a line needs the answer. */
 export interface Push {
@@ -29,11 +29,11 @@ export function describePush(command: GitCommand, folder: string, checkout: Chec
 }
 
 /** Settings from a further file could send a push anywhere. */
-const UNSEEN_SETTINGS: GitSetting = ['include.path', UNKNOWN];
+const UNSEEN_SETTINGS: GitSetting = ['include.path', ANY];
 
 function listVariableSettings({ variables }: Scope): GitSetting[] {
   return [...variables].flatMap(([name, value]): GitSetting[] => {
-    if (name.startsWith('GIT_CONFIG_KEY_')) return [[value, variables.get(name.replace('KEY', 'VALUE')) ?? UNKNOWN]];
+    if (name.startsWith('GIT_CONFIG_KEY_')) return [[value, variables.get(name.replace('KEY', 'VALUE')) ?? ANY]];
     return /^GIT_CONFIG_(?:GLOBAL|SYSTEM|PARAMETERS)$/.test(name) && value !== '/dev/null' ? [UNSEEN_SETTINGS] : [];
   });
 }
@@ -41,7 +41,7 @@ function listVariableSettings({ variables }: Scope): GitSetting[] {
 function listOptionSettings({ settings }: GitCommand): GitSetting[] {
   return [
     ...listOptionValues(settings, '-c').map((text) => splitAssignment(text.includes('=') ? text : `${text}=true`)),
-    ...listOptionValues(settings, '--config-env').map((text): GitSetting => [splitAssignment(text)[0], UNKNOWN]),
+    ...listOptionValues(settings, '--config-env').map((text): GitSetting => [splitAssignment(text)[0], ANY]),
   ];
 }
 
@@ -50,7 +50,7 @@ export function trackPushState(command: GitCommand, checkout: Checkout, before: 
   const head = findNewHead(command, checkout.head ?? before);
   const isSwitch = /^(?:checkout|switch)$/.test(command.name) && command.operands[0] === checkout.branch;
   if (head !== undefined || isSwitch || checkout.branch !== before) checkout.head = head;
-  const branch = checkout.head ?? checkout.branch ?? UNKNOWN;
+  const branch = checkout.head ?? checkout.branch ?? ANY;
   checkout.settings = [...checkout.settings, ...listNewSettings(command, branch)];
 }
 
@@ -89,8 +89,8 @@ function listNewSettings(command: GitCommand, branch: string): GitSetting[] {
     case 'config':
       return listConfigChanges(command);
     case 'remote':
-      if (first === 'rename') return [[`remote.${third}.url`, UNKNOWN]];
-      return /^(?:add|set-url)$/.test(first) ? [[`remote.${second}.url`, operands.at(-1) ?? UNKNOWN]] : [];
+      if (first === 'rename') return [[`remote.${third}.url`, ANY]];
+      return /^(?:add|set-url)$/.test(first) ? [[`remote.${second}.url`, operands.at(-1) ?? ANY]] : [];
     case 'checkout':
     case 'switch':
       if (findNewBranch(command) === undefined) return command.has('-t', '--track') ? follow(branch, first) : [];
@@ -109,7 +109,7 @@ function listNewSettings(command: GitCommand, branch: string): GitSetting[] {
 function listConfigChanges(command: GitCommand): GitSetting[] {
   const [action = '', ...others] = command.operands;
   const [key = '', value] = /^(?:set|unset)$/.test(action) ? others : command.operands;
-  if (action === 'unset' || command.has('--unset', '--unset-all')) return [[key, UNKNOWN]];
+  if (action === 'unset' || command.has('--unset', '--unset-all')) return [[key, ANY]];
   return value === undefined || command.has('--get', '--get-all', '--get-regexp') ? [] : [[key, value]];
 }
 
