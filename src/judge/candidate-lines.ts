@@ -1,5 +1,5 @@
 import type { Part } from './line-match.ts';
-import { isAboutPush } from './push-line.ts';
+import { mayNameDestination } from './push-line.ts';
 import type { RuleLine } from './rule-line.ts';
 
 // A pattern without options, wildcards or quotes matches only commands that have its last word, however it is read.
@@ -14,9 +14,9 @@ export function listCandidateLines(lines: readonly RuleLine[], { words, callers 
     lines.map(({ kind, text }) => (kind === 'run' ? PLAIN_COMMAND.exec(text)?.[1]?.toLowerCase() : undefined));
   NEEDED_WORDS.set(lines, needed);
   const given = new Set([words, ...callers].flat().map((word) => word.toLowerCase()));
-  // A push can go to a branch that it does not name.
-  return lines.filter(
-    ({ text }, index) =>
-      needed[index] === undefined || given.has(needed[index]) || (push !== undefined && isAboutPush(text)),
-  );
+  return lines.filter(({ text }, index) => {
+    const word = needed[index];
+    // A push can go to a branch that it does not name.
+    return word === undefined || given.has(word) || (push !== undefined && mayNameDestination(text, word, push));
+  });
 }

@@ -40,8 +40,22 @@ const parsePushPattern = cacheByText((text): PushPattern => {
   };
 });
 
-export function isAboutPush(text: string): boolean {
+function isAboutPush(text: string): boolean {
   return text.includes('push') && parsePushPattern(text).isAboutPush;
+}
+
+/** Returns whether the last word of a pattern, in lower case, can stand for a remote or a branch of a push. */
+export function mayNameDestination(text: string, word: string, push: RoutedPush): boolean {
+  if (!isAboutPush(text)) return false;
+  const namesBranch = parsePushPattern(text).branches.length > 0 || word.includes(':');
+  // The word may be `HEAD:main` or `refs/heads/main`.
+  const isNamed = (name: string): boolean => word.endsWith(name.toLowerCase());
+  return push
+    .listDestinations()
+    .some(
+      ({ remotes, ref }) =>
+        remotes.includes(ANY) || (namesBranch && ref.includes(ANY)) || [ref, ...remotes].some(isNamed),
+    );
 }
 
 /** Returns whether a pattern of `deny` or `ask` holds a place to which a push may go. */
