@@ -16,7 +16,7 @@ const RULE = 'rewrite-shared-branch';
 async function install(home: HookHome, folder: string, version: string): Promise<void> {
   const source = dirname(dirname(await built()));
   rmSync(home.path(folder), { recursive: true, force: true });
-  for (const name of ['bin', 'dist/cli', 'dist/chunks'])
+  for (const name of ['bin', 'dist/cli', 'dist/chunks', 'docs/rules.schema.json'])
     cpSync(join(source, name), home.path(`${folder}/${name}`), {
       recursive: true,
       filter: (file) => !file.endsWith('.map'),
