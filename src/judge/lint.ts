@@ -9,7 +9,7 @@ import { checkApprovers, type KnownPeople } from './lint-approvers.ts';
 import { checkOpenEnds } from './lint-exceptions.ts';
 import { findMeant } from './meant-name.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
-import { listShownPaths } from './show.ts';
+import { listFactsInFields, listShownPaths } from './show.ts';
 import type { RuleSet } from './rule-set.ts';
 import { isKnownTool } from './tools.ts';
 
@@ -147,8 +147,7 @@ function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
 
 function checkFacts(line: RuleLine, { facts = new Map() }: KnownNames): string[] {
   const seen = [...facts].flatMap(([tool, paths]): readonly string[] => (namesTool(line, tool) ? paths : []));
-  const shown = (line.show ?? []).flatMap(listShownPaths).filter((path) => path.startsWith('context.'));
-  const messages = [...(line.facts ?? []), ...shown.map((path) => path.split('.').slice(1))].flatMap((path) =>
+  const messages = [...(line.facts ?? []), ...listFactsInFields(line.show)].flatMap((path) =>
     path.flatMap((name, index) => {
       const start = path
         .slice(0, index)

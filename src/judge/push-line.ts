@@ -72,7 +72,7 @@ export function restrictsDestination(written: string, push: RoutedPush): boolean
     .some((words) => restrictsCommand(text, addOptionForms(words)));
 }
 
-/** Returns the commands that name a destination. What is not known may be what the pattern names. */
+/** Returns the commands that name a destination. An unknown remote or branch may be that of the pattern. */
 function spellOut(destination: Destination, given: readonly string[], pattern: PushPattern): string[][] {
   const { remotes, ref, isForced = false, isDeleted = false } = destination;
   const options = [...given, ...(isForced ? ['--force'] : []), ...(isDeleted ? ['--delete'] : [])];

@@ -38,6 +38,12 @@ export function listShownPaths({ path, currency, link = '' }: ShowField): string
   return [path, currency, link, ...listPlaceholders(link)].filter(isValuePath);
 }
 
+/** Returns the facts that fields read: `['order', 'total']` for `context.order.total`. */
+export function listFactsInFields(fields: readonly ShowField[] = []): string[][] {
+  const paths = fields.flatMap(listShownPaths).filter((path) => path.startsWith('context.'));
+  return paths.map((path) => path.split('.').slice(1));
+}
+
 /** Returns the value of a field as money or as a date. Undefined if it is neither, so that it is shown as it is. */
 export function formatField(field: ShowField, values: CallValues, timeZone: string | undefined): string | undefined {
   const value = field.path === undefined ? undefined : readPath(values, field.path);

@@ -14,7 +14,7 @@ import {
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
-import { listShownPaths } from './show.ts';
+import { listFactsInFields } from './show.ts';
 import { combineTerms, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tools.ts';
@@ -86,10 +86,7 @@ export function findShow(call: ClientToolCall, rules: RuleSet, cited?: number): 
 
 /** Returns the facts that the request of a call names under `show`, such as `order.total`. */
 export function listShownFacts(call: ClientToolCall, rules: RuleSet): string[] {
-  const paths = findShow(call, rules)
-    .flatMap(listShownPaths)
-    .filter((path) => path.startsWith('context.'));
-  return [...new Set(paths)].map((path) => path.slice('context.'.length));
+  return [...new Set(listFactsInFields(findShow(call, rules)).map((path) => path.join('.')))];
 }
 
 function findTitle(lines: readonly RuleLine[], call: ClientToolCall): string | undefined {

@@ -4,7 +4,7 @@ import { isReadingName } from '../contract/reading-name.ts';
 import { listToolGlobs, toServerName } from '../contract/tool-name.ts';
 import type { Arguments, FactSource, FactSources } from '../judge/facts/source.ts';
 import type { FactPath, RuleLine } from '../judge/rule-line.ts';
-import { listShownPaths } from '../judge/show.ts';
+import { listFactsInFields } from '../judge/show.ts';
 import { inferExpressionType, listPaths } from '../policy/run/condition.ts';
 import { ANYTHING } from '../policy/run/template-context.ts';
 import { describeUnknownWord, isPlainObject, LineFault } from './fields.ts';
@@ -114,9 +114,7 @@ export function checkFactsOfLine(line: RuleLine, sources: FactSources): void {
   const servers = listToolGlobs(line.text).map((glob) => /^([\w.-]+)\//.exec(toServerName(glob))?.[1]);
   // A tool without a server may be a governed one, whose program sends facts of its own.
   if (servers.includes(undefined)) return;
-  const shown = (line.show ?? []).flatMap(listShownPaths).map((path) => path.split('.'));
-  const paths = [...(line.facts ?? []), ...shown.filter(([root]) => root === 'context').map((path) => path.slice(1))];
-  for (const [name] of paths) {
+  for (const [name] of [...(line.facts ?? []), ...listFactsInFields(line.show)]) {
     if (name === undefined) continue;
     const source = ownValue(sources, name);
     if (source === undefined) throw new LineFault(`the fact ${describeUnknownWord(name, Object.keys(sources))}`);

@@ -1,6 +1,6 @@
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { RuleLine, ShowField } from '../judge/rule-line.ts';
-import { isValuePath, listShownPaths, parseWebAddress } from '../judge/show.ts';
+import { isValuePath, listFactsInFields, parseWebAddress } from '../judge/show.ts';
 import { readCurrency } from '../policy/money.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
 import { describeUnknownWord, isPlainObject, LineFault, type Fields } from './fields.ts';
@@ -21,7 +21,7 @@ export function parseShow(value: unknown, kind: RuleLine['kind']): ShowField[] {
     if (label.trim() === '' || label.length > MAX_LABEL_LENGTH)
       throw new LineFault(`a label in "show" must have 1 to ${MAX_LABEL_LENGTH} characters`, 'show', label);
     const field = parseField(label, entry);
-    if (kind !== 'tool' && listShownPaths(field).some((path) => path.startsWith('context.')))
+    if (kind !== 'tool' && listFactsInFields([field]).length > 0)
       throw createFault(label, 'only a line with tool can read context, because only the calls of tools have facts');
     return field;
   });

@@ -2,7 +2,7 @@ import { listPaths } from '../../policy/run/condition.ts';
 import { listBudgetExpressions } from '../budget.ts';
 import type { RuleLine } from '../rule-line.ts';
 import type { LoadedRules } from '../rule-set.ts';
-import { listShownPaths } from '../show.ts';
+import { listFactsInFields } from '../show.ts';
 import { listToolLines } from '../tool-rules.ts';
 import type { Need } from './keep.ts';
 import { listFetchable, type FactSources } from './source.ts';
@@ -32,12 +32,9 @@ export function planFacts({ rules, faults }: LoadedRules, server: string, tool: 
 }
 
 function listNeeds(line: RuleLine): Need[] {
-  const { when, facts = [], show = [] } = line;
+  const { when, facts = [], show } = line;
   const expressions = [...(when === undefined ? [] : [when]), ...listBudgetExpressions(line)];
   const read = expressions.flatMap((each) => listPaths(each, 'context', { omitsTests: true }));
-  const shown = show
-    .flatMap(listShownPaths)
-    .filter((path) => path.startsWith('context.'))
-    .map((path) => path.split('.').slice(1));
+  const shown = listFactsInFields(show);
   return [...[...read, ...shown].map((path) => ({ path })), ...facts.map((path): Need => ({ path, isTest: true }))];
 }

@@ -64,9 +64,10 @@ function findNewHead(command: GitCommand, current: string | undefined): string |
   const [first, second] = operands;
   switch (name) {
     case 'checkout':
-    case 'switch':
-      if (findNewBranch(command) !== undefined) return findNewBranch(command);
-      return command.has('-t', '--track') ? first?.replace(/^(?:(?:refs\/)?remotes\/)?[^/]+\//, '') : undefined;
+    case 'switch': {
+      const tracked = command.has('-t', '--track') ? first : undefined;
+      return findNewBranch(command) ?? tracked?.replace(/^(?:(?:refs\/)?remotes\/)?[^/]+\//, '');
+    }
     case 'branch':
       if (!command.has('-m', '-M', '--move')) return undefined;
       if (second === undefined) return first;
