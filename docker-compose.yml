@@ -244,7 +244,7 @@ services:
       - artifacts:/var/lib/mandate/artifacts
       - workspaces:/var/lib/mandate/workspaces
 
-  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/operations/sign-in.md.
+  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/guides/people.md.
   mandate-page:
     <<: *mandate
     command: [serve, --listen, '0.0.0.0:8320']

@@ -1,7 +1,7 @@
 # What Mandate's processes have in common; each reads it when it starts. See docs/reference/settings.md.
 # Relative paths start at /app in the containers: pipelines/ is deploy/pipelines, and examples/ has the examples.
 
-# How people reach the page, and how they sign in to it: docs/operations/sign-in.md.
+# How people reach the page, and how they sign in to it: docs/guides/people.md.
 page:
   url: http://127.0.0.1:8320
 

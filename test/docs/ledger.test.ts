@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 import { LedgerEntry, computeLedgerHash, LedgerEntryType } from '../../src/contract/ledger.ts';
 
-const page = await readFile(new URL('../../docs/reference/ledger.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/operations/audit.md', import.meta.url), 'utf8');
 
 describe('the page about the ledger', () => {
   it('shows an entry with a correct hash', () => {
@@ -14,7 +14,7 @@ describe('the page about the ledger', () => {
   });
 
   it('lists every type of entry, in the order of the code', () => {
-    const [, types = ''] = page.split('## Types of entry');
+    const [, types = ''] = page.split('### Types of entry');
 
     expect([...types.matchAll(/`([^`]+)`/g)].map(([, type]) => type)).toEqual(LedgerEntryType.options);
   });
