@@ -7,7 +7,8 @@ import { ApprovalRule, OnTimeout } from '../../src/contract/approval/terms.ts';
 import { MinimumApprovalRules, WrittenRule } from '../../src/policy/approval/approval-rules.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/guides/approvals.md', import.meta.url), 'utf8');
+const read = (name: string) => readFile(new URL(`../../docs/reference/${name}.md`, import.meta.url), 'utf8');
+const page = (await read('approvals')) + (await read('approval-rules'));
 const tables = tablesOf(page);
 
 interface Schema {
@@ -15,25 +16,25 @@ interface Schema {
   readonly required?: readonly string[];
 }
 
-describe('the page about approvals', () => {
+describe('the pages about requests and approval rules', () => {
   it.each([
     ['A request', ApprovalRequest],
     ['Counting decisions', ApprovalRule],
     ['Approval rules', WrittenRule],
-  ])('lists every field of "%s" with its default', (title, part) => {
+  ])('list every field of "%s" with its default', (title, part) => {
     const listed = (tables.get(title) ?? []).map((cells) => `${cells[0]} ${cells[2]}`);
 
     expect(new Set(listed)).toEqual(new Set(defaultsOf(part)));
   });
 
-  it('shows valid approval rules', () => {
+  it('show valid approval rules', () => {
     const [, example = ''] = /```yaml\n(approvals:\n  rules:.*?)```/s.exec(page) ?? [];
     const { approvals } = parse(example) as { readonly approvals: { readonly rules: unknown } };
 
     expect(MinimumApprovalRules.safeParse(approvals.rules)).toMatchObject({ success: true });
   });
 
-  it('describes every value of onTimeout', () => {
+  it('describe every value of onTimeout', () => {
     expect(new Set(firstCells(tables.get('The deadline')))).toEqual(new Set(OnTimeout.options));
   });
 });

@@ -5,7 +5,7 @@ import { MAX_STANDING_DAYS } from '../../src/policy/standing-approval/admission.
 import { matchesGlob } from '../../src/policy/standing-approval/target-pattern.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/guides/standing-approvals.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/standing-approvals.md', import.meta.url), 'utf8');
 const tables = tablesOf(page);
 
 it('the page about standing approvals lists every field', () => {
