@@ -9,7 +9,7 @@ import { BASE_LADDER } from '../../src/policy/enforcement/ladder.ts';
 import { EnforcementSettings } from '../../src/policy/enforcement/settings.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/guides/enforcement.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/enforcement.md', import.meta.url), 'utf8');
 
 function blockIn(language: string): string {
   return new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(page)?.[1] ?? '';
@@ -44,9 +44,10 @@ it('shows a handler that works as described, day and night', async () => {
 });
 
 it('shows a valid configuration', () => {
-  const { enforcement } = parse(blockIn('yaml')) as { readonly enforcement: unknown };
+  const [, example = ''] = /```yaml\n(enforcement:\n {2}policy:.*?)```/s.exec(page) ?? [];
+  const { enforcement } = parse(example) as { readonly enforcement: unknown };
 
-  expect(EnforcementSettings.parse(enforcement).policy).toMatchObject({ high: 'HOLD', low: 'WARN' });
+  expect(EnforcementSettings.parse(enforcement).policy).toMatchObject({ high: 'HOLD', low: 'BLOCK' });
 });
 
 it('lists every intervention and every built-in handler', () => {

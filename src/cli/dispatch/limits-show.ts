@@ -21,7 +21,7 @@ export async function printLimits({ json = false, ...options }: ChoiceOptions & 
   printAnswer(json, shown, () => limitsText(shown.layers));
   if (!json && !shown.configured) {
     printToStderr(
-      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that the server\'s MANDATE_CONFIG names, and restart it; see docs/operations/rate-limits.md.',
+      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that the server\'s MANDATE_CONFIG names, and restart it; see docs/reference/rate-limits.md.',
     );
   }
 }
