@@ -14,14 +14,15 @@ import { until } from '../support/until.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
 const page = await readFile(new URL('../../docs/guides/notifications.md', import.meta.url), 'utf8');
+const tables = tablesOf(await readFile(new URL('../../docs/reference/notifications.md', import.meta.url), 'utf8'));
 const SECRET = `whsec_${'a'.repeat(32)}`;
 
 it('the page about notifications lists every class', () => {
-  expect(firstCells(tablesOf(page).get('Classes'))).toEqual(NotificationClass.options);
+  expect(firstCells(tables.get('Classes'))).toEqual(NotificationClass.options);
 });
 
 it('lists every reason for which an answer by mail is refused', () => {
-  expect(firstCells(tablesOf(page).get('Refused answers')).sort()).toEqual(ReplyRefusal.options.toSorted());
+  expect(firstCells(tables.get('Refused answers')).sort()).toEqual(ReplyRefusal.options.toSorted());
 });
 
 it('sets up an ntfy server that keeps its messages and tells phones apart behind a proxy', () => {
