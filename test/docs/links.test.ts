@@ -18,8 +18,8 @@ it.each(pages)('%s has only working links and anchors', (page) => {
   expect(broken).toEqual([]);
 });
 
-it('the index, or its page about pipelines, links to every page of the manual', () => {
-  const linked = ['README.md', 'docs/README.md', 'docs/guides/pipelines.md'].flatMap((page) =>
+it('the index links to every page of the manual', () => {
+  const linked = ['README.md', 'docs/README.md'].flatMap((page) =>
     linksOf(page).map((link) => path.join(path.dirname(page), link.replace(/#.*/, ''))),
   );
   const manual = pages.filter((page) => page.startsWith('docs'));
