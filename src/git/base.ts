@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Base } from '../contract/agent/change.ts';
 import type { PushTarget } from '../contract/agent/delivery.ts';
+import { quoteBranch, quoteForShell } from '../policy/plain-text.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
 import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
@@ -113,7 +114,7 @@ function chooseTip({ name, url, commits, defaultBranch }: Remote, base?: string,
   throw new GitError(
     base === undefined
       ? `The remote ${name} has no default branch. Please ${choice}.`
-      : `The branch ${base} is not on the remote ${name}. Either ${choice}, or push it: git push -u ${name} ${base}`,
+      : `The branch ${base} is not on the remote ${name}. Either ${choice}, or push it: git push -u ${name} ${quoteBranch(base)}`,
   );
 }
 
@@ -223,7 +224,8 @@ export async function listWarnings(folder: string, found: FoundBase, options: Gi
   const commits = (number: number): string => (number === 1 ? '1 commit' : `${number} commits`);
   const isElsewhere = current !== undefined && current !== branch && mergesInto === undefined;
   const empty = [...submodules.matchAll(/^-\w+ (.+)$/gm)].map(([, name = '']) => name);
-  const useCurrent = isElsewhere ? `, and add --base ${current} or --branch ${current}` : '';
+  const quoted = quoteForShell(current ?? '');
+  const useCurrent = isElsewhere ? `, and add --base ${quoted} or --branch ${quoted}` : '';
   return [
     changed.length > 0 &&
       `The agent will not see your uncommitted changes (${nameSome(changed)}). To include them, commit and push them first.`,
@@ -232,7 +234,7 @@ export async function listWarnings(folder: string, found: FoundBase, options: Gi
     unpushed === 0 &&
       ahead > 0 &&
       isElsewhere &&
-      `The agent starts from ${start}, without ${commits(ahead)} of your branch. To include your work, add --base ${current} or --branch ${current}.`,
+      `The agent starts from ${start}, without ${commits(ahead)} of your branch. To include your work, add --base ${quoted} or --branch ${quoted}.`,
     empty.length > 0 &&
       `The agent will not see the submodules that your checkout lacks (${nameSome(empty)}). To include them, run git submodule update --init --recursive.`,
   ].filter((warning) => warning !== false);

@@ -1,6 +1,7 @@
 import type { Base } from '../contract/agent/change.ts';
 import { Branch, type PushPayload, type PushTarget } from '../contract/agent/delivery.ts';
 import { pushRemoteOf } from '../policy/agent/delivery.ts';
+import { quoteForShell } from '../policy/plain-text.ts';
 import { refuseDefaultBranch } from './base.ts';
 import { createDiff, digestOfBytes } from './diff.ts';
 import { askGit, GitError, tryGit, type GitCall, type GitOptions, type GitResult } from './git.ts';
@@ -142,7 +143,7 @@ async function requireWriteAccess(target: PushTarget, own: GitCall): Promise<voi
   const { ok, said } = await runPush('--dry-run', target.remote, 'refs/heads/*:refs/heads/*', own);
   if (ok) return;
   throw new GitError(
-    `Git cannot push to ${target.remote}. It said: ${said.replace(/\.?$/, '.')} Check that this works without a prompt: git push --dry-run ${target.remote} HEAD:refs/heads/${target.branch}\nTo push to a fork: git config remote.pushDefault NAME`,
+    `Git cannot push to ${target.remote}. It said: ${said.replace(/\.?$/, '.')} Check that this works without a prompt: git push --dry-run ${quoteForShell(target.remote)} ${quoteForShell(`HEAD:refs/heads/${target.branch}`)}\nTo push to a fork: git config remote.pushDefault NAME`,
   );
 }
 

@@ -29,6 +29,11 @@ export function quoteForShell(text: string): string {
   return /^[\w./:@%+=-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
+/** Returns a branch as an argument of a suggested git command, which would read a leading `+` as "force". */
+export function quoteBranch(branch: string): string {
+  return quoteForShell(branch.startsWith('+') ? `refs/heads/${branch}` : branch);
+}
+
 /** Returns an id as an argument of a suggested command. Other clients choose ids with spaces. */
 export function quoteIdForShell(id: string): string {
   return quoteForShell(escapeControls(id));

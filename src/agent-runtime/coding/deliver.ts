@@ -8,7 +8,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toValidTitle } from '../../contract/text.ts';
 import { branchOf, pushRemoteOf, toPullRequestAction } from '../../policy/agent/delivery.ts';
 import { describeConflicts } from '../../policy/review/follow-up.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation, quoteBranch, quoteForShell } from '../../policy/plain-text.ts';
 import { describePullRequest } from './pull-request-text.ts';
 
 interface Work {
@@ -60,7 +60,7 @@ export async function deliver(work: Work, propose: Propose): Promise<Delivery | 
   const byHand =
     typeof url === 'string'
       ? `${isFollowUp ? 'If it has no pull request, open one' : 'Open the pull request'}: ${url}`
-      : `To see it, run: git fetch ${target.remote} ${target.branch} && git switch --detach FETCH_HEAD`;
+      : `To see it, run: git fetch ${quoteForShell(target.remote)} ${quoteBranch(target.branch)} && git switch --detach FETCH_HEAD`;
   // An approver may have edited or removed the pull request.
   const { pullRequest } = PushPayload.parse((push.edited ?? action).payload);
   if (typeof note === 'string') return { push, note: `${pushed} ${note} ${byHand}` };

@@ -7,16 +7,18 @@ export const BRANCH_PREFIX = 'mandate/';
 /** Well below GitHub's limit of 65,536 characters, so that the action stays readable. */
 export const MAX_DESCRIPTION = 20_000;
 
-// What git accepts, without the characters that a shell would read in a printed command.
-const SEGMENT = String.raw`[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.+#@-]*`;
+// The rules of `git check-ref-format --branch`.
+const REFUSED_BY_GIT = /^$|^(?:HEAD|@)$|^[-/]|[/.]$|(?:^|\/)\.|\.lock(?:\/|$)|\.\.|\/\/|@\{|[ ~^:?*[\\]/;
+// Git accepts most of these, but an approver would take the name for another branch.
+const MISLEADING = /^refs\/|[\p{Cc}\p{Cf}\p{Cs}\p{Z}]/u;
 
-/** A branch that Mandate may push to. */
+/** A branch that Mandate may push to. It may contain characters of the shell, so print it with `quoteBranch`. */
 export const Branch = z
   .string()
-  .max(200)
-  .regex(
-    new RegExp(String.raw`^(?!HEAD$|refs/|.*(?:\.\.|\.$|\.lock(?:/|$)))${SEGMENT}(?:/${SEGMENT})*$`, 'u'),
-    'the branch must be a name of letters, digits, dots, hyphens, underscores or slashes, as in fix/cart-total',
+  .max(255)
+  .refine(
+    (name) => !REFUSED_BY_GIT.test(name) && !MISLEADING.test(name),
+    'the branch must be a name that git accepts, without invisible characters or a leading refs/, as in fix/cart-total',
   );
 
 /** The pull request that the approval of a push also covers. */

@@ -5,7 +5,7 @@ import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteBranch, quoteForShell } from '../../policy/plain-text.ts';
 import { findForge, findFormUrl } from '../../git/forge.ts';
 import { explainConflict, hasCommit, pushCommit } from '../../git/push.ts';
 import { findTip, listBranches, type Branches } from '../../git/remote.ts';
@@ -126,9 +126,9 @@ function describeRescue({ target: { remote, branch }, payload }: PushContext, ch
   const fetch = toFetchCommand({ ...change, base: { ...base, branch: base.commit } }, payload.bundle);
   const from = quoteForShell(remote);
   // A pull would bring back the commits that a colleague has removed from the branch.
-  const rebase = `git fetch ${from} ${branch} && git rebase --onto FETCH_HEAD HEAD~`;
+  const rebase = `git fetch ${from} ${quoteBranch(branch)} && git rebase --onto FETCH_HEAD HEAD~`;
   // A rebase would drop the second parent of a merge.
   return payload.isFollowUp && merge === undefined
-    ? `To add the commit yourself: ${fetch} && ${rebase} && git push ${from} HEAD:refs/heads/${branch}`
+    ? `To add the commit yourself: ${fetch} && ${rebase} && git push ${from} ${quoteForShell(`HEAD:refs/heads/${branch}`)}`
     : `To get the commit into your checkout: ${fetch}`;
 }
