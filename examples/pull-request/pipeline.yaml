@@ -1,7 +1,7 @@
 # Reviews a pull request, then asks a person. The run is a commit status that can block the merge: see docs/guides/github.md.
 #
-#   1. The reviewer fetches the pull request into a local clone, reads its diff, and votes.
-#   2. A person sees the vote and decides, on a phone, in Slack or on the page.
+#   1. The reviewer fetches the pull request into a local clone, reads its diff, and reports what it found.
+#   2. A person reads that and decides, on a phone, in Slack or on the page.
 #
 # Try it without GitHub, on a clone of a repository that has the pull request:
 #
@@ -27,8 +27,11 @@ stages:
 
   - kind: gate
     name: accept
-    votes: { of: [review] }
+    # To reject a pull request without asking if the reviewer objects, add: votes: { of: [review] }
     approval:
       title: 'Merge pull request {{inputs.number}}?'
+      risk: 'The reviewer votes to {{stages.review.outputs.vote.verdict}}: {{stages.review.outputs.vote.reason}}'
+      # Pull requests often wait for days. Without this, the status would turn red after 24 hours.
+      onTimeout: suspend
       # Add others, such as { group: reviewers }, who decide about the owner's pull requests.
       approvers: [{ id: '{{inputs.owner}}' }]

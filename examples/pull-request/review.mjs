@@ -1,4 +1,4 @@
-// Reviews the diff of a pull request. Rejects changes to workflows, which run with the repository's secrets.
+// Reviews the diff of a pull request. Objects to changes of workflows, which run with the repository's secrets.
 import { execFileSync } from 'node:child_process';
 import { done, output, readPacket } from 'mandate/agent';
 
@@ -6,7 +6,8 @@ const { clone, number, base, sha } = (await readPacket()).inputs;
 const git = (...args) => execFileSync('git', ['-C', clone, ...args], { encoding: 'utf8' });
 
 git('fetch', '--quiet', 'origin', base, `refs/pull/${number}/head`);
-const files = git('diff', '--name-only', `${base}...${sha}`).split('\n').filter(Boolean);
+// Without -z, git quotes unusual names. Without --no-renames, it omits the old name of a moved file.
+const files = git('diff', '--name-only', '-z', '--no-renames', `${base}...${sha}`).split('\0').filter(Boolean);
 const workflows = files.filter((file) => file.startsWith('.github/workflows/'));
 
 const content =

@@ -1,35 +1,42 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { castVote } from '../support/cast-vote.ts';
+import { serveGit } from '../support/git-server.ts';
 import { pullRequestEvent } from '../support/github-events.ts';
 import { startGithubWorld, type GithubWorld } from '../support/github-world.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const EXAMPLE = path.join(ROOT, 'examples', 'pull-request');
 
 let folder: string;
 let origin: string;
+let clone: string;
+let manual: string;
 let world: GithubWorld;
 beforeAll(async () => {
   // The example's reviewer loads the built package.
   await built();
   folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-pull-request-'));
   origin = path.join(folder, 'origin');
-  const clone = path.join(folder, 'clone');
+  clone = path.join(folder, 'clone');
   execFileSync('git', ['init', '--quiet', '--initial-branch', 'main', origin]);
   await commit('price.txt', '5');
   execFileSync('git', ['clone', '--quiet', origin, clone]);
-  const manual = await readFile(path.join(ROOT, 'docs', 'guides', 'github.md'), 'utf8');
+  manual = await readFile(path.join(ROOT, 'docs', 'guides', 'github.md'), 'utf8');
   const [, config = ''] = /```yaml\n( *page: .*?)```/s.exec(manual) ?? [];
-  const local = config
-    .replace('/srv/shop', clone)
-    .replace('examples/pull-request', path.join(ROOT, 'examples', 'pull-request'));
-  world = await startGithubWorld({ 'mandate.yaml': local });
+  const local = config.replace('/srv/shop', clone).replace('examples/pull-request/', '');
+  // The example, with a second in place of the day that approvers have by default.
+  const pipeline = (await readFile(path.join(EXAMPLE, 'pipeline.yaml'), 'utf8'))
+    .replace('[node, review.mjs]', JSON.stringify(['node', path.join(EXAMPLE, 'review.mjs')]))
+    .replace('    approval:\n', '$&      timeoutSeconds: 1\n');
+  world = await startGithubWorld({ 'mandate.yaml': local, 'pipeline.yaml': pipeline });
 });
 afterAll(async () => {
   await world.close();
@@ -63,10 +70,11 @@ async function openPullRequest(file: string): Promise<string> {
 const statesOf = (runId: string): string[] =>
   world.github.statuses.filter(({ target_url: link }) => link.endsWith(runId)).map(({ state }) => state);
 
-it('reviews a pull request, asks a person, and unblocks the merge', async () => {
+it('reviews a pull request, waits for a person beyond the deadline, and unblocks the merge', async () => {
   const runId = await openPullRequest('price.txt');
   const requestId = await world.requestOf(runId);
   await until('the first status', () => statesOf(runId).length === 1);
+  await until('the deadline', async () => (await world.library.request(requestId)).status !== 'pending');
   expect(statesOf(runId)).toEqual(['pending']);
 
   await castVote(world.library, requestId, { by: 'ana', verdict: 'approve' });
@@ -83,11 +91,27 @@ it('lets the owner not approve her own pull request, and says why', async () => 
   expect(answer.error).toContain('does not count as an approver');
 });
 
-it('blocks a pull request that changes a workflow, without asking', async () => {
-  const runId = await openPullRequest('.github/workflows/ci.yaml');
+it('asks about a pull request that changes a workflow, and shows the objection', async () => {
+  const runId = await openPullRequest('.github/workflows/größe.yaml');
+  const requestId = await world.requestOf(runId);
 
-  const report = await world.library.result(runId);
-
-  expect(report).toMatchObject({ status: 'rejected', approvals: [] });
+  expect((await world.library.request(requestId)).risk).toContain('reject: changes .github/workflows/größe.yaml');
+  await castVote(world.library, requestId, { by: 'ana', verdict: 'reject', reason: 'It prints the secrets.' });
   await until('the last status', () => statesOf(runId).includes('failure'));
+});
+
+it("reviews a private repository in the manual's clone", async () => {
+  const host = await serveGit({ root: folder, env: process.env, login: 'x-access-token:secret', isPrivate: true });
+  const [command = ''] = /git clone "https:.*/.exec(manual) ?? [];
+  const local = command
+    .replace('https', 'http')
+    .replace('github.com/acme/shop', `${host}/origin`)
+    .replaceAll('/srv/shop', clone);
+  await rm(clone, { recursive: true });
+  const env = { PATH: process.env['PATH'], HOME: folder, READ_TOKEN: 'secret' };
+  await promisify(execFile)('sh', ['-c', local], { env });
+
+  const requestId = await world.requestOf(await openPullRequest('tax.txt'));
+
+  expect((await world.library.request(requestId)).risk).toContain('approve');
 });

@@ -1,13 +1,10 @@
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { buffer } from 'node:stream/consumers';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { digestOfBytes } from '../../src/git/diff.ts';
 import { findForge, findFormUrl } from '../../src/git/forge.ts';
 import { pushCommit, requirePushable } from '../../src/git/push.ts';
 import { addAccess } from '../../src/git/remote.ts';
+import { serveGit } from '../support/git-server.ts';
 import { createGitWorld, writeFiles, type GitWorld } from '../support/git-world.ts';
 
 const branch = 'mandate/fix';
@@ -25,32 +22,7 @@ async function preparePush({ clone, git, remote }: GitWorld) {
 
 /** Serves the remote with git's own HTTP program. Pushes need `ana:secret`. Returns host and path. */
 async function serveRemote({ root, options }: GitWorld): Promise<string> {
-  const server = createServer((request, response) => {
-    const { pathname, search } = new URL(request.url ?? '', 'http://localhost');
-    if (request.url?.includes('receive-pack') && request.headers.authorization !== `Basic ${btoa('ana:secret')}`) {
-      response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end();
-      return;
-    }
-    const env = {
-      ...options.env,
-      GIT_PROJECT_ROOT: root,
-      GIT_HTTP_EXPORT_ALL: '1',
-      GIT_PROTOCOL: String(request.headers['git-protocol'] ?? ''),
-      REMOTE_USER: 'ana',
-      REQUEST_METHOD: request.method,
-      PATH_INFO: pathname,
-      QUERY_STRING: search.slice(1),
-      CONTENT_TYPE: request.headers['content-type'],
-    };
-    void buffer(request).then((input) => {
-      const { stdout } = spawnSync('git', ['http-backend'], { env, input });
-      const type = /^Content-Type: (.*)\r$/m.exec(stdout.toString('latin1'))?.[1];
-      return response.writeHead(200, { 'content-type': type }).end(stdout.subarray(stdout.indexOf('\r\n\r\n') + 4));
-    });
-  });
-  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}/shop.git`;
+  return `${await serveGit({ root, env: options.env, login: 'ana:secret' })}/shop.git`;
 }
 
 describe('pushCommit', () => {
