@@ -70,6 +70,7 @@ export type {
 export type { GlobalStopView as StandstillView } from './contract/global-stop.ts';
 export { proveAgentOrder, proveAskAgain, proveOrder, proveSettlement, proveStandstill } from './client/prove-order.ts';
 export type { RunOrderResult as OrderOutcome } from './contract/orders.ts';
+export type { PullRequestTasks } from './contract/run/pull-request-tasks.ts';
 export type { PauseView } from './contract/pause.ts';
 export type { LimitView } from './contract/dispatch/limits.ts';
 export type { StandingApprovalRecord } from './contract/standing-approval.ts';

@@ -95,6 +95,8 @@ export function createReadActivities({
 
     readRunWorkflowId: async ({ runId }) => (await store.runs.get(runId))?.workflowId ?? null,
 
+    readPullRequestTasks: ({ url }) => store.runs.readPullRequestTasks(url),
+
     async readAgents(query) {
       return limitToAnswerSize(await store.roster.listById(query));
     },

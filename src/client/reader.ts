@@ -13,6 +13,7 @@ import type { LedgerEntry } from '../contract/ledger.ts';
 import { Priority } from '../contract/notification.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { LimitsQuery, Read, RequestView } from '../contract/read-activities.ts';
+import type { PullRequestTasks } from '../contract/run/pull-request-tasks.ts';
 import type { RunReport, RunState, RunView } from '../contract/run/run.ts';
 import { createInvalidInputError, MandateError } from './error.ts';
 import { quoteIdForShell } from '../policy/plain-text.ts';
@@ -49,6 +50,8 @@ export interface Reader {
    * `InvalidInput` if no agent has this stage.
    */
   log(runId: string, stage: string): Promise<string>;
+  /** Returns the open task for the pull request with this address, and the comments that delivered tasks have seen. */
+  pullRequestTasks(url: string): Promise<PullRequestTasks>;
   /** Lists open requests: first those that a call of an agent waits for, then the most urgent. */
   inbox(filters?: InboxFilters): Promise<InboxRow[]>;
   /**
@@ -109,6 +112,8 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
       requireAgentStage(await find.run(runId), stage);
       return read('readLog', { runId, stage });
     },
+
+    pullRequestTasks: (url) => read('readPullRequestTasks', { url }),
 
     async inbox({ limit = 1_000, ...filters } = {}) {
       requireValidFilters(limit, filters.priority);

@@ -62,6 +62,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
     },
     report,
     log: async (runId, stage) => (await call('log', { runId, stage })).log,
+    pullRequestTasks: async (url) => call('pullRequestTasks', {}, { url }),
 
     async ask(request, { requestId } = {}) {
       requireJsonAction(request);

@@ -32,6 +32,7 @@ import { LedgerEntry, LedgerEntryType } from './ledger.ts';
 import { Priority } from './notification.ts';
 import { RunOrderAnswer, IncomingOrder } from './run/order.ts';
 import { ApprovalSettings } from './run/pipeline.ts';
+import { PullRequestTasks } from './run/pull-request-tasks.ts';
 import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/run.ts';
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
@@ -204,6 +205,11 @@ export const OPERATIONS = {
     what: 'pause, resume, revoke or cancel a run, or redirect one of its agents',
     input: IncomingOrder.safeExtend({ proof }),
     answer: z.union([RunOrderAnswer, Recorded]),
+  }),
+  pullRequestTasks: defineGet('/pull-request-tasks', {
+    what: 'show the open task for a pull request, and the comments that delivered tasks have seen',
+    input: z.strictObject({ url: Line.min(1).max(2_000) }),
+    answer: PullRequestTasks,
   }),
 
   schedules: defineGet('/schedules', { what: 'list schedules', answer: z.array(Schedule).readonly() }),

@@ -12,6 +12,7 @@ import type { StandingApprovalRecord } from './standing-approval.ts';
 import type { LedgerEntry } from './ledger.ts';
 import type { PauseView } from './pause.ts';
 import type { RunEvents } from './run/event.ts';
+import type { PullRequestTasks } from './run/pull-request-tasks.ts';
 import type { RunReport, RunState, RunView } from './run/run.ts';
 
 export interface InboxQuery {
@@ -83,6 +84,7 @@ export interface ReadActivities {
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
   readRunWorkflowId(input: { readonly runId: string }): Promise<string | null>;
+  readPullRequestTasks(input: { readonly url: string }): Promise<PullRequestTasks>;
   readAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<readonly ListedAgent[]>;
   readAgent(input: { readonly agent: string }): Promise<AgentView>;
   readAgentSessions(query: AgentSessionsQuery): Promise<readonly AgentSession[]>;

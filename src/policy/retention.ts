@@ -3,6 +3,7 @@ import type { Action } from '../contract/action.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import { createSecondsSchema } from '../contract/seconds-schema.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import type { AgentRepository } from '../contract/run/pipeline.ts';
 import type { RunInput } from '../contract/run/run.ts';
 import type { ProposalAnswer } from './agent/proposal.ts';
 import type { AgentRecord } from './agent/record.ts';
@@ -168,7 +169,8 @@ export function emptyStage({ entries: _entries, note: _note, ...stage }: StageRe
 export function emptyAgent(agent: AgentRecord): AgentRecord {
   const { spec, phase, status, requestId, plansMade, hasRecovered, isStruck, hasWorked, artifacts, conduct } = agent;
   const revocation = agent.revocation && { ...agent.revocation, ...(agent.coding && { reason: REMOVED }) };
-  const { plan: _plan, task: _task, ...stage } = spec.stage;
+  const { plan: _plan, task: _task, repository, ...others } = spec.stage;
+  const stage = { ...others, ...(repository && { repository: emptyRepository(repository) }) };
   return {
     phase,
     status,
@@ -185,5 +187,14 @@ export function emptyAgent(agent: AgentRecord): AgentRecord {
     acknowledged: [],
     ...omitUndefined({ usage: agent.usage, revocation }),
     spec: { ...spec, inputs: {}, names: {}, stage: { ...stage, agent: { ...stage.agent, objective: REMOVED } } },
+  };
+}
+
+/** Removes the texts from GitHub. The ids of the comments stay, so that no later task answers them again. */
+function emptyRepository({ feedback, issue, ...repository }: AgentRepository): AgentRepository {
+  return {
+    ...repository,
+    ...(feedback && { feedback: { ...feedback, files: [] } }),
+    ...(issue && { issue: { ...issue, files: [] } }),
   };
 }

@@ -152,6 +152,7 @@ describe('the API for the owner of a token', () => {
     await createRemoteMandate(gus).result(runId);
     await call('report', { runId });
     await call('runs', {}, { limit: 1 });
+    await call('pullRequestTasks', {}, { url: 'https://github.com/acme/shop/pull/12' });
 
     const draft = aDispatch(`${receiver.url}/ok`, { approval: 'none' });
     await call('dispatch', {}, draft);

@@ -9,6 +9,7 @@ import { createFailure, requireDecoded } from '../../failures.ts';
 import { validateRunRequest, type RunValidationResult } from '../../policy/run/admission.ts';
 import { listPossibleApprovals, findUnapprovedActions } from '../../policy/run/approvals.ts';
 import { describeWaitReason, toWaitingMessage } from '../../policy/approval/waiting.ts';
+import { describeOpenTask, findAnsweredPull } from '../../policy/pull-request/tasks.ts';
 import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { findUnknownActionKinds } from '../../policy/run/unknown-kinds.ts';
@@ -19,6 +20,7 @@ import {
   type StageRecord,
 } from '../../policy/run/record.ts';
 import type { Store } from '../../store/open.ts';
+import { PullRequestTaken } from '../../store/run/pull-request-tasks.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { setRequesterFromOptionalProof, type ResolvedRequest } from '../approval/requester.ts';
 import { validatePossibleApprovals } from '../approval/prepare-request.ts';
@@ -82,11 +84,15 @@ export async function openRun(
   const { admitted, continuation } = await requireValidNewRun(given, runId, deps);
   const fresh = createRunRecord({ ...name, workflowId: call.workflowId }, admitted, new Date(call.nowMs).toISOString());
   const made = continuation === undefined ? fresh : await inheritEarlierRun(continuation, fresh, store);
-  const { run } = await store.runs.upsert({ id: runId, seen: 0, call: call.call, nowMs: call.nowMs }, () => {
+  const pullRequest = findAnsweredPull(admitted.request.pipeline);
+  const opening = store.runs.upsert({ id: runId, seen: 0, call: call.call, nowMs: call.nowMs, pullRequest }, () => {
     const changing = new RunLifecycle({ ...made, isRequesterProven: isProven }, call.nowMs, newId);
     changing.recordStart(continuation);
     changing.advance();
     return { run: changing.run, facts: changing.facts, answer: null };
+  });
+  const { run } = await opening.catch((error: unknown) => {
+    throw error instanceof PullRequestTaken ? createInvalidInputError(error.message) : error;
   });
   return planStageSteps(run, [], store);
 }
@@ -101,10 +107,18 @@ export async function requireCanStart(input: unknown, runId: string, deps: RunDe
   if (wrongId !== undefined) throw createInvalidInputError(wrongId);
   const resolved = await setRequesterFromOptionalProof(input, workflowId, Date.now(), deps);
   await requireMayStart(resolved, runId, deps);
-  await requireValidNewRun(resolved.given, runId, deps);
+  const { admitted } = await requireValidNewRun(resolved.given, runId, deps);
+  await requireFreePull(admitted.request, deps.store);
   const globalStop = await deps.store.globalStops.getGlobalStop();
   if (globalStop !== undefined)
     throw createFailure('Frozen', explainRefusalByGlobalStop(runId, globalStop, new Date().toISOString()));
+}
+
+async function requireFreePull({ pipeline }: RunInput, { runs }: Store): Promise<void> {
+  const url = findAnsweredPull(pipeline);
+  if (url === undefined) return;
+  const { openRun: other } = await runs.readPullRequestTasks(url);
+  if (other !== undefined) throw createInvalidInputError(describeOpenTask(other, url));
 }
 
 async function findRun(runId: string, { runs }: Store): Promise<RunRecord | undefined> {

@@ -139,12 +139,19 @@ const PlanSettings = z.strictObject({
 
 const GitName = z.string().min(1).max(1_000);
 
-/** What reviewers and CI say about a pull request. */
-const PullRequestFeedback = z.strictObject({
-  /** The page of the pull request. */
+/** What Mandate has read on GitHub for an agent. */
+const GitHubFiles = z.strictObject({
+  /** The page of the pull request or the issue. */
   url: z.string().min(1).max(2_000),
   /** Files for the agent to read. The review lists their titles. */
   files: z.array(z.strictObject({ name: Name, title: z.string().min(1), text: z.string() })).max(20),
+});
+export type GitHubFiles = z.infer<typeof GitHubFiles>;
+
+/** What reviewers and CI say about a pull request. */
+const PullRequestFeedback = GitHubFiles.extend({
+  /** The open comments in the files, each as `ID@VERSION`. Missing in tasks of version 0.3.0. */
+  comments: z.array(z.string().min(1).max(200)).max(10_000).optional(),
 });
 export type PullRequestFeedback = z.infer<typeof PullRequestFeedback>;
 
@@ -173,6 +180,8 @@ export const AgentRepository = z
     hooks: z.boolean().optional(),
     /** Makes the stage answer a pull request: the agent gets these files, and must resolve a conflict of `branch`. */
     feedback: PullRequestFeedback.optional(),
+    /** Gives the agent an issue as files. The stage's pull request says that it closes the issue. */
+    issue: GitHubFiles.optional(),
   })
   .meta({ id: 'Repository' });
 export type AgentRepository = z.infer<typeof AgentRepository>;

@@ -123,6 +123,7 @@ export function createApiHandlers(options: ServerOptions): ApiHandlers {
       return isOver ? undefined : (mandate.follow(run, { after, signal }) as AsyncIterable<AnswerOf<'runEvents'>>);
     },
     operate: ({ path, input }) => ordersOf({}, options).operate(path.runId, input),
+    pullRequestTasks: ({ input }) => store.runs.readPullRequestTasks(input.url),
 
     schedules: () => mandate.schedules.list(),
     schedule: ({ path }) => mandate.schedules.show(path.name),

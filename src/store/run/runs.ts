@@ -1,5 +1,6 @@
 import type { Kysely, Selectable, Transaction } from 'kysely';
 import type { RunOrderAnswer } from '../../contract/run/order.ts';
+import type { PullRequestTasks } from '../../contract/run/pull-request-tasks.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Fact } from '../../policy/approval/request-state.ts';
@@ -11,6 +12,7 @@ import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { saveUsedProofs } from '../approval/proofs.ts';
+import { requireNoOpenRun, selectPullRequestTasks } from './pull-request-tasks.ts';
 import { createRunStateQueries } from './run-states.ts';
 import { insertMissingItems } from '../dispatch/tracked-items.ts';
 
@@ -22,6 +24,8 @@ export interface RunCaller {
   /** Identifies a call. A repeated call changes nothing and gets the same answer. */
   readonly call: string;
   readonly nowMs: number;
+  /** The pull request that a new run answers. The call throws `PullRequestTaken` if another run does. */
+  readonly pullRequest?: string | undefined;
 }
 
 /** The result of a change: the new state of the run, and the facts to record. */
@@ -52,6 +56,8 @@ export function createRuns(database: Database) {
       createChange: (current: RunRecord | undefined) => RunChange<Answer>,
     ): Promise<{ readonly run: RunRecord; readonly answer?: Answer }> =>
       database.write(async (tx) => {
+        // Two tasks for one pull request may open on several workers at once.
+        if (caller.pullRequest !== undefined) await database.lockLedger(tx);
         const row = await tx
           .selectFrom('runs')
           .selectAll()
@@ -64,6 +70,7 @@ export function createRuns(database: Database) {
           return { run: current, answer: JSON.parse(row.lastAnswer) };
         }
         if (current !== undefined && current.version > caller.seen) return { run: current };
+        if (current === undefined && caller.pullRequest !== undefined) await requireNoOpenRun(tx, caller.pullRequest);
         const { run, ...change } = createChange(current);
         const changed = { ...change, run: { ...run, version: (current?.version ?? 0) + 1 } };
         await saveRun(database, tx, caller, current, changed);
@@ -79,6 +86,9 @@ export function createRuns(database: Database) {
     has: async (id: string): Promise<boolean> =>
       (await database.read((db) => db.selectFrom('runs').select('id').where('id', '=', id).executeTakeFirst())) !==
       undefined,
+
+    readPullRequestTasks: (url: string): Promise<PullRequestTasks> =>
+      database.read((db) => selectPullRequestTasks(db, url)),
 
     /** Returns runs that have not ended, ordered by id. */
     listOpen: ({
