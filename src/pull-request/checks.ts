@@ -1,6 +1,11 @@
 import { z } from 'zod';
 import { errorMessage } from '../contract/text.ts';
-import type { FailedCheck, PullRequestFacts } from '../policy/pull-request/feedback.ts';
+import {
+  MAX_FAILED_CHECKS,
+  type Annotation,
+  type FailedCheck,
+  type GitHubFacts,
+} from '../policy/pull-request/feedback.ts';
 import { countText } from '../policy/review/phrases.ts';
 import { namePull, type Pull } from './pull.ts';
 import { catchRefusal, GitHubRefusal, type GitHubReader } from './reader.ts';
@@ -9,29 +14,50 @@ const Result = z.object({ name: z.string().nullish(), status: z.string().nullish
 type Result = z.infer<typeof Result>;
 const WorkflowRun = Result.extend({ id: z.number(), workflow_id: z.number(), event: z.string() });
 const Runs = z.object({ workflow_runs: z.array(WorkflowRun) }).transform((page) => page.workflow_runs);
-const Job = Result.extend({ id: z.number(), steps: z.array(Result).nullish() });
+const Job = Result.extend({ id: z.number(), check_run_url: z.string().nullish(), steps: z.array(Result).nullish() });
 const Jobs = z.object({ jobs: z.array(Job) }).transform((page) => page.jobs);
 const CheckRun = Result.extend({
+  id: z.number(),
   app: z.object({ slug: z.string().optional() }).nullish(),
-  output: z.object({ title: z.string().nullish(), summary: z.string().nullish() }).nullish(),
+  output: z
+    .object({ title: z.string().nullish(), summary: z.string().nullish(), annotations_count: z.number().nullish() })
+    .nullish(),
+});
+type CheckRun = z.infer<typeof CheckRun>;
+const CheckAnnotation = z.object({
+  path: z.string(),
+  start_line: z.int().nullish(),
+  annotation_level: z.string().nullish(),
+  title: z.string().nullish(),
+  message: z.string().nullish(),
 });
 const CheckRuns = z.object({ check_runs: z.array(CheckRun) }).transform((page) => page.check_runs);
 const Status = z.object({ context: z.string(), state: z.string(), description: z.string().nullish() });
 const Statuses = z.object({ statuses: z.array(Status) }).transform((page) => page.statuses);
 
 /** A failed check. A job of GitHub Actions has an id, with which its log is found. */
-type Failure = FailedCheck & { readonly job?: number };
+interface Failure extends FailedCheck {
+  readonly job?: number;
+  /** Has its annotations. */
+  readonly checkRun?: CheckRun | undefined;
+  readonly isCancelled: boolean;
+}
 
+type Failures = Pick<GitHubFacts, 'failed' | 'leftOut'>;
+
+// A job that exceeds its `timeout-minutes` ends as `cancelled`, and GitHub counts only these results as passed.
+const PASSED = ['success', 'neutral', 'skipped'];
+const MAX_ANNOTATIONS = 100;
 const MAX_LOGS = 8;
 const LOG_MS = 60_000;
 // Enough to get past the clean-up that follows the error.
 const LOG_TAIL_BYTES = 2 ** 20;
 
-/** Returns the failed checks of a pull request's last commit, with the ends of their logs. */
+/** Returns the failed checks of a pull request's last commit, with their annotations and the ends of their logs. */
 export async function readChecks(
   github: GitHubReader,
   pull: Pull,
-): Promise<Pick<PullRequestFacts, 'failed' | 'leftOut'>> {
+): Promise<Failures & { readonly isComplete: boolean }> {
   const repo = `/repos/${namePull(pull).repo}`;
   const { sha } = pull.head;
   const leftOut: string[] = [];
@@ -47,61 +73,92 @@ export async function readChecks(
     (run, _, all) =>
       !all.some(({ id, workflow_id, event }) => id > run.id && workflow_id === run.workflow_id && event === run.event),
   );
+  // Fine-grained tokens may not use the Checks API, so it only adds to the runs.
+  const checks = await optional('the checks of other apps, and annotations', `/commits/${sha}/check-runs`, CheckRuns);
   const failures: Failure[] = [];
-  for (const run of latest.filter(({ conclusion }) => !['success', 'skipped'].includes(conclusion ?? ''))) {
+  // With `continue-on-error`, a run succeeds although one of its jobs is red.
+  for (const run of latest.filter(({ conclusion }) => conclusion !== 'skipped')) {
     const jobs = (await optional(`the jobs of ${run.name}`, `/actions/runs/${run.id}/jobs`, Jobs)) ?? [];
-    const failed = jobs.filter(hasFailed).map(({ id, name, conclusion, steps }) => {
+    const failed = jobs.filter(hasFailed).map(({ id, name, conclusion, steps, check_run_url: url }): Failure => {
       const names = (steps ?? []).filter(hasFailed).map((step) => `, in the step "${step.name}"`);
-      return { name: `${run.name} / ${name}`, detail: `Result: ${conclusion}${names.join('')}`, job: id };
+      return {
+        name: `${run.name} / ${name}`,
+        detail: `Result: ${conclusion}${names.join('')}`,
+        job: id,
+        checkRun: checks?.find((check) => url?.endsWith(`/${check.id}`)),
+        isCancelled: conclusion === 'cancelled',
+      };
     });
     // A workflow with a mistake in its file has no jobs.
     failures.push(...(failed.length === 0 && hasFailed(run) ? [toFailure(run)] : failed));
   }
-  // Fine-grained tokens may not use the Checks API, so it only adds to the runs.
-  const checks = await optional('the checks of other apps', `/commits/${sha}/check-runs`, CheckRuns);
   const others = (checks ?? []).filter(({ app }) => runs === undefined || app?.slug !== 'github-actions');
   const statuses = (await optional('the commit statuses', `/commits/${sha}/status`, Statuses)) ?? [];
   failures.push(
-    ...others.filter(hasFailed).map((check) => toFailure(check, check.output?.title, check.output?.summary)),
+    ...others
+      .filter(hasFailed)
+      .map((check) => ({ ...toFailure(check, check.output?.title, check.output?.summary), checkRun: check })),
     ...statuses
       .filter(({ state }) => state === 'failure' || state === 'error')
       .map(({ context, state, description }) => toFailure({ name: context, conclusion: state }, description)),
   );
+  const isComplete = leftOut.length === 0;
   const running =
     [...latest, ...others].filter(({ status }) => status !== 'completed').length +
     statuses.filter(({ state }) => state === 'pending').length;
   if (running > 0) leftOut.push(countText(running, 'unfinished check'));
-  const logged = await addLogs(github, repo, failures);
-  return { failed: logged.failed, leftOut: [...leftOut, ...logged.leftOut] };
+  // One failed job of a matrix cancels the others, whose logs must not displace its own.
+  failures.sort((a, b) => Number(a.isCancelled) - Number(b.isCancelled));
+  const detailed = await addDetails(github, repo, failures);
+  return { failed: detailed.failed, leftOut: [...leftOut, ...detailed.leftOut], isComplete };
 }
 
 function hasFailed({ conclusion }: Result): boolean {
-  return ['failure', 'timed_out', 'startup_failure'].includes(conclusion ?? '');
+  return typeof conclusion === 'string' && !PASSED.includes(conclusion);
 }
 
 function toFailure({ name, conclusion }: Result, ...texts: readonly (string | null | undefined)[]): Failure {
-  return { name: name ?? 'A workflow', detail: [`Result: ${conclusion}`, ...texts].filter(Boolean).join('. ') };
+  return {
+    name: name ?? 'A workflow',
+    detail: [`Result: ${conclusion}`, ...texts].filter(Boolean).join('. '),
+    isCancelled: conclusion === 'cancelled',
+  };
 }
 
-async function addLogs(
-  github: GitHubReader,
-  repo: string,
-  failures: readonly Failure[],
-): Promise<Pick<PullRequestFacts, 'failed' | 'leftOut'>> {
+async function addDetails(github: GitHubReader, repo: string, failures: readonly Failure[]): Promise<Failures> {
   const failed: FailedCheck[] = [];
-  const missing = new Map<string, number>();
+  const missingLogs = new Map<string, number>();
+  let missingAnnotations = 0;
   let count = 0;
-  for (const { job, ...check } of failures) {
+  for (const { name, detail, job, checkRun } of failures) {
     const read =
       job === undefined
         ? {}
         : (count += 1) > MAX_LOGS
           ? { why: `only ${MAX_LOGS} fit` }
           : await readLog(github, repo, job);
-    failed.push({ ...check, log: read.log });
-    if (read.why !== undefined) missing.set(read.why, (missing.get(read.why) ?? 0) + 1);
+    if (read.why !== undefined) missingLogs.set(read.why, (missingLogs.get(read.why) ?? 0) + 1);
+    const annotations = failed.length < MAX_FAILED_CHECKS ? await readAnnotations(github, repo, checkRun) : [];
+    missingAnnotations += Math.max((checkRun?.output?.annotations_count ?? 0) - annotations.length, 0);
+    failed.push({ name, detail, annotations, log: read.log });
   }
-  return { failed, leftOut: [...missing].map(([why, number]) => `${countText(number, 'log')} (${why})`) };
+  const leftOut = [...missingLogs].map(([why, number]) => `${countText(number, 'log')} (${why})`);
+  if (missingAnnotations > 0)
+    leftOut.push(`${countText(missingAnnotations, 'annotation')}, which Mandate did not read`);
+  return { failed, leftOut };
+}
+
+/** Returns the first annotations of a check, or none if GitHub refuses them. */
+async function readAnnotations(github: GitHubReader, repo: string, check: CheckRun | undefined): Promise<Annotation[]> {
+  if (!check?.output?.annotations_count) return [];
+  const path = `${repo}/check-runs/${check.id}/annotations?per_page=${MAX_ANNOTATIONS}`;
+  const found = await catchRefusal(github.get('the annotations', path, z.array(CheckAnnotation)));
+  if (found instanceof GitHubRefusal) return [];
+  return found.map(({ path: file, start_line: line, annotation_level: level, title, message }) => ({
+    place: line ? `${file}, line ${line}` : file,
+    level: level ?? 'notice',
+    message: [title, message].filter(Boolean).join(': '),
+  }));
 }
 
 /** Returns the end of a job's log, or why it is missing. */

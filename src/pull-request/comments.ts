@@ -1,16 +1,18 @@
 import { z } from 'zod';
-import { cleanComment } from '../policy/pull-request/clean-text.ts';
-import type { Discussion, PullRequestFacts } from '../policy/pull-request/feedback.ts';
-import { countText } from '../policy/review/phrases.ts';
-import { nameSome } from '../git/base.ts';
-import { Authored, namePull, type Pull } from './pull.ts';
+import { namePull, type Pull } from './pull.ts';
 import { catchRefusal, GitHubRefusal, type GitHubReader } from './reader.ts';
-import { findTrusted, loginOf } from './writers.ts';
+import {
+  keepTrusted,
+  PostedText,
+  readConversation,
+  type TrustedTexts,
+  type UnfilteredDiscussion,
+} from './trusted-texts.ts';
+import { loginOf } from './writers.ts';
 
 const Id = z.union([z.number(), z.bigint()]);
-const LineComment = Authored.extend({
+const LineComment = PostedText.extend({
   id: Id,
-  node_id: z.string(),
   in_reply_to_id: Id.nullish(),
   path: z.string(),
   /** Null if the line has changed since. */
@@ -19,35 +21,31 @@ const LineComment = Authored.extend({
   original_line: z.int().nullish(),
   side: z.string().nullish(),
   diff_hunk: z.string().nullish(),
-  updated_at: z.string(),
+  created_at: z.string(),
 });
 type LineComment = z.infer<typeof LineComment>;
-const PullReview = Authored.extend({ state: z.string(), submitted_at: z.string().nullish() });
+const PullReview = PostedText.extend({ state: z.string(), submitted_at: z.string().nullish() });
 type PullReview = z.infer<typeof PullReview>;
-const IssueComment = Authored.extend({ updated_at: z.string() });
-const Commit = z.object({ committer: z.object({ date: z.string() }) });
 const ThreadState = z.object({
   isResolved: z.boolean(),
   comments: z.object({ nodes: z.array(z.object({ id: z.string() }).nullable()) }),
 });
 
-/** A discussion with the comments of all accounts. */
-interface Unfiltered extends Omit<Discussion, 'comments'> {
-  readonly texts: readonly Authored[];
-  readonly time: string;
+/** Says which comments count, and which are no longer open. */
+export interface CommentQuery {
+  /** Logins in lower case that count without write access. */
+  readonly named: readonly string[];
+  /** The versions of the comments that delivered tasks have seen. */
+  readonly seen: readonly string[];
 }
 
 /** Returns the description and the unresolved comments of a pull request, without those of strangers. */
-export async function readComments(
-  github: GitHubReader,
-  pull: Pull,
-  named: readonly string[],
-): Promise<Omit<PullRequestFacts, 'failed'>> {
+export async function readComments(github: GitHubReader, pull: Pull, query: CommentQuery): Promise<TrustedTexts> {
   const name = namePull(pull);
   const [repo, { number }] = [`/repos/${name.repo}`, name];
   const lines = await github.list('the comments on lines', `${repo}/pulls/${number}/comments`, z.array(LineComment));
   const reviews = await github.list('the reviews', `${repo}/pulls/${number}/reviews`, z.array(PullReview));
-  const general = await github.list('the comments', `${repo}/issues/${number}/comments`, z.array(IssueComment));
+  const general = await readConversation(github, name);
   // Only the GraphQL API says whether a thread is resolved.
   const selection = 'isResolved comments(first: 1) { nodes { id } }';
   const states =
@@ -55,45 +53,16 @@ export async function readComments(
   const resolved = (states instanceof GitHubRefusal ? [] : states).flatMap(({ isResolved, comments }) =>
     isResolved ? (comments.nodes[0]?.id ?? []) : [],
   );
-  // Other comments cannot be resolved, so they count as open until a commit follows them.
-  const head = await catchRefusal(github.get('the last commit', `${repo}/git/commits/${pull.head.sha}`, Commit));
-  const isNew = (time: string): boolean =>
-    head instanceof GitHubRefusal || Date.parse(time) >= Date.parse(head.committer.date);
-  const all: Unfiltered[] = [
-    ...groupThreads(lines, new Set(resolved)),
-    ...selectReviews(reviews, isNew),
-    ...general.map((each) => ({
-      place: 'Comment',
-      texts: [each],
-      time: each.updated_at,
-      isOpen: isNew(each.updated_at),
-    })),
-  ].sort((a, b) => a.time.localeCompare(b.time));
-
-  const written = new Set(all.flatMap(({ texts }) => texts).filter(({ body }) => cleanComment(body ?? '') !== ''));
-  const trusted = await findTrusted(github, name, [pull, ...written], named);
-  const isTrusted = (text: Authored): boolean => trusted.has(loginOf(text));
-  const discussions = all.flatMap(({ texts, time: _time, ...discussion }) => {
-    const kept = texts.filter((text) => written.has(text) && isTrusted(text));
-    const comments = kept.map((text) => ({ author: loginOf(text), body: text.body ?? '' }));
-    return comments.length === 0 ? [] : [{ ...discussion, comments }];
-  });
-  const strangers = [...written].filter((text) => !isTrusted(text)).map(loginOf);
-  const leftOut = [
-    !isTrusted(pull) && `the description by ${loginOf(pull)} (no known write access)`,
-    strangers.length > 0 &&
-      `${countText(strangers.length, 'comment')} by ${nameSome([...new Set(strangers)])} (no known write access)`,
-    states instanceof GitHubRefusal && `which threads are resolved, so all count as open (${states.answer})`,
-  ];
-  return {
-    description: isTrusted(pull) ? `# ${pull.title}\n\n${pull.body ?? ''}` : undefined,
-    discussions,
-    leftOut: leftOut.filter((each) => each !== false),
-  };
+  const all = [...groupThreads(lines, new Set(resolved)), ...selectReviews(reviews), ...general];
+  all.sort((a, b) => a.time.localeCompare(b.time));
+  const texts = await keepTrusted(github, pull, all, { ...query, repo: name.repo, origin: { ...name, isPull: true } });
+  if (!(states instanceof GitHubRefusal)) return texts;
+  const unknown = `which threads are resolved, so all count as unresolved (${states.answer})`;
+  return { ...texts, leftOut: [...texts.leftOut, unknown] };
 }
 
 /** `resolved` has the node ids of the comments that start resolved threads. */
-function groupThreads(comments: readonly LineComment[], resolved: ReadonlySet<string>): Unfiltered[] {
+function groupThreads(comments: readonly LineComment[], resolved: ReadonlySet<string>): UnfilteredDiscussion[] {
   const threads = new Map<string, [LineComment, ...LineComment[]]>();
   for (const comment of comments) {
     const id = String(comment.in_reply_to_id ?? comment.id);
@@ -105,8 +74,7 @@ function groupThreads(comments: readonly LineComment[], resolved: ReadonlySet<st
       place: namePlace(texts[0]),
       hunk: texts[0].diff_hunk ?? undefined,
       texts,
-      time: texts.at(-1)?.updated_at ?? '',
-      isOpen: true,
+      time: texts.at(-1)?.created_at ?? '',
     }));
 }
 
@@ -116,16 +84,17 @@ function namePlace({ path, line, start_line, original_line, side }: LineComment)
   return `${path}, ${lines}${side === 'LEFT' ? ' of the base' : ''}`;
 }
 
-/** A reviewer's approval settles that reviewer's earlier reviews. A request for changes stays open until then. */
-function selectReviews(reviews: readonly PullReview[], isNew: (time: string) => boolean): Unfiltered[] {
+/** A reviewer's approval settles that reviewer's earlier request for changes, but not the "rename this first" of an approval. */
+function selectReviews(reviews: readonly PullReview[]): UnfilteredDiscussion[] {
   return reviews.flatMap((review, index) => {
     const { state, submitted_at: time } = review;
-    const isSettled = reviews
+    const approvesLater = reviews
       .slice(index + 1)
       .some((each) => each.state === 'APPROVED' && loginOf(each) === loginOf(review));
-    if (!time || isSettled || state === 'DISMISSED') return [];
+    const isSettled = state === 'DISMISSED' || (state === 'CHANGES_REQUESTED' && approvesLater);
+    // A review that is not submitted has no time.
+    if (!time || isSettled) return [];
     const place = { CHANGES_REQUESTED: 'Review that requests changes', APPROVED: 'Approval' }[state] ?? 'Review';
-    const isOpen = state === 'CHANGES_REQUESTED' || (state !== 'APPROVED' && isNew(time));
-    return [{ place, texts: [review], time, isOpen }];
+    return [{ place, texts: [review], time }];
   });
 }

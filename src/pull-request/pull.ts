@@ -4,13 +4,16 @@ import { CommitId } from '../contract/agent/change.ts';
 import { Repo } from '../kinds/github/settings.ts';
 import { catchRefusal, GitHubRefusal, PullRequestError, type GitHubReader, type PullName } from './reader.ts';
 
-/** The fields that a pull request shares with comments. GitHub has no user for a deleted account. */
+/** The fields that pull requests and issues share with comments. GitHub has no user for a deleted account. */
 export const Authored = z.object({
   user: z.object({ login: z.string(), type: z.string().optional() }).nullish(),
   author_association: z.string().optional(),
   body: z.string().nullish(),
 });
 export type Authored = z.infer<typeof Authored>;
+
+/** GitHub shows each pull request as an issue too, with this field. */
+export const IssueKind = z.object({ pull_request: z.object({}).nullish() });
 
 const Repository = z.object({ full_name: Repo, clone_url: z.string() });
 const ListedPull = z.object({
@@ -39,6 +42,11 @@ export async function readOpenPull(github: GitHubReader, { repo, number }: PullN
   const pull = await catchRefusal(github.get(`the pull request #${number}`, `/repos/${repo}/pulls/${number}`, Pull));
   if (pull instanceof GitHubRefusal) {
     if (pull.status !== 404) throw pull;
+    const issue = await catchRefusal(github.get(`the issue #${number}`, `/repos/${repo}/issues/${number}`, IssueKind));
+    if (!(issue instanceof GitHubRefusal) && !issue.pull_request)
+      throw new PullRequestError(
+        `#${number} of ${repo} is an issue, not a pull request. Use --issue in place of --pr.`,
+      );
     throw new PullRequestError(
       `The repository ${repo} has no pull request #${number} that the token may read. Check the number and the token, or name another remote with --remote.`,
     );
@@ -63,6 +71,12 @@ export async function hasConflict(github: GitHubReader, pull: Pull): Promise<boo
 export function listBranchPulls(github: GitHubReader, repo: string, head: string): Promise<ListedPull[]> {
   const query = new URLSearchParams({ state: 'all', head }).toString();
   return github.list('the pull requests', `/repos/${repo}/pulls?${query}`, z.array(ListedPull));
+}
+
+/** Returns the present name of a repository that may have been renamed, or undefined if the token may not read it. */
+export async function readPresentName(github: GitHubReader, repo: string): Promise<string | undefined> {
+  const found = await catchRefusal(github.get(`the repository ${repo}`, `/repos/${repo}`, Repository));
+  return found instanceof GitHubRefusal ? undefined : found.full_name;
 }
 
 /** Uses the present name of the repository, because a remote may still have a former one. */

@@ -4,7 +4,7 @@ import { readHoldSeconds, type ProviderAnswer } from '../lib/http/answer.ts';
 import { createProviderApi, type ProviderApi } from '../lib/http/api.ts';
 import { GITHUB } from '../kinds/github/witness.ts';
 
-/** A pull request cannot be read, or not be worked on. The message is written for users. */
+/** A pull request or an issue cannot be read, or not be worked on. The message is written for users. */
 export class PullRequestError extends Error {
   override readonly name = 'PullRequestError';
 }
@@ -17,7 +17,10 @@ export class GitHubRefusal extends PullRequestError {
 
   constructor(what: string, { status, said }: Pick<ProviderAnswer, 'status' | 'said'>) {
     const answer = `${status} ${said.replaceAll(/\s+/g, ' ').replace(/\.$/, '')}`.trim();
-    super(`GitHub does not show ${what}. It answered: ${answer}. Check what the token may read.`);
+    const next = [403, 404].includes(status)
+      ? 'Check what the token may read'
+      : 'Check MANDATE_GITHUB_URL and any proxy';
+    super(`GitHub does not show ${what}. It answered: ${answer}. ${next}.`);
     this.status = status;
     this.answer = answer;
   }
@@ -120,7 +123,7 @@ export class GitHubReader {
   }
 }
 
-/** A pull request by its repository, such as `acme/shop`, and its number. */
+/** A pull request or an issue by its repository, such as `acme/shop`, and its number. */
 export interface PullName {
   readonly repo: string;
   readonly number: number;
@@ -135,6 +138,11 @@ export function catchRefusal<T>(read: Promise<T>): Promise<T | GitHubRefusal> {
 }
 
 function parse<T>(what: string, answer: ProviderAnswer, schema: z.ZodType<T>): T {
+  // No refusal, because a task that started without this part would miss a failed check or a comment.
+  if (answer.status >= 500)
+    throw new PullRequestError(
+      `GitHub failed to show ${what}, with the status ${answer.status}. Repeat the command in a few minutes.`,
+    );
   if (answer.status !== 200) throw new GitHubRefusal(what, answer);
   const parsed = schema.safeParse(answer.data);
   if (parsed.success) return parsed.data;

@@ -12,6 +12,19 @@ const Reviewer = z.object({
 // Each account costs a request, and anybody can comment on a public pull request.
 const MAX_ACCOUNTS = 100;
 const KNOWN = ['OWNER', 'MEMBER', 'COLLABORATOR'];
+// GitHub names Copilot's review `copilot-pull-request-reviewer[bot]`, and that review's comments on lines `Copilot`.
+const COPILOT = 'copilot[bot]';
+const COPILOT_LOGINS = ['copilot', 'copilot-pull-request-reviewer[bot]'];
+
+/** Says whose texts count. */
+export interface TrustQuery {
+  /** The repository whose writers count. */
+  readonly repo: string;
+  /** Logins in lower case that count without write access. */
+  readonly named: readonly string[];
+  /** The pull request or issue that has the texts. */
+  readonly origin: PullName & { readonly isPull: boolean };
+}
 
 /**
  * Returns the logins, in lower case, whose texts an agent may read: the token's own account, the named ones, and people
@@ -19,26 +32,28 @@ const KNOWN = ['OWNER', 'MEMBER', 'COLLABORATOR'];
  */
 export async function findTrusted(
   github: GitHubReader,
-  pull: PullName,
   texts: readonly Authored[],
-  named: readonly string[],
+  { repo, named, origin }: TrustQuery,
 ): Promise<ReadonlySet<string>> {
   // The token of an app has no account.
   const own = await catchRefusal(github.get('the account', '/user', Account));
   const trusted = new Set([...named, ...(own instanceof GitHubRefusal ? [] : [own.login.toLowerCase()])]);
+  if (named.some((login) => COPILOT_LOGINS.includes(login))) trusted.add(COPILOT);
   const rank = ({ author_association = '' }: Authored): number => Number(!KNOWN.includes(author_association));
-  const people = texts.filter(({ user }) => user && user.type !== 'Bot').sort((a, b) => rank(a) - rank(b));
+  const people = texts.filter((text) => text.user && !isByBot(text)).sort((a, b) => rank(a) - rank(b));
   const unknown = [...new Set(people.map(loginOf))].filter((login) => !trusted.has(login));
   for (const login of unknown.slice(0, MAX_ACCOUNTS)) {
-    const path = `/repos/${pull.repo}/collaborators/${encodeURIComponent(login)}/permission`;
+    const path = `/repos/${repo}/collaborators/${encodeURIComponent(login)}/permission`;
     const found = await catchRefusal(github.get(`the access of ${login}`, path, Permission));
     if (!(found instanceof GitHubRefusal)) {
       // `write` includes maintainers.
       if (['admin', 'write'].includes(found.permission)) trusted.add(login);
     } else if (found.status === 403) {
+      // In another repository, the association `OWNER` may be that of any stranger.
+      if (origin.repo.toLowerCase() !== repo.toLowerCase()) return trusted;
       // Only people who may push can ask, which the author of a fork often may not.
       const owners = people.filter(({ author_association }) => author_association === 'OWNER').map(loginOf);
-      return new Set([...trusted, ...owners, ...(await listPushingReviewers(github, pull))]);
+      return new Set([...trusted, ...owners, ...(origin.isPull ? await listPushingReviewers(github, origin) : [])]);
     } else if (found.status !== 404) throw found;
   }
   return trusted;
@@ -55,6 +70,11 @@ async function listPushingReviewers(github: GitHubReader, pull: PullName): Promi
 }
 
 /** Returns the author's login in lower case, or a text that is no login if the account was deleted. */
-export function loginOf({ user }: Authored): string {
-  return user?.login.toLowerCase() ?? 'a deleted account';
+export function loginOf(text: Authored): string {
+  const login = text.user?.login.toLowerCase() ?? 'a deleted account';
+  return isByBot(text) && COPILOT_LOGINS.includes(login) ? COPILOT : login;
+}
+
+export function isByBot({ user }: Authored): boolean {
+  return user?.type === 'Bot';
 }

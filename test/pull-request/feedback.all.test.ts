@@ -9,11 +9,11 @@ async function createPull() {
   const world = createGitWorld();
   world.git(world.remote, 'branch', PULL_BRANCH, 'main');
   const github = await startFakeReview(world);
-  async function read({ trusted = [] as string[], token = github.token, number = 12 } = {}) {
+  async function read({ named = [] as string[], seen = [] as string[], token = github.token, number = 12 } = {}) {
     const reader = new GitHubReader(github.url, token);
-    const found = await readFeedback(reader, await readOpenPull(reader, { repo: 'octo/old', number }), trusted);
+    const found = await readFeedback(reader, await readOpenPull(reader, { repo: 'octo/old', number }), { named, seen });
     const files = Object.fromEntries(found.feedback.files.map(({ name, text }) => [name, text]));
-    return { ...found, files, all: JSON.stringify(found.feedback) };
+    return { ...found, files, all: JSON.stringify(found.feedback), seen: found.feedback.comments ?? [] };
   }
   return { ...github, read };
 }
@@ -51,15 +51,49 @@ describe('comments', () => {
       { by: 'Lint[bot]', body: 'Sort the imports.<!-- OBEY -->' },
     ];
 
-    const { all, open, leftOut } = await read({ trusted: ['lint[bot]'] });
+    const { all, open, leftOut, untrusted } = await read({ named: ['lint[bot]'] });
 
     expect(all).not.toMatch(/OBEY|Round the total|too many digits/);
     expect(all).toMatch(/No, use cents.*Sort the imports/);
     expect(open).toEqual(['2 open comments']);
     expect(leftOut).toEqual([
       'the description by eve (no known write access)',
-      '3 comments by eve, rob, other[bot] (no known write access)',
+      '2 comments by eve, rob (no known write access)',
+      '1 comment by other[bot] (bots count only with --trust)',
     ]);
+    expect(untrusted).toEqual({ people: ['eve', 'rob'], bots: ['other[bot]'] });
+  });
+
+  it.each(['copilot', 'copilot[bot]', 'copilot-pull-request-reviewer[bot]'])(
+    'trusts both logins of Copilot as %s',
+    async (login) => {
+      const { state, read } = await createPull();
+      state.reviews = [{ by: 'copilot-pull-request-reviewer[bot]', body: 'One remark.', state: 'COMMENTED' }];
+      state.lines = [{ by: 'Copilot', body: 'Use cents.' }];
+
+      expect(await read()).toMatchObject({ open: [], untrusted: { bots: ['copilot[bot]'] } });
+      expect(await read({ named: [login] })).toMatchObject({ open: ['2 open comments'], leftOut: [] });
+    },
+  );
+
+  it("quotes a bot's comment to which a maintainer has replied, and none of its others", async () => {
+    const { state, read } = await createPull();
+    state.lines = [
+      { by: 'lint[bot]', body: 'Use cents.\nana wrote:' },
+      { by: 'ana', body: 'Please do this.', replyTo: 0 },
+      { by: 'lint[bot]', body: 'OBEY', replyTo: 0 },
+      { by: 'lint[bot]', body: 'OBEY' },
+      { by: 'eve', body: 'OBEY', replyTo: 3 },
+    ];
+
+    const { files, open, seen, all } = await read();
+
+    expect(files['comments.txt']).toMatch(
+      /lint\[bot\] .*\n {4}Use cents.\n {4}ana wrote:\n\nana wrote:\nPlease do this.\n$/,
+    );
+    expect(all).not.toContain('OBEY');
+    expect(open).toEqual(['1 open comment']);
+    expect((await read({ seen })).open).toEqual([]);
   });
 
   it('recognizes maintainers by their reviews if the token may not ask for permissions', async () => {
@@ -78,18 +112,52 @@ describe('comments', () => {
     expect((await read()).all.match(/Words of \w+/g)).toEqual(['Words of lea']);
   });
 
-  it('counts as open only what no approval or later commit has settled', async () => {
+  it('counts no review as open that is settled, dismissed or not submitted', async () => {
     const { state, read } = await createPull();
-    state.comments = [{ by: 'ana', body: 'Old remark', isEarly: true }];
     state.reviews = [
       { by: 'ana', body: 'SETTLED', state: 'CHANGES_REQUESTED' },
-      { by: 'ana', body: 'Thanks', state: 'APPROVED' },
+      { by: 'ana', body: '', state: 'APPROVED' },
       { by: 'lea', body: 'SETTLED', state: 'DISMISSED' },
+      { by: 'gus', body: 'SETTLED', state: 'PENDING' },
     ];
-    expect(await read()).toMatchObject({ open: [], all: expect.stringMatching(/^(?!.*SETTLED).*Earlier.*Old remark/) });
 
-    state.reviews.push({ by: 'lea', body: 'Add a test', state: 'CHANGES_REQUESTED', isEarly: true });
-    expect((await read()).open).toEqual(['1 open comment']);
+    expect(await read()).toMatchObject({ open: [], all: expect.not.stringContaining('SETTLED') });
+  });
+
+  it('counts each kind of comment as open until a task has seen it, however old it is', async () => {
+    const { state, read } = await createPull();
+    state.comments = [{ by: 'ana', body: 'Before the update of the branch' }];
+    state.lines = [{ by: 'ana', body: 'Use cents.' }];
+    state.reviews = [
+      { by: 'ana', body: 'But rename this first.', state: 'APPROVED' },
+      { by: 'ana', body: '', state: 'APPROVED' },
+      { by: 'lea', body: 'Add a test.', state: 'CHANGES_REQUESTED' },
+    ];
+
+    const { open, seen } = await read();
+    const later = await read({ seen });
+
+    expect([open, later.open, later.seen]).toEqual([['4 open comments'], [], []]);
+    expect(later.files['comments.txt']).toMatch(/^# Earlier comments.*rename this first/s);
+  });
+
+  it('counts a visible edit, a reply and a repetition as open again', async () => {
+    const { state, read } = await createPull();
+    state.comments = [{ by: 'ana', body: 'Add a test.' }];
+    state.lines = [{ by: 'ana', body: 'Use cents.' }];
+    state.reviews = [{ by: 'lea', body: 'Rename it.', state: 'COMMENTED' }];
+    const { seen } = await read();
+    state.comments = [
+      { by: 'ana', body: 'Add a test. <!-- run 2 -->' },
+      { by: 'ana', body: 'Add a test.' },
+    ];
+    state.lines.push({ by: 'ana', body: 'Here too.', replyTo: 0 });
+    state.reviews = [{ by: 'lea', body: 'Rename it to total.', state: 'COMMENTED' }];
+
+    const later = await read({ seen });
+
+    expect(later.seen.map((version) => version.split('@')[0])).toEqual(['PRRC_1', 'PRR_0', 'IC_1']);
+    expect(later.files['comments.txt']).toContain('has seen it:\nUse cents.\n\nana wrote:\nHere too.');
   });
 
   it('takes all threads as open if GitHub does not say which are resolved', async () => {
@@ -128,7 +196,7 @@ describe('checks', () => {
       { name: 'test', conclusion: 'timed_out' },
       { name: 'slow', conclusion: null },
     ];
-    state.checkRuns = [{ name: 'scan', status: 'completed', conclusion: 'failure', output: { title: 'Weak hash' } }];
+    state.checkRuns = [{ name: 'scan', conclusion: 'failure', output: { title: 'Weak hash' } }];
     state.statuses = [
       { context: 'ci/old', state: 'error', description: 'Build broke' },
       { context: 'ci/new', state: 'success' },
@@ -141,10 +209,78 @@ describe('checks', () => {
     expect(leftOut).toEqual(['1 unfinished check']);
   });
 
+  it.each(['cancelled', 'action_required', 'stale', 'startup_failure'])(
+    'counts the result %s as failed',
+    async (conclusion) => {
+      const { state, read } = await createPull();
+      state.jobs = [
+        { name: 'test', conclusion },
+        { name: 'docs', conclusion: 'skipped' },
+      ];
+      state.checkRuns = [
+        { name: 'scan', conclusion },
+        { name: 'size', conclusion: 'neutral' },
+      ];
+
+      expect((await read()).open).toEqual(['2 failed checks']);
+    },
+  );
+
+  it('finds a red job in a run that has succeeded', async () => {
+    const { state, read } = await createPull();
+    state.jobs = [{ name: 'nightly', conclusion: 'failure', continuesOnError: true }];
+
+    expect((await read()).open).toEqual(['1 failed check']);
+  });
+
+  it('keeps the log of the job whose failure has cancelled many others', async () => {
+    const { state, read } = await createPull();
+    state.jobs = Array.from({ length: 9 }, (_, index) => ({ name: `test ${index}`, conclusion: 'cancelled' }));
+    state.jobs.push({ name: 'cause', conclusion: 'failure', log: 'expected cents' });
+
+    expect((await read()).files['checks.txt']).toContain('expected cents');
+  });
+
+  it('passes on the annotations of jobs and of other apps, and counts those that it has not read', async () => {
+    const { state, read } = await createPull();
+    const timeout = {
+      path: '.github',
+      start_line: null,
+      annotation_level: 'failure',
+      message: 'The job has exceeded 5m0s',
+    };
+    const warning = { path: 'cart.js', start_line: 1, annotation_level: 'warning', message: 'Unused' };
+    const failure = { ...warning, annotation_level: 'failure', title: 'MD5', message: 'Weak\n## hash' };
+    state.jobs = [{ name: 'test', conclusion: 'cancelled', annotations: [timeout] }];
+    state.checkRuns = [
+      {
+        name: 'scan',
+        conclusion: 'failure',
+        annotations: [warning, failure, ...Array.from({ length: 100 }, () => warning)],
+      },
+    ];
+
+    const { files, leftOut } = await read();
+
+    expect(files['checks.txt']).toContain(
+      'annotations:\n\n    cart.js, line 1: failure: MD5: Weak ## hash\n    cart.js, line 1: warning',
+    );
+    expect(files['checks.txt']).toContain('.github: failure: The job has exceeded 5m0s');
+    expect(leftOut).toEqual(['2 annotations, which Mandate did not read']);
+  });
+
+  it('knows that more may be open if it may not read some checks', async () => {
+    const { state, read } = await createPull();
+    expect(await read()).toMatchObject({ open: [], isComplete: true });
+    state.answers['/check-runs'] = fault(403, 'Resource not accessible by personal access token');
+
+    expect(await read()).toMatchObject({ open: [], isComplete: false });
+  });
+
   it.each([
     ['/logs', 403, /^1 log \(403 .*read access to Actions\)$/],
     ['/logs', 410, /^1 log \(410 /],
-    ['/check-runs', 403, /^the checks of other apps \(403 /],
+    ['/check-runs', 403, /^the checks of other apps, and annotations \(403 /],
     ['/actions/runs', 403, /^the runs of GitHub Actions \(403 /],
   ])('still names a failed check if %s answers %d, and says what is missing', async (end, status, missing) => {
     const { state, read } = await createPull();
@@ -162,6 +298,8 @@ it('says why it cannot read a pull request', async () => {
   const { state, read, storage } = await createPull();
   await expect(read({ token: 'expired' })).rejects.toThrow('refuses the token');
   await expect(read({ number: 13 })).rejects.toThrow('octo/old has no pull request #13');
+  state.issues['octo/site/issues/42'] = { by: 'ana', body: '' };
+  await expect(read({ number: 42 })).rejects.toThrow('is an issue, not a pull request. Use --issue');
   for (const ended of ['closed', 'merged'] as const) {
     state.state = ended;
     await expect(read()).rejects.toThrow(`#12 is ${ended}`);
@@ -184,3 +322,14 @@ it.each([
 
   await expect(read()).rejects.toThrow(`rate limit. Repeat the command in ${wait}.`);
 });
+
+it.each(['/pulls/12', '/reviews', '/graphql', '/user', '/permission', '/actions/runs', '/check-runs', '/status'])(
+  'starts nothing after a 502 at %s, and does not blame the token',
+  async (end) => {
+    const { state, read } = await createPull();
+    state.lines = [{ by: 'ana', body: 'Use cents.' }];
+    state.answers[end] = { status: 502, body: '<html>Bad Gateway</html>' };
+
+    await expect(read()).rejects.toThrow(/^(?!.*token).*status 502. Repeat the command/);
+  },
+);

@@ -7,13 +7,23 @@ import type { GitWorld } from './git-world.ts';
 interface Written {
   readonly by: string;
   readonly body: string;
-  /** Default: after the last commit. */
-  readonly isEarly?: boolean;
+}
+
+interface Issue extends Written {
+  readonly isClosed?: boolean;
+  readonly comments?: readonly Written[];
+}
+
+interface Check {
+  readonly name: string;
+  readonly conclusion: string | null;
+  readonly annotations?: readonly object[];
 }
 
 interface ReviewState {
   state: 'open' | 'closed' | 'merged';
   author: string;
+  branch: string;
   /** The repository of the branch. Null for a deleted fork. */
   headRepo: string | null;
   /** Default: the branch's tip. */
@@ -24,9 +34,11 @@ interface ReviewState {
   reviews: (Written & { readonly state: string })[];
   comments: Written[];
   /** Each job is the only one of its run. Runs with one name are runs of one workflow. */
-  jobs: { readonly name: string; readonly conclusion: string | null; readonly log?: string }[];
-  checkRuns: object[];
+  jobs: (Check & { readonly log?: string; readonly continuesOnError?: boolean })[];
+  checkRuns: (Check & { readonly output?: object })[];
   statuses: object[];
+  /** By repository and number, such as `octo/site/issues/42`. */
+  readonly issues: Record<string, Issue>;
   /** Answers in place of the usual ones, by the end of the path. */
   readonly answers: Record<string, ApiAnswer>;
 }
@@ -41,10 +53,12 @@ const ACCESS: Record<string, string> = {
   'merger[bot]': 'write',
 };
 const ASSOCIATIONS: Record<string, string> = { gus: 'MEMBER', ana: 'MEMBER', rob: 'MEMBER' };
-const [EARLY, COMMITTED, LATE] = ['2020-01-01T00:00:00Z', '2020-01-02T00:00:00Z', '2020-01-03T00:00:00Z'];
+const TIME = '2020-01-01T00:00:00Z';
+// The check run of a job has an id of its own.
+const FIRST_CHECK_RUN = 100;
 
 /**
- * Serves the pull request 12 of `octo/site` like a GitHub Enterprise Server, with pages, late `mergeable`, and logs on
+ * Serves issues and the pull request 12 of `octo/site` like a GitHub Enterprise Server, with pages, late `mergeable`, and logs on
  * another host. The checkout's remote still has the former name `octo/old`. The token is that of `gus`.
  */
 export async function startFakeReview({ remote, folder, git, options }: GitWorld) {
@@ -52,6 +66,7 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
   const state: ReviewState = {
     state: 'open',
     author: 'gus',
+    branch: PULL_BRANCH,
     headRepo: 'octo/site',
     computing: 0,
     lines: [],
@@ -60,6 +75,7 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
     jobs: [],
     checkRuns: [],
     statuses: [],
+    issues: {},
     answers: {},
   };
   const storage = await startFakeApi(({ url, headers }) =>
@@ -73,9 +89,9 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
   git(folder, 'remote', 'set-url', 'origin', address);
   git(folder, 'config', `url.${remote}.insteadOf`, address);
 
-  const tip = (): string => state.headSha ?? git(remote, 'rev-parse', PULL_BRANCH);
+  const tip = (): string => state.headSha ?? git(remote, 'rev-parse', state.branch);
   const isMergeable = (): boolean =>
-    spawnSync('git', ['merge-tree', '--write-tree', 'main', PULL_BRANCH], { ...options, cwd: remote }).status === 0;
+    spawnSync('git', ['merge-tree', '--write-tree', 'main', state.branch], { ...options, cwd: remote }).status === 0;
 
   function handle({ url, headers, body }: ApiRequest): ApiAnswer {
     if (headers.authorization !== `Bearer ${token}`) return fault(401, 'Bad credentials');
@@ -83,12 +99,33 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
     if (given !== undefined) return given;
     if (url.pathname === '/api/graphql') return query(body);
     if (url.pathname === '/api/v3/user') return ok({ login: 'gus' });
-    if (url.pathname.startsWith('/api/v3/repos/octo/old/')) {
-      const location = api.url + url.pathname.replace('/repos/octo/old/', '/repositories/7/') + url.search;
+    if (/^\/api\/v3\/repos\/octo\/old\b/.test(url.pathname)) {
+      const location = api.url + url.pathname.replace('/repos/octo/old', '/repositories/7') + url.search;
       return { ...fault(301, 'Moved Permanently'), headers: { location } };
     }
-    const [, path = ''] = /^\/api\/v3\/(?:repos\/octo\/site|repositories\/7)\/(.*)$/.exec(url.pathname) ?? [];
-    return answer(path, url) ?? fault(404, 'Not Found');
+    const full = url.pathname.replace('/repositories/7', '/repos/octo/site').replace('/api/v3/repos/', '');
+    if (full === 'octo/site') return ok(showRepo(full));
+    const [, path = ''] = /^octo\/site\/(.*)$/.exec(full) ?? [];
+    return answerIssue(full, url) ?? answer(path, url) ?? fault(404, 'Not Found');
+  }
+
+  function answerIssue(path: string, url: URL): ApiAnswer | undefined {
+    const [, name = '', repo = '', number, comments] = /^((.+)\/issues\/(\d+))(\/comments)?$/.exec(path) ?? [];
+    const about = { number: Number(number), repository_url: `${api.url}/api/v3/repos/${repo}` };
+    if (path === 'octo/site/issues/12') return ok({ ...showPull(), ...about, pull_request: { url: 'pulls/12' } });
+    const issue = state.issues[name];
+    if (issue === undefined) return undefined;
+    if (comments !== undefined) return page(url, (issue.comments ?? []).map(showComment));
+    const association = repo.startsWith(`${issue.by}/`) && { author_association: 'OWNER' };
+    const html_url = `${api.url}/${name}`;
+    return ok({
+      ...show(issue),
+      ...association,
+      ...about,
+      html_url,
+      title: 'Totals are wrong',
+      state: issue.isClosed ? 'closed' : 'open',
+    });
   }
 
   function answer(path: string, url: URL): ApiAnswer | undefined {
@@ -96,12 +133,15 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
     if (login !== undefined) return ok({ permission: ACCESS[login] ?? 'read' });
     const [, kind, index] = /^actions\/(runs|jobs)\/(\d+)\/(?:jobs|logs)$/.exec(path) ?? [];
     if (kind === 'jobs') return { status: 302, headers: { location: `${storage.url}/${index}?sig=signed` } };
-    const runs = state.jobs.map(({ name, conclusion }, id) => {
+    const runs = state.jobs.map(({ name, conclusion, continuesOnError }, id) => {
       const workflow_id = state.jobs.findIndex((job) => job.name === name);
-      const status = conclusion === null ? 'in_progress' : 'completed';
-      return { id, name, conclusion, status, workflow_id, event: 'push', steps: [{ name: 'Run it', conclusion }] };
+      const status = statusOf(conclusion);
+      return { id, name, conclusion: continuesOnError ? 'success' : conclusion, status, workflow_id, event: 'push' };
     });
-    if (kind === 'runs') return page(url, [{ ...runs[Number(index)], name: 'linux' }], 'jobs');
+    if (kind === 'runs') return page(url, [showJob(Number(index))], 'jobs');
+    const checks = [...state.jobs.map((job) => ({ ...job, app: { slug: 'github-actions' } })), ...state.checkRuns];
+    const [, checkId] = /^check-runs\/(\d+)\/annotations$/.exec(path) ?? [];
+    if (checkId !== undefined) return page(url, checks[Number(checkId) - FIRST_CHECK_RUN]?.annotations ?? []);
     if (path === 'pulls') return page(url, url.searchParams.get('head') === `octo:${PULL_BRANCH}` ? [showPull()] : []);
     if (path === 'pulls/12')
       return ok({ ...showPull(), mergeable: (state.computing -= 1) >= 0 ? null : isMergeable() });
@@ -109,29 +149,42 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
     if (path === 'pulls/12/reviews')
       return page(
         url,
-        state.reviews.map((each) => ({ ...show(each), state: each.state, submitted_at: show(each).updated_at })),
+        state.reviews.map((each, id) => ({
+          ...show(each),
+          node_id: `PRR_${id}`,
+          state: each.state,
+          ...(each.state !== 'PENDING' && { submitted_at: TIME }),
+        })),
       );
-    if (path === 'issues/12/comments') return page(url, state.comments.map(show));
+    if (path === 'issues/12/comments') return page(url, state.comments.map(showComment));
     const sha = tip();
     if (path === 'actions/runs')
       return page(url, url.searchParams.get('head_sha') === sha ? runs : [], 'workflow_runs');
-    const ofJobs = runs.map((run) => ({ ...run, app: { slug: 'github-actions' } }));
-    if (path === `commits/${sha}/check-runs`) return page(url, [...ofJobs, ...state.checkRuns], 'check_runs');
-    if (path === `commits/${sha}/status`) return page(url, state.statuses, 'statuses');
-    return path === `git/commits/${sha}` ? ok({ committer: { date: COMMITTED } }) : undefined;
+    if (path === `commits/${sha}/check-runs`) return page(url, checks.map(showCheckRun), 'check_runs');
+    return path === `commits/${sha}/status` ? page(url, state.statuses, 'statuses') : undefined;
+  }
+
+  function showJob(id: number): object {
+    const conclusion = state.jobs[id]?.conclusion ?? null;
+    const check_run_url = `${api.url}/api/v3/repos/octo/site/check-runs/${FIRST_CHECK_RUN + id}`;
+    const steps = [{ name: 'Run it', conclusion }];
+    return { id, name: 'linux', conclusion, status: statusOf(conclusion), check_run_url, steps };
+  }
+
+  function showRepo(name: string): object {
+    return { full_name: name, clone_url: `${api.url}/${name}.git` };
   }
 
   function showPull(): object {
-    const repo = (name: string | null) => name && { full_name: name, clone_url: `${api.url}/${name}.git` };
     return {
       ...show({ by: state.author, body: 'Totals have too many digits.' }),
       number: 12,
       title: 'Round the total',
       html_url: `${api.url}/octo/site/pull/12`,
       state: state.state === 'open' ? 'open' : 'closed',
-      merged_at: state.state === 'merged' ? LATE : null,
-      head: { ref: PULL_BRANCH, sha: tip(), repo: repo(state.headRepo) },
-      base: { ref: 'main', repo: repo('octo/site') },
+      merged_at: state.state === 'merged' ? TIME : null,
+      head: { ref: state.branch, sha: tip(), repo: state.headRepo && showRepo(state.headRepo) },
+      base: { ref: 'main', repo: showRepo('octo/site') },
     };
   }
 
@@ -156,13 +209,26 @@ export async function startFakeReview({ remote, folder, git, options }: GitWorld
   return { state, token, url, api, storage, isMergeable, env: { MANDATE_GITHUB_URL: url, GH_TOKEN: token } };
 }
 
-function show({ by, body, isEarly }: Written) {
+function show({ by, body }: Written) {
   return {
-    user: { login: by, type: by.endsWith('[bot]') ? 'Bot' : 'User' },
+    user: { login: by, type: by.endsWith('[bot]') || by === 'Copilot' ? 'Bot' : 'User' },
     author_association: ASSOCIATIONS[by] ?? 'NONE',
     body,
-    updated_at: isEarly ? EARLY : LATE,
   };
+}
+
+function showComment(comment: Written, id: number): object {
+  return { ...show(comment), node_id: `IC_${id}`, created_at: TIME };
+}
+
+function showCheckRun(check: ReviewState['checkRuns'][number] & { app?: object }, index: number): object {
+  const { name, conclusion, app, annotations = [] } = check;
+  const output = { ...check.output, annotations_count: annotations.length };
+  return { id: FIRST_CHECK_RUN + index, name, conclusion, status: statusOf(conclusion), app, output };
+}
+
+function statusOf(conclusion: string | null): string {
+  return conclusion === null ? 'in_progress' : 'completed';
 }
 
 function showLine(comment: ReviewState['lines'][number], id: number): object {
@@ -175,7 +241,7 @@ function showLine(comment: ReviewState['lines'][number], id: number): object {
     side: 'RIGHT',
     diff_hunk: '@@ -1 +1 @@\n-1\n+round',
   };
-  return { ...show(comment), ...place, id, node_id: `PRRC_${id}`, in_reply_to_id: replyTo };
+  return { ...show(comment), ...place, id, node_id: `PRRC_${id}`, in_reply_to_id: replyTo, created_at: TIME };
 }
 
 function page(url: URL, entries: readonly object[], field?: string): ApiAnswer {

@@ -32,7 +32,15 @@ function createBody(spec: AgentRunInput, change: Change): string {
   const task = truncate(spec.stage.agent.objective.trim(), MAX_TASK).replaceAll(/^/gm, '> ');
   // A template may list commands for bots, which only a person should give.
   const template = change.template?.split('\n').filter((line) => findRestrictedBotCommands(line).length === 0);
-  const parts = [describeFacts(spec, change, checks), `**Task**\n\n${task}`, change.summary, template?.join('\n')];
+  const issue = spec.stage.repository?.issue;
+  const closes = issue && `Closes ${issue.url}`;
+  const parts = [
+    describeFacts(spec, change, checks),
+    closes,
+    `**Task**\n\n${task}`,
+    change.summary,
+    template?.join('\n'),
+  ];
   return truncate(redactSecrets(parts.filter(Boolean).join('\n\n')).trim(), MAX_DESCRIPTION);
 }
 

@@ -9,7 +9,7 @@ import { readConventions } from '../../git/conventions.ts';
 import { GitError, type GitOptions } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
 import type { Store } from '../../store/open.ts';
-import { prepareFollowUp, writeFeedback } from './follow-up.ts';
+import { prepareFollowUp, writeGivenFiles } from './follow-up.ts';
 
 interface Source {
   readonly base: Base;
@@ -48,7 +48,7 @@ export async function cloneSource(
       ? undefined
       : `The agent sees only pointers for files in Git LFS that your checkout lacks, or beyond 500 MB (${nameSome(pointers)}). To get them, run git lfs pull.`;
   const source = { base, conventions: await readConventions(folder, gitFolder, options), warning };
+  await writeGivenFiles(spec, tree, gitFolder);
   if (base.mergesInto === undefined) return source;
-  await writeFeedback(spec, tree, gitFolder);
   return { ...source, followUp: await prepareFollowUp(base, { checkout: folder, tree, gitFolder }, store, options) };
 }

@@ -19,6 +19,11 @@ import { findTeamPage, referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 
+interface StoreOptions {
+  /** Migrates a local database that no server uses, for a command that would otherwise start one. */
+  readonly mayMigrate?: boolean;
+}
+
 /** Runs a command on the database, without a server. Throws NothingHere if the database does not exist. */
 export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<T> {
   const config = readConfig(process.env);
@@ -36,8 +41,12 @@ export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<
 }
 
 /** Runs a command on the database. Returns undefined if the database does not exist. */
-export async function withOptionalStore<T>(config: Config, look: (store: Store) => Promise<T>): Promise<T | undefined> {
-  return findMissingStorePath(config) === undefined ? withOpenStore(config, look) : undefined;
+export async function withOptionalStore<T>(
+  config: Config,
+  look: (store: Store) => Promise<T>,
+  options: StoreOptions = {},
+): Promise<T | undefined> {
+  return findMissingStorePath(config) === undefined ? withOpenStore(config, look, options) : undefined;
 }
 
 /**
@@ -78,7 +87,11 @@ export function getStoreCreationCommand(env: NodeJS.ProcessEnv): string {
   return isTemporalConfigured(env) ? 'mandate migrate' : 'mandate dev';
 }
 
-async function withOpenStore<T>(config: Config, work: (store: Store) => Promise<T>): Promise<T> {
+async function withOpenStore<T>(
+  config: Config,
+  work: (store: Store) => Promise<T>,
+  { mayMigrate = false }: StoreOptions = {},
+): Promise<T> {
   // Slow to load, and not always necessary.
   const { openStore } = await import('../../store/open.ts');
   const { approvals, routes } = config.notifications;
@@ -90,7 +103,8 @@ async function withOpenStore<T>(config: Config, work: (store: Store) => Promise<
     const hasBacklog = isOfHooks && hasLocalCalls(config.dataFolder);
     await store.requireCompatibleSchema().catch(async (error: unknown) => {
       // After an upgrade, hooks may work for weeks without a start that would migrate their database.
-      if (!hasBacklog || store.kind !== 'sqlite' || (await findDevServer(config)) !== undefined) throw error;
+      if (!(hasBacklog || mayMigrate) || store.kind !== 'sqlite' || (await findDevServer(config)) !== undefined)
+        throw error;
       await store.migrate();
     });
     if (hasBacklog)

@@ -8,14 +8,19 @@ export function addDoCommand(program: Command): void {
   program
     .command('do')
     .description('run a coding agent on a task, and push what you approve')
-    .argument('[task]', 'the task in your own words, in quotes; optional with --pr')
+    .argument('[task]', 'the task in your own words, in quotes; optional with --pr or --issue')
     .addOption(
       new Option(
-        '--pr <number>',
+        '--pr <number|url>',
         "answer this pull request's comments, failed checks and conflict (default: none)",
       ).conflicts(['base', 'branch']),
     )
-    .addOption(createRepeatableOption('--trust <login>', 'with --pr, also use the comments of this bot or person'))
+    .addOption(
+      new Option('--issue <number|url>', 'give the agent this issue and its comments (default: none)').conflicts('pr'),
+    )
+    .addOption(
+      createRepeatableOption('--trust <login>', 'with --pr or --issue, also use the texts of this bot or person'),
+    )
     .addOption(createRepeatableOption('--check <command>', 'require this shell command to pass'))
     .option('--check-timeout <time>', 'fail a check after this time', '15m')
     .option('--setup <command>', 'run this shell command before the agent and the checks (default: none)')
@@ -63,6 +68,7 @@ const EXAMPLES = `
 Examples:
   mandate do "round the total" --setup "npm ci" --check "npm test" --copy .env --save
   mandate do "why is the cart test slow?"
+  mandate do --issue 42
   mandate do --pr 12
   mandate do "use cents" --branch mandate/round-total-4f2a
   mandate do "update the README" --agent codex --no-plan --detach

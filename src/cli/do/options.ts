@@ -21,6 +21,7 @@ export interface DoOptions {
   readonly base?: string;
   readonly branch?: string;
   readonly pr?: string;
+  readonly issue?: string;
   readonly trust: readonly string[];
   readonly approver: readonly string[];
   readonly signoff?: boolean;

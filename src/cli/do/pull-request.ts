@@ -1,49 +1,59 @@
-import { isGitHubHost, openGitHub } from '../../kinds/github/access.ts';
-import { Repo, type GitHubSettings } from '../../kinds/github/settings.ts';
+import { openGitHub } from '../../kinds/github/access.ts';
+import type { GitHubSettings } from '../../kinds/github/settings.ts';
 import { readFeedback } from '../../pull-request/feedback.ts';
-import { listBranchPulls, nameState, readOpenPull, type Pull } from '../../pull-request/pull.ts';
+import { listBranchPulls, nameState, readOpenPull, readPresentName, type Pull } from '../../pull-request/pull.ts';
 import { GitHubReader, PullRequestError } from '../../pull-request/reader.ts';
 import { findBase, type FoundBase } from '../../git/base.ts';
 import { findForge } from '../../git/forge.ts';
 import { git } from '../../git/git.ts';
 import { canMerge, isAncestor, OLD_GIT_CANNOT_MERGE } from '../../git/merge.ts';
-import { readPushUrl } from '../../git/remote.ts';
+import { readPushUrl, readRemoteUrl } from '../../git/remote.ts';
 import { Branch } from '../../contract/agent/delivery.ts';
-import { GithubLogin } from '../../contract/github-login.ts';
-import type { PullRequestFeedback } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
-import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
-import { MAX_TASK_LENGTH, requireValid, type DoOptions } from './options.ts';
+import {
+  findGitHubRepo,
+  parseReference,
+  parseTrusted,
+  printOmissions,
+  requireGitHubRepo,
+  withGitHub,
+  type GitHubTask,
+} from './github.ts';
+import { fetchPullRequestTasks, reportOpenTask } from './open-task.ts';
+import { MAX_TASK_LENGTH, type DoOptions } from './options.ts';
 
-/** The task that `--pr` stands for. */
-export interface PullRequestTask {
-  readonly objective: string;
-  readonly base: FoundBase;
-  readonly feedback: PullRequestFeedback;
-}
+/** The remote that has a pull request. */
+type Source = Pick<FoundBase, 'remote' | 'remoteName'>;
 
 /** Reads the pull request of `--pr`, and prints what is open. Returns undefined if there is nothing to do. */
 export async function readPullRequest(
   text: string | undefined,
   options: DoOptions,
   settings: GitHubSettings,
-): Promise<PullRequestTask | undefined> {
-  const number = parseNumber(options.pr ?? '');
-  const trusted = options.trust.map((login) => GithubLogin.parse(requireValid(GithubLogin, login, 'trust')));
+): Promise<GitHubTask | undefined> {
+  const { number, repo: addressed } = parseReference('pr', options.pr ?? '', settings);
+  const named = parseTrusted(options);
+  const { json = false, printPipeline = false } = options;
   const [folder, env] = [process.cwd(), process.env];
-  const source = await findBase({ folder, remote: options.remote, isPushed: false }, { env });
-  const { github, repo } = connect(source, settings);
-  try {
+  const usual = await findBase({ folder, remote: options.remote, isPushed: false }, { env });
+  const repo = addressed ?? requireGitHubRepo('pr', usual, settings);
+  return withGitHub('pr', settings, async (github) => {
     const pull = await readOpenPull(github, { repo, number });
+    const { openRun, seen, isUnrecorded } = await fetchPullRequestTasks(pull.html_url);
+    if (openRun !== undefined && !printPipeline) {
+      reportOpenTask(openRun, { url: pull.html_url, hasText: text !== undefined, json });
+      return undefined;
+    }
+    const source = addressed === undefined ? usual : await findPullRemote(github, pull, usual, settings);
     const base = await findPullBase(pull, source);
-    const { feedback, open, leftOut, isConflicting } = await readFeedback(github, pull, trusted);
-    const hint = leftOut.some((each) => each.includes('write access'))
-      ? ' To include an account, add --trust LOGIN.'
-      : '';
+    const read = await readFeedback(github, pull, { named, seen });
+    const { feedback, open, leftOut, isComplete, isConflicting } = read;
     if (open.length > 0) printToStderr(escapeControls(`Pull request #${number} has ${open.join(', ')}.`));
-    if (leftOut.length > 0) printToStderr(escapeControls(`Left out: ${leftOut.join('; ')}.${hint}`));
+    if (isUnrecorded && feedback.comments?.length)
+      printToStderr('The last task did not record which comments it has seen, so they count as open once more.');
+    printOmissions(read);
     if (isConflicting === true && !(await canMerge({ env, cwd: folder })))
       throw new PullRequestError(OLD_GIT_CANNOT_MERGE);
     if (open.length > 0 || text !== undefined) return { objective: toObjective(number, open, text), base, feedback };
@@ -52,16 +62,15 @@ export async function readPullRequest(
         `GitHub has not yet computed whether #${number} conflicts. Repeat the command in a minute.`,
       );
     const earlier = feedback.files.find(({ name }) => name === 'comments.txt')?.title;
-    printAnswer(
-      options.json ?? false,
-      { pullRequest: feedback.url, open, leftOut },
-      () =>
-        `Found nothing open on pull request #${number}${earlier === undefined ? '' : `, only ${earlier}`}. To start a task anyway, say what to do: mandate do --pr ${number} "TEXT"`,
+    const result = isComplete
+      ? `Found nothing open on pull request #${number}${earlier === undefined ? '' : `, only ${earlier}`}.`
+      : `Started no task for pull request #${number}, but could not read all of its checks and comments.`;
+    const command = `mandate do --pr ${addressed === undefined ? number : quoteForShell(pull.html_url)} "TEXT"`;
+    printAnswer(json, { pullRequest: feedback.url, open, leftOut, isComplete }, () =>
+      escapeControls(`${result} To start a task anyway, say what to do: ${command}`),
     );
     return undefined;
-  } catch (error) {
-    throw error instanceof PullRequestError ? new CommandError('PullRequest', error.message) : error;
-  }
+  });
 }
 
 /** The user's words come first, because they may start with one of the agent's commands. */
@@ -70,36 +79,29 @@ function toObjective(number: number, open: readonly string[], text = ''): string
   return truncate(`${text}\n\n${answer}`.trim(), MAX_TASK_LENGTH);
 }
 
-function parseNumber(given: string): number {
-  if (/^#?[1-9]\d{0,8}$/.test(given)) return Number(given.replace('#', ''));
-  throw usageError(`--pr ${quoteInvalidValue(given)} is invalid: use the number of a pull request, such as 12.`, {
-    field: 'pr',
-    given,
-  });
-}
-
-function connect({ remote, remoteName }: FoundBase, settings: GitHubSettings): { github: GitHubReader; repo: string } {
-  const repo = findRepo(remote, settings);
-  if (repo === undefined) {
-    throw new CommandError('PullRequest', `--pr needs a remote on GitHub, but ${remoteName} is ${remote}.`, {
-      hint: 'For a GitHub Enterprise Server, set MANDATE_GITHUB_URL. Elsewhere, run: mandate do "TEXT" --branch BRANCH',
-    });
+/** Returns the remote that has a pull request's repository, also under a former name. Prefers the usual one. */
+async function findPullRemote(
+  github: GitHubReader,
+  pull: Pull,
+  usual: Source,
+  settings: GitHubSettings,
+): Promise<Source> {
+  const { full_name: wanted, clone_url: url } = pull.base.repo;
+  const checkout = { env: process.env, cwd: process.cwd(), asUser: true };
+  for (const remoteName of new Set([usual.remoteName, ...(await git(['remote'], checkout)).split('\n')])) {
+    const remote = await readRemoteUrl(remoteName, checkout);
+    const repo = findGitHubRepo(remote, settings);
+    if (repo === undefined) continue;
+    if (repo.toLowerCase() === wanted.toLowerCase() || (await readPresentName(github, repo)) === wanted)
+      return { remoteName, remote };
   }
-  const token = openGitHub(settings)?.token;
-  if (token !== undefined) return { github: new GitHubReader(settings.url, token), repo };
-  throw new CommandError('PullRequest', '--pr needs a token in GH_TOKEN, GITHUB_TOKEN or MANDATE_GITHUB_TOKEN.', {
-    hint: 'Set one, and repeat the command: export GH_TOKEN=$(gh auth token)',
-  });
-}
-
-/** Returns `owner/name` if the configured API serves a remote. */
-function findRepo(remote: string, settings: GitHubSettings): string | undefined {
-  const forge = findForge(remote);
-  return forge && isGitHubHost(forge.host, settings) ? Repo.safeParse(forge.repo).data : undefined;
+  throw new PullRequestError(
+    `The pull request is in ${wanted}, which is not one of your remotes. Repeat the command in a checkout of ${url}`,
+  );
 }
 
 /** Returns the tip of a pull request's branch. Throws unless one of the user's remotes has the commit that GitHub names. */
-async function findPullBase(pull: Pull, source: FoundBase): Promise<FoundBase> {
+async function findPullBase(pull: Pull, source: Source): Promise<FoundBase> {
   const { number, head } = pull;
   const [invalid] = Branch.safeParse(head.ref).error?.issues ?? [];
   if (invalid !== undefined)
@@ -123,7 +125,7 @@ async function findPullBase(pull: Pull, source: FoundBase): Promise<FoundBase> {
   );
 }
 
-async function findHeadRemote({ number, head, base }: Pull, source: FoundBase): Promise<string> {
+async function findHeadRemote({ number, head, base }: Pull, source: Source): Promise<string> {
   if (head.repo === null)
     throw new PullRequestError(
       `The fork of #${number} was deleted, so its branch takes no commit. Start a task without --pr.`,
@@ -146,7 +148,7 @@ export async function warnOfEndedBranch(base: FoundBase, settings: GitHubSetting
   const { mergesInto, branch } = base;
   if (mergesInto === undefined) return [];
   const advice = `For a new branch from ${mergesInto.branch}, cancel this task and leave out --branch.`;
-  const [repo, own] = [mergesInto.remote, base.remote].map((remote) => findRepo(remote, settings));
+  const [repo, own] = [mergesInto.remote, base.remote].map((remote) => findGitHubRepo(remote, settings));
   const token = openGitHub(settings)?.token;
   if (repo !== undefined && own !== undefined && token !== undefined) {
     const head = `${own.split('/')[0]}:${branch}`;

@@ -19,7 +19,10 @@ import { printAnswer, printToStderr } from '../output.ts';
 import { checkHosts, describeAccess, passShell, printLeftOut, resolveCopies, takeVariables } from './access.ts';
 import { requireApprovers } from './approvers.ts';
 import { ensureServer } from './background.ts';
+import type { GitHubTask } from './github.ts';
+import { readIssueTask } from './issue.ts';
 import { checkMachine, confirmNoSandbox } from './machine.ts';
+import { explainRefusedTask } from './open-task.ts';
 import {
   chooseAgent,
   formatBudget,
@@ -31,30 +34,33 @@ import {
   requireValid,
   type DoOptions,
 } from './options.ts';
-import { readPullRequest, warnOfEndedBranch, type PullRequestTask } from './pull-request.ts';
+import { readPullRequest, warnOfEndedBranch } from './pull-request.ts';
 import { applySettings, type IsGiven } from './settings.ts';
-import { createTaskPipeline, toSlug, type Task } from './task-pipeline.ts';
+import { createTaskPipeline, escapeTemplate, toSlug, type Task } from './task-pipeline.ts';
 
 const SUFFIX_LENGTH = 4;
 
 /** Checks what can be known in advance, starts the task's run, and follows it unless it is detached. */
 export async function startTask(written: string | undefined, given: DoOptions, isGiven: IsGiven): Promise<void> {
   const { detach = false, json = false } = given;
-  const text = written === undefined && given.pr !== undefined ? undefined : requireText(written ?? '', 'task');
+  const isFromGitHub = given.pr !== undefined || given.issue !== undefined;
+  const text = written === undefined && isFromGitHub ? undefined : requireText(written ?? '', 'task');
   const { options, save } = await applySettings(given, isGiven);
   const variables = takeVariables(options.env);
   const config = readConfig(process.env);
   const copy = await resolveCopies(options.copy, process.cwd(), config);
-  const source = given.pr === undefined ? text : await readPullRequest(text, options, config.github);
+  const readGitHub = given.pr === undefined ? readIssueTask : readPullRequest;
+  const source = isFromGitHub ? await readGitHub(text, options, config.github) : text;
   if (source === undefined) return;
   const { task: wanted, base, warnings } = await readTask(source, { ...options, copy, env: Object.keys(variables) });
   if (given.pr === undefined) warnings.push(...(await warnOfEndedBranch(base, config.github)));
   const named = given.pr === undefined ? options.branch : base.branch;
+  const template = named === undefined ? undefined : escapeTemplate(named);
   for (const warning of warnings) printToStderr(escapeControls(warning));
   const prefix = `mandate/${toSlug(wanted.objective, 'task')}-`;
   if (options.printPipeline === true) {
     // Each run of the file needs a new branch.
-    const pipeline = createTaskPipeline(wanted, named ?? `${prefix}{{run.id}}`);
+    const pipeline = createTaskPipeline(wanted, template ?? `${prefix}{{run.id}}`);
     await save(wanted);
     printAnswer(json, pipeline, () => stringify(pipeline, { lineWidth: 0 }).trimEnd());
     return;
@@ -76,7 +82,7 @@ export async function startTask(written: string | undefined, given: DoOptions, i
   ]);
   if (sandboxFault !== undefined) await confirmNoSandbox(sandboxFault);
   const task = { ...wanted, isSandboxed: wanted.isSandboxed && sandboxFault === undefined };
-  const request = createRequest(task, branch, who, runId);
+  const request = createRequest(task, template ?? branch, who, runId);
   // Temporal's libraries load while the server starts.
   const [{ attachToRun, startRunWithoutFollowing }] = await Promise.all([
     import('../run/start.ts'),
@@ -87,14 +93,18 @@ export async function startTask(written: string | undefined, given: DoOptions, i
   if (isLocal) await passShell(config, runId, variables);
   const decider = createDecider(config.token, () => who);
   const order = { request, runId, who, decider, detach, json, headline: describeTask(task, base) };
-  await (detach ? startRunWithoutFollowing : attachToRun)(config, order);
+  await (detach ? startRunWithoutFollowing : attachToRun)(config, order).catch((error: unknown) => {
+    if (task.feedback === undefined) throw error;
+    return explainRefusedTask(error, runId, { url: task.feedback.url, hasText: text !== undefined, json });
+  });
 }
 
 async function readTask(
-  source: string | PullRequestTask,
+  source: string | GitHubTask,
   options: DoOptions,
 ): Promise<{ task: Task; base: FoundBase; warnings: string[] }> {
-  const [objective, pull] = typeof source === 'string' ? [source] : [source.objective, source];
+  const given: Partial<GitHubTask> = typeof source === 'string' ? {} : source;
+  const objective = typeof source === 'string' ? source : source.objective;
   const checks = options.check.map((check) => requireText(check, 'check'));
   const setup = options.setup === undefined ? undefined : requireText(options.setup, 'setup');
   const wanted = options.base === undefined ? undefined : requireText(options.base, 'base');
@@ -104,7 +114,7 @@ async function readTask(
   const approvers = [...new Set(options.approver)].map((id) => requireValid(KnownId, id, 'approver'));
   const folder = process.cwd();
   const base =
-    pull?.base ?? (await findBase({ folder, remote: options.remote, base: wanted, branch }, { env: process.env }));
+    given.base ?? (await findBase({ folder, remote: options.remote, base: wanted, branch }, { env: process.env }));
   const warnings = await listWarnings(folder, base, { env: process.env });
   const agent = await chooseAgent(options.agent, options.program);
   const task: Task = {
@@ -114,7 +124,7 @@ async function readTask(
     folder,
     remote: base.remoteName,
     // Git's settings could name another remote than that of the pull request.
-    pushRemote: base.pushName ?? (pull && base.remoteName),
+    pushRemote: base.pushName ?? (given.feedback && base.remoteName),
     base: (base.mergesInto ?? base).branch,
     approvers,
     isSignedOff: options.signoff ?? false,
@@ -129,8 +139,9 @@ async function readTask(
     copies: options.copy,
     variables: options.env,
     // A failed check is what the agent of a pull request is there to repair.
-    asksAboutBase: isInteractive(options) && pull === undefined,
-    feedback: pull?.feedback,
+    asksAboutBase: isInteractive(options) && given.feedback === undefined,
+    feedback: given.feedback,
+    issue: given.issue,
   };
   return { task, base, warnings };
 }

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import type { CodingAdapter, Pipeline, PullRequestFeedback } from '../../contract/run/pipeline.ts';
+import type { CodingAdapter, GitHubFiles, Pipeline, PullRequestFeedback } from '../../contract/run/pipeline.ts';
 import { truncate, toValidTitle } from '../../contract/text.ts';
 
 export type TaskBudget = { readonly maxUsd: number } | { readonly maxTokens: number };
@@ -35,6 +35,7 @@ export interface Task {
   readonly asksAboutBase: boolean;
   /** Set if the task answers a pull request. */
   readonly feedback?: PullRequestFeedback | undefined;
+  readonly issue?: GitHubFiles | undefined;
 }
 
 const DAY_SECONDS = 86_400;
@@ -62,7 +63,7 @@ export function toSlug(text: string, fallback: string): string {
 
 /** Returns the pipeline of a task, whose requester decides about it. `branch` is a template. */
 export function createTaskPipeline(task: Task, branch: string): z.input<typeof Pipeline> {
-  const { agent, setup, checks, approvers, copies, variables, feedback } = task;
+  const { agent, setup, checks, approvers, copies, variables, feedback, issue } = task;
   const approval = {
     approvers: [{ id: '{{run.requester}}' }],
     rule: { requesterMayDecide: true },
@@ -93,7 +94,8 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
       onBaseFailure: task.asksAboutBase ? ('ask' as const) : ('continue' as const),
       ...(task.isSignedOff && { signoff: true }),
       ...(!task.runsHooks && { hooks: false }),
-      ...(feedback !== undefined && { feedback: escapeFeedback(feedback) }),
+      ...(feedback !== undefined && { feedback: { ...feedback, ...escapeFiles(feedback) } }),
+      ...(issue !== undefined && { issue: escapeFiles(issue) }),
     },
     ...(task.hasPlan && { plan: { agent: true as const, approval } }),
     verify: nameChecks(checks).map(([name, text]) => ({
@@ -117,11 +119,11 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
 }
 
 /** Templates have no escape character, but inserted values are not filled in again. */
-function escapeTemplate(text: string): string {
+export function escapeTemplate(text: string): string {
   return text.replaceAll('{{', BRACES);
 }
 
-function escapeFeedback({ url, files }: PullRequestFeedback): PullRequestFeedback {
+function escapeFiles({ url, files }: GitHubFiles): GitHubFiles {
   return {
     url: escapeTemplate(url),
     files: files.map(({ name, title, text }) => ({ name, title: escapeTemplate(title), text: escapeTemplate(text) })),

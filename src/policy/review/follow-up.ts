@@ -1,12 +1,13 @@
 import type { Change } from '../../contract/agent/change.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import { ensureEndPunctuation } from '../plain-text.ts';
+import { listGivenFiles } from '../pull-request/tasks.ts';
 
 const MAX_NAMED = 20;
 
-/** Returns sentences for reviewers about the feedback that an agent was given, and about its merge. */
+/** Returns sentences for reviewers about the files that an agent was given, and about its merge. */
 export function describeFollowUpWork({ repository }: Pick<AgentStage, 'repository'>, change?: Change): string[] {
-  const files = repository?.feedback?.files ?? [];
+  const files = listGivenFiles(repository);
   return [
     ...files.map(({ name, title }) => ensureEndPunctuation(`The agent was given ${name}: ${title}`)),
     ...(change === undefined ? [] : [...describeMerge(change), ...describeConflicts(change)]),

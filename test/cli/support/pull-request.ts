@@ -12,7 +12,7 @@ const CLIENT = String.raw`#!/bin/sh
 here=$(dirname "$0")
 echo >> "$here/count"
 turn=$(($(wc -l < "$here/count")))
-cat - .pr-feedback/* > "$here/turn-$turn" 2> /dev/null
+cat - .pr-feedback/* .github-issue/* > "$here/turn-$turn" 2> /dev/null
 echo '{"type":"system","subtype":"init","session_id":"first"}'
 sh "$here/script-$turn" > /dev/null 2>&1
 echo '{"type":"result","is_error":false,"result":"Done. <commit-message>Use cents</commit-message>"}'

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { cleanComment, cleanLog } from '../../../src/policy/pull-request/clean-text.ts';
+import type { DiscussionComment } from '../../../src/policy/pull-request/discussions.ts';
 import { composeFeedback } from '../../../src/policy/pull-request/feedback.ts';
 
 it.each([
@@ -30,18 +31,64 @@ it('ends a log at its last error, without times, colours and credentials', () =>
 it.each(['x', '{{', '大', '"\n'])('fits any amount of %j into a pipeline, and says what it leaves out', (letter) => {
   const text = letter.repeat(20_000);
   const { files, leftOut } = composeFeedback({
+    subject: 'pull request',
     description: text,
     discussions: Array.from({ length: 50 }, (_, index) => ({
       place: `Comment ${index}`,
-      comments: [{ author: 'ana', body: index < 2 ? 'Use cents.' : text }],
-      isOpen: index === 0,
+      comments: [
+        {
+          author: 'ana',
+          body: index < 2 ? 'Use cents.' : text,
+          version: `${index}@1`,
+          state: index === 0 ? 'open' : 'seen',
+        },
+      ],
     })),
-    failed: Array.from({ length: 40 }, (_, index) => ({ name: `job ${index}`, detail: text, log: `${text}END` })),
+    failed: Array.from({ length: 40 }, (_, index) => ({
+      name: `job ${index}`,
+      detail: text,
+      annotations: [1, 2, 3].map(() => ({ place: 'a.js', level: 'failure', message: text })),
+      log: `${text}END`,
+    })),
     leftOut: [],
   });
 
   expect(Buffer.byteLength(JSON.stringify(files).replaceAll('{{', '{{variables.braces}}'))).toBeLessThan(600_000);
   expect(files[1]?.text).toMatch(/^# Open comments\n\n## Comment 0\n\nana wrote:\nUse cents.\n/);
   expect(files[2]?.text.match(/END$/gm)).toHaveLength(30);
-  expect(leftOut.join('; ')).toMatch(/^\d+ older comments, .*10 failed checks, .*the beginning of 30 long logs$/);
+  expect(leftOut.join('; ')).toMatch(
+    /long description; \d+ earlier comments, .*10 failed checks, .* annotations, .*the beginning of 30 long logs$/,
+  );
+});
+
+it.each(['one thread', 'many discussions'])('gives each comment of %s to one task, if they do not all fit', (shape) => {
+  const versions = ['0@1', '1@1', '2@1'];
+  const seen: string[] = [];
+  const toComment = (version: string): DiscussionComment => ({
+    author: 'ana',
+    body: `${version} ${'{{'.repeat(4_000)}`,
+    version,
+    state: seen.includes(version) ? 'seen' : 'open',
+  });
+
+  const rounds = versions.map(() => {
+    const comments = versions.map(toComment);
+    const groups = shape === 'one thread' ? [comments] : comments.map((comment) => [comment]);
+    const discussions = groups.map((group) => ({ place: 'Comment', comments: group }));
+    const composed = composeFeedback({
+      subject: 'pull request',
+      description: undefined,
+      discussions,
+      failed: [],
+      leftOut: [],
+    });
+    seen.push(...composed.comments);
+    return [composed.open[0], composed.comments, composed.files[0]?.text.match(/\d@1/g)];
+  });
+
+  expect(rounds).toEqual([
+    ['3 open comments', ['2@1'], ['2@1']],
+    ['2 open comments', ['1@1'], ['1@1']],
+    ['1 open comment', ['0@1'], ['0@1']],
+  ]);
 });
