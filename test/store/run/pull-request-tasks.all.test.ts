@@ -56,6 +56,8 @@ describeOnEachDatabase('the tasks of a pull request', (fresh) => {
   it('are refused in a race with another one, and while that is open', async () => {
     const { open, read } = await createTasks();
     const ids = ['a', 'b', 'c', 'd'];
+    // Without open connections, the first run would be saved before the others have connected.
+    await Promise.all(ids.map(read));
 
     const results = await Promise.allSettled(ids.map((id) => open(id)));
 
