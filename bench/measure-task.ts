@@ -55,7 +55,7 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
 async function timeBare(root: string): Promise<number> {
   const began = Date.now();
   gitIn(root, 'clone', 'remote.git', 'bare');
-  const settings = JSON.stringify({ hooks: { PreToolUse: [{ hooks: [{ command: 'cat >/dev/null' }] }] } });
+  const settings = JSON.stringify({ hooks: { PreToolUse: [{ hooks: [{ command: 'cat >/dev/null # hook.sh' }] }] } });
   const args = ['--permission-mode', 'plan', '--settings', settings];
   const agent = promisify(execFile)(SCRIPTED_AGENT, args, { cwd: path.join(root, 'bare') });
   agent.child.stdin?.end();
