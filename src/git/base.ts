@@ -5,7 +5,7 @@ import type { PushTarget } from '../contract/agent/delivery.ts';
 import { quoteBranch, quoteForShell } from '../policy/plain-text.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
-import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
+import { askGit, git, GitError, readGitSetting, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
 import { omitPersonalFiles } from './personal-files.ts';
 import { addAccess, listBranches, readPushUrl, readRemoteUrl, type Branches } from './remote.ts';
 
@@ -145,9 +145,7 @@ async function choosePushRemote(
   checkout: GitCall,
 ): Promise<string | undefined> {
   const ofBranches = [branch, current].flatMap((each) => (each === undefined ? [] : [`branch.${each}.pushRemote`]));
-  const values = await Promise.all(
-    [...ofBranches, 'remote.pushDefault'].map((each) => askGit(['config', each], checkout)),
-  );
+  const values = await Promise.all([...ofBranches, 'remote.pushDefault'].map((each) => readLast(each, checkout)));
   const name = pushRemote ?? values.find(Boolean);
   if (name === undefined)
     return remote === undefined && branch !== undefined ? findOwnRemote(branch, names, checkout) : undefined;
@@ -160,7 +158,7 @@ async function choosePushRemote(
 /** Returns the remote to which a branch of the checkout was pushed. It may also track another branch, its base. */
 async function findOwnRemote(branch: string, names: readonly string[], checkout: GitCall): Promise<string | undefined> {
   const [name, tracked] = await Promise.all(
-    ['remote', 'merge'].map((each) => askGit(['config', `branch.${branch}.${each}`], checkout)),
+    ['remote', 'merge'].map((each) => readLast(`branch.${branch}.${each}`, checkout)),
   );
   return tracked === `refs/heads/${branch}` ? names.find((each) => each === name) : undefined;
 }
@@ -181,6 +179,10 @@ async function requireCheckout(checkout: GitCall): Promise<void> {
   );
 }
 
+async function readLast(setting: string, checkout: GitCall): Promise<string | undefined> {
+  return (await readGitSetting(setting, checkout)).at(-1);
+}
+
 function readCurrentBranch(checkout: GitCall): Promise<string | undefined> {
   return askGit(['symbolic-ref', '--quiet', '--short', 'HEAD'], checkout);
 }
@@ -194,7 +196,7 @@ async function chooseRemote(
   if (names.length === 0) {
     throw new GitError(`The repository ${checkout.cwd} has no remote to push to. Add one: git remote add origin URL`);
   }
-  const tracked = current === undefined ? undefined : await askGit(['config', `branch.${current}.remote`], checkout);
+  const tracked = current === undefined ? undefined : await readLast(`branch.${current}.remote`, checkout);
   const candidates = wanted === undefined ? [tracked, 'origin', ...(names.length === 1 ? names : [])] : [wanted];
   const name = candidates.find((each) => each !== undefined && names.includes(each));
   if (name !== undefined) return name;

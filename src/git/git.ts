@@ -10,6 +10,8 @@ export interface GitOptions {
   readonly signal?: AbortSignal | undefined;
   /** Settings of git in addition to the user's global ones. */
   readonly config?: readonly Setting[] | undefined;
+  /** See `rememberAnswers`. */
+  readonly answers?: Map<string, Promise<GitResult>> | undefined;
 }
 
 export type Setting = readonly [name: string, value: string];
@@ -54,6 +56,7 @@ const NO_USER_FILES: readonly Setting[] = [
 ];
 // Other variables of git could select another repository, as in a hook, or change the output.
 const USER_VARIABLE = /^GIT_(?:SSH|SSL|ASKPASS|PROXY|HTTP|CONFIG_(?:GLOBAL|SYSTEM|NOSYSTEM)|AUTHOR|COMMITTER|CEILING)/;
+const QUESTIONS = ['--version', 'config', 'ls-remote', 'remote', 'rev-parse', 'symbolic-ref'];
 const MAX_SAID = 2_000;
 
 /** Runs git and returns its output without the last line break. Throws a `GitError` if git fails. */
@@ -76,6 +79,23 @@ export async function askGit(args: readonly string[], call: GitCall): Promise<st
 
 /** Runs git. Throws only if git cannot start or the signal aborts. */
 export function tryGit(args: readonly string[], call: GitCall): Promise<GitResult> {
+  const { answers, asUser, cwd, config = [], variables } = call;
+  if (answers === undefined || asUser !== true || !QUESTIONS.includes(args[0] ?? '')) return spawnGit(args, call);
+  const key = JSON.stringify([args, cwd, config, variables]);
+  const answer = answers.get(key) ?? spawnGit(args, call);
+  answers.set(key, answer);
+  return answer;
+}
+
+/**
+ * Returns options with which each question about the user's checkout or a remote starts git only once. They are for one
+ * short step that changes neither.
+ */
+export function rememberAnswers(options: GitOptions): GitOptions {
+  return { ...options, answers: new Map() };
+}
+
+function spawnGit(args: readonly string[], call: GitCall): Promise<GitResult> {
   const { cwd, user, signal, input, maxBytes = Infinity } = call;
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
@@ -161,6 +181,19 @@ export async function listValues(name: string, checkout: GitCall, type?: 'path')
   const args = ['config', '-z', ...(type === undefined ? [] : [`--type=${type}`]), '--get-all', name];
   const values = splitEntries((await tryGit(args, checkout)).stdout.toString());
   return NO_PROGRAMS.some(([own]) => own === name) ? values.slice(0, -1) : values;
+}
+
+/** Returns the entries of the user's configuration, each with a line break between its name and its value. */
+export async function listGitConfig(checkout: GitCall): Promise<string[]> {
+  return splitEntries((await tryGit(['config', '--list', '-z'], checkout)).stdout.toString());
+}
+
+/** Returns the values of a setting as they are written. Git has only the middle of a name in its own case. */
+export async function readGitSetting(name: string, checkout: GitCall): Promise<string[]> {
+  const start = `${name.replaceAll(/^[^.]+|[^.]+$/g, (part) => part.toLowerCase())}\n`;
+  return (await listGitConfig(checkout)).flatMap((entry) =>
+    entry.startsWith(start) ? [entry.slice(start.length)] : [],
+  );
 }
 
 /** Splits the output of a command with the option `-z`. */

@@ -3,7 +3,17 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { getHomeFolder } from '../files/home.ts';
 import { parseRemoteAddress, removeCredentials } from './address.ts';
-import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions, type Setting } from './git.ts';
+import {
+  askGit,
+  git,
+  GitError,
+  listGitConfig,
+  readGitSetting,
+  tryGit,
+  type GitCall,
+  type GitOptions,
+  type Setting,
+} from './git.ts';
 
 /** The branches of a remote. */
 export interface Branches {
@@ -34,7 +44,7 @@ export async function readPushUrl(name: string, checkout: GitCall): Promise<stri
 }
 
 async function readFirst(setting: string, checkout: GitCall): Promise<string> {
-  return (await askGit(['config', '--get-all', setting], checkout))?.split('\n')[0] ?? '';
+  return (await readGitSetting(setting, checkout))[0] ?? '';
 }
 
 async function resolveUrl(written: string, args: readonly string[], checkout: GitCall): Promise<string> {
@@ -54,7 +64,7 @@ export async function addAccess(folder: string, remote: string, options: GitOpti
   if (!existsSync(folder)) return options;
   const checkout = { ...options, cwd: folder, asUser: true };
   const list = async (call: GitCall): Promise<string[]> =>
-    splitEntries((await askGit(['config', '--list', '-z'], call)) ?? '').filter((entry) => ACCESS_SETTING.test(entry));
+    (await listGitConfig(call)).filter((entry) => ACCESS_SETTING.test(entry));
   const [inside, outside, names] = await Promise.all([
     list(checkout),
     list(outsideCheckouts(options)),
@@ -71,7 +81,7 @@ export async function addAccess(folder: string, remote: string, options: GitOpti
     const url = urls.find((each) => removeCredentials(each) === remote);
     if (url === undefined) continue;
     if (url !== remote) config.push([`url.${url}.insteadOf`, remote]);
-    const pushUrl = await askGit(['config', `remote.${name}.pushurl`], checkout);
+    const pushUrl = (await readGitSetting(`remote.${name}.pushurl`, checkout)).at(-1);
     if (pushUrl !== undefined && isSameRepository(pushUrl, remote))
       config.push([`url.${pushUrl}.pushInsteadOf`, remote]);
     break;

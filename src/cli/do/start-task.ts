@@ -1,6 +1,7 @@
 import { stringify } from 'yaml';
 import { requireAuthor } from '../../git/author.ts';
 import { findBase, listWarnings, nameStart, type FoundBase } from '../../git/base.ts';
+import { rememberAnswers, type GitOptions } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
@@ -52,7 +53,12 @@ export async function startTask(written: string | undefined, given: DoOptions, i
   const readGitHub = given.pr === undefined ? readIssueTask : readPullRequest;
   const source = isFromGitHub ? await readGitHub(text, options, config.github) : text;
   if (source === undefined) return;
-  const { task: wanted, base, warnings } = await readTask(source, { ...options, copy, env: Object.keys(variables) });
+  const git = rememberAnswers({ env: process.env });
+  const {
+    task: wanted,
+    base,
+    warnings,
+  } = await readTask(source, { ...options, copy, env: Object.keys(variables) }, git);
   if (given.pr === undefined) warnings.push(...(await warnOfEndedBranch(base, config.github)));
   const named = given.pr === undefined ? options.branch : base.branch;
   const template = named === undefined ? undefined : escapeTemplate(named);
@@ -77,8 +83,8 @@ export async function startTask(written: string | undefined, given: DoOptions, i
       config,
     ),
     isLocal && checkHosts(wanted, config),
-    isLocal && requirePushable({ folder: wanted.folder, base, branch }, { env: process.env }),
-    isLocal && requireAuthor(wanted.folder, wanted.isSignedOff, { env: process.env }),
+    isLocal && requirePushable({ folder: wanted.folder, base, branch }, git),
+    isLocal && requireAuthor(wanted.folder, wanted.isSignedOff, git),
   ]);
   if (sandboxFault !== undefined) await confirmNoSandbox(sandboxFault);
   const task = { ...wanted, isSandboxed: wanted.isSandboxed && sandboxFault === undefined };
@@ -102,6 +108,7 @@ export async function startTask(written: string | undefined, given: DoOptions, i
 async function readTask(
   source: string | GitHubTask,
   options: DoOptions,
+  git: GitOptions,
 ): Promise<{ task: Task; base: FoundBase; warnings: string[] }> {
   const given: Partial<GitHubTask> = typeof source === 'string' ? {} : source;
   const objective = typeof source === 'string' ? source : source.objective;
@@ -113,9 +120,8 @@ async function readTask(
   const model = options.model === undefined ? undefined : requireValid(AgentSpec.shape.model, options.model, 'model');
   const approvers = [...new Set(options.approver)].map((id) => requireValid(KnownId, id, 'approver'));
   const folder = process.cwd();
-  const base =
-    given.base ?? (await findBase({ folder, remote: options.remote, base: wanted, branch }, { env: process.env }));
-  const warnings = await listWarnings(folder, base, { env: process.env });
+  const base = given.base ?? (await findBase({ folder, remote: options.remote, base: wanted, branch }, git));
+  const warnings = await listWarnings(folder, base, git);
   const agent = await chooseAgent(options.agent, options.program);
   const task: Task = {
     objective,
