@@ -5,7 +5,7 @@ const path = require('node:path');
 const { pathToFileURL } = require('node:url');
 
 // People and scripts call these often, so they start from a cached script.
-const QUICK_COMMANDS = ['inbox', 'approve', 'reject', 'runs'];
+const QUICK_COMMANDS = ['inbox', 'approve', 'reject', 'runs', 'do'];
 
 const folder = path.join(__dirname, '..', 'dist', 'cli');
 const program = path.join(folder, 'mandate.js');

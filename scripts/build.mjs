@@ -18,7 +18,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { mergePythonPackage } from './python-module.mjs';
-import { getQuickOptions } from './quick-script.mjs';
+import { getQuickOptions, LEFT_OUT } from './quick-script.mjs';
 import { buildToolsPackage, readToolsTypes } from './tools-package.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -77,7 +77,7 @@ const exported = Object.values(exports).flatMap(
 );
 const isWorkflow = (entry) => entry.startsWith('workflows/');
 const libraries = exported.filter((entry) => !isWorkflow(entry) && !STANDALONE.includes(entry));
-await compile([...PROGRAMS, ...libraries], {
+await compile([...PROGRAMS, ...LEFT_OUT, ...libraries], {
   external: Object.keys(dependencies).filter((name) => !BUNDLED.includes(name)),
   alias: ALIAS,
   banner: REQUIRE,

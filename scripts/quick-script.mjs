@@ -3,13 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 // The files of the commands that bin/mandate.js runs from the script, as commands.ts imports them.
-const COMMAND_FILES = ['./approval/inbox.ts', './approval/decide.ts', './run/runs.ts'];
+const COMMAND_FILES = ['./approval/inbox.ts', './approval/decide.ts', './run/runs.ts', './do/do.ts'];
 // These load native code.
 const EXTERNAL = ['libsql', 'pg'];
-// A command that imports one of these starts again in the full program, so it must have had no effect before.
-const LEFT_OUT = /\/(?:embedded-environment|traces)\.ts$/;
-// An import of this module never resolves, because it looks like a promise.
-const HAND_OVER = 'exports.then = () => runFullProgram();';
+// The script lacks these modules. run-script.ts says what happens if a command imports one.
+export const LEFT_OUT = ['dev/embedded-environment', 'temporal/traces'];
 
 // Loading Temporal's message types takes a quarter of a decision, and a client needs only some of them.
 const CLIENT_MESSAGES = {
@@ -28,16 +26,22 @@ const CLIENT_MESSAGES = {
 };
 
 export function getQuickOptions(src) {
-  const isLeftOut = ({ path, importer, kind }) =>
-    kind === 'dynamic-import' &&
-    (importer === join(src, 'cli', 'commands.ts') ? !COMMAND_FILES.includes(path) : LEFT_OUT.test(path));
+  const findLeftOut = ({ path, importer, resolveDir, kind }) => {
+    if (kind !== 'dynamic-import') return undefined;
+    if (importer === join(src, 'cli', 'commands.ts')) return COMMAND_FILES.includes(path) ? undefined : 'command';
+    return LEFT_OUT.find((name) => join(src, `${name}.ts`) === join(resolveDir, path));
+  };
   const handOver = {
     name: 'hand-over',
     setup(build) {
-      build.onResolve({ filter: /^\./ }, (found) =>
-        isLeftOut(found) ? { path: 'all', namespace: 'hand-over' } : null,
-      );
-      build.onLoad({ filter: /^/, namespace: 'hand-over' }, () => ({ contents: HAND_OVER }));
+      build.onResolve({ filter: /^\./ }, (found) => {
+        const path = findLeftOut(found);
+        return path === undefined ? null : { path, namespace: 'hand-over' };
+      });
+      // An import waits for this module, because it looks like a promise.
+      build.onLoad({ filter: /^/, namespace: 'hand-over' }, ({ path }) => ({
+        contents: `exports.then = (resolve, reject) => importLeftOut(${JSON.stringify(path)}).then(resolve, reject);`,
+      }));
     },
   };
   return {
@@ -50,7 +54,7 @@ export function getQuickOptions(src) {
     // A script has neither.
     supported: { 'dynamic-import': false },
     define: { 'import.meta.url': 'scriptUrl' },
-    banner: { js: '(function (module, require, scriptUrl, runFullProgram) {"use strict";' },
+    banner: { js: '(function (module, require, scriptUrl, importLeftOut) {"use strict";' },
     footer: { js: '})' },
   };
 }

@@ -9,6 +9,7 @@ import { requireChannelSettings, ROLES } from '../worker/required-settings.ts';
 import {
   getDevServerFilePath,
   findEnvironment,
+  findPreparedEnvironment,
   getTemporalDatabasePath,
   type DevServer,
   type TemporalEnvironment,
@@ -34,8 +35,7 @@ interface EnvironmentOptions {
  */
 export async function openEnvironment(options: EnvironmentOptions): Promise<TemporalEnvironment> {
   const { config, env, onProgress } = options;
-  const found = await findEnvironment(config, env);
-  if (found?.source === 'given') await prepareNewNamespace(found);
+  const found = await findPreparedEnvironment(config, env);
   if (found !== undefined) return found;
   requireChannelSettings(ROLES, config);
   await prepareDataFolder(config.dataFolder, onProgress);
@@ -48,17 +48,6 @@ export async function openEnvironment(options: EnvironmentOptions): Promise<Temp
     // Another process may have started a server while this process waited for the lock.
     async () => (await findEnvironment(config, env)) ?? startEmbedded(options),
   );
-}
-
-/** Prepares a new namespace for its first run. */
-async function prepareNewNamespace(environment: TemporalEnvironment): Promise<void> {
-  try {
-    const { prepareSearchAttributes } = await import('../temporal/registration.ts');
-    await prepareSearchAttributes(environment.connection, environment.namespace);
-  } catch (error) {
-    await environment.close();
-    throw error;
-  }
 }
 
 async function startEmbedded({ config: given, env, onProgress }: EnvironmentOptions): Promise<TemporalEnvironment> {

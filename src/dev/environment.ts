@@ -51,6 +51,23 @@ export async function findEnvironment(
   return server && connectToDevServer(server, await loadExtensions(config));
 }
 
+/** Like {@link findEnvironment}, but also prepares a new namespace for its first run. */
+export async function findPreparedEnvironment(
+  config: Config,
+  env: NodeJS.ProcessEnv,
+): Promise<TemporalEnvironment | undefined> {
+  const found = await findEnvironment(config, env);
+  if (found?.source !== 'given') return found;
+  try {
+    const { prepareSearchAttributes } = await import('../temporal/registration.ts');
+    await prepareSearchAttributes(found.connection, found.namespace);
+    return found;
+  } catch (error) {
+    await found.close();
+    throw error;
+  }
+}
+
 async function connectToConfiguredServer(env: NodeJS.ProcessEnv, extensions: Extensions): Promise<TemporalEnvironment> {
   const { DEFAULT_ADDRESS, readTemporalSettings } = await import('../temporal/settings.ts');
   const { connectionOptions, namespace } = readTemporalSettings(env);

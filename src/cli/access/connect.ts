@@ -1,6 +1,11 @@
 import type { Mandate } from '../../client.ts';
 import { readConfig, type Config } from '../../config/config.ts';
-import { findEnvironment, hasTemporalDatabase, type TemporalEnvironment } from '../../dev/environment.ts';
+import {
+  findEnvironment,
+  findPreparedEnvironment,
+  hasTemporalDatabase,
+  type TemporalEnvironment,
+} from '../../dev/environment.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
 import { referToTeam } from './team-laptop.ts';
@@ -17,6 +22,9 @@ export interface ConnectedClient {
 export async function connect(config: Config, onProgress: (line: string) => void): Promise<ConnectedClient> {
   const remote = await findApiSession(config);
   if (remote !== undefined) return remote;
+  // Loading the embedded server's code takes long, and Mandate usually runs.
+  const running = await findPreparedEnvironment(config, process.env);
+  if (running !== undefined) return createSession(running, config);
   const { openEnvironment } = await import('../../dev/embedded-environment.ts');
   return createSession(await openEnvironment({ config, env: process.env, onProgress }), config);
 }

@@ -7,17 +7,24 @@ import { getCacheFolder } from '../../config/cache-folder.ts';
 import { readCodeCache, writeCodeCache } from './code-cache.ts';
 
 /** The function that `scripts/quick-script.mjs` wraps around the commands. */
-type Wrapper = (module: object, require: NodeJS.Require, scriptUrl: string, runFullProgram: () => void) => void;
+type Wrapper = (
+  module: object,
+  require: NodeJS.Require,
+  scriptUrl: string,
+  importLeftOut: (name: string) => Promise<unknown>,
+) => void;
 
 // The build replaces it. V8 compares only the length of a script with its cache.
 declare const SCRIPT_HASH: string;
 
+const SIGNAL_EXIT = 128;
 // Each of them makes a command run other code, and a cache has only the code that ran.
 const ACCESS_SETTINGS = ['MANDATE_URL', 'TEMPORAL_ADDRESS', 'DATABASE_URL'];
 
 /**
- * Runs the command line from one script with V8's code cache, which saves most of the time to load modules. Calls
- * `runFullProgram` instead if the command needs a part that the script lacks, such as an embedded server.
+ * Runs the command line from one script with V8's code cache, which saves most of the time to load modules. If the
+ * command needs a part that the script lacks, such as an embedded server, it starts again with `runFullProgram`, so it
+ * must have had no effect before. Only `do` loads that part instead.
  */
 export function runScript(file: string, runFullProgram: () => Promise<void>): Promise<void> {
   const cache = findCacheFile();
@@ -28,10 +35,18 @@ export function runScript(file: string, runFullProgram: () => Promise<void>): Pr
   return new Promise((resolve, reject) => {
     const module = { exports: { mandate: runFullProgram } };
     const wrapper = script.runInThisContext() as Wrapper;
-    wrapper(module, createRequire(file), pathToFileURL(file).href, () => resolve(runFullProgram()));
+    const url = pathToFileURL(file).href;
+    const importLeftOut = (name: string): Promise<unknown> => {
+      // It may have started its task already, and must not start another.
+      if (process.argv[2] === 'do' && name !== 'command') return import(new URL(`../../${name}.js`, url).href);
+      resolve(runFullProgram());
+      return new Promise(() => undefined);
+    };
+    wrapper(module, createRequire(file), url, importLeftOut);
     module.exports.mandate().then(() => {
-      // A command that failed has compiled too little.
-      if (!isCached && cache !== undefined && !process.exitCode) writeCodeCache(cache, () => script.createCachedData());
+      // A command that failed has compiled too little, unlike a task that the user has stopped following.
+      const hasRun = !process.exitCode || Number(process.exitCode) > SIGNAL_EXIT;
+      if (!isCached && cache !== undefined && hasRun) writeCodeCache(cache, () => script.createCachedData());
       return resolve();
     }, reject);
   });

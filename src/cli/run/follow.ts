@@ -193,7 +193,7 @@ async function findRequestLink(requestId: string, config: Config): Promise<strin
   const page = (await findRunningPageServer(config.dataFolder))?.page;
   // Agents could find a link that signs in if it were written to a file.
   if (page === undefined || !process.stderr.isTTY) return page && `${page}${path}`;
-  const { createPageLink } = await import('../setup/serve.ts');
+  const { createPageLink } = await import('../setup/page-link.ts');
   const shown = await withOptionalStore(config, (store) => createPageLink(page, config, store));
   return shown?.signIn?.replace('#', `?next=${path}#`) ?? `${page}${path}`;
 }

@@ -7,7 +7,7 @@ import { findTeamServer } from '../agent/team-server.ts';
 import { CommandError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { findRunningPageServer } from './running-server.ts';
-import { createPageLink, type RunningPage } from './serve.ts';
+import { createPageLink, type PageLink } from './page-link.ts';
 import { startDetached } from './start-detached.ts';
 
 export function addOpenCommand(program: Command): void {
@@ -34,7 +34,7 @@ async function openPage({ json = false }: { json?: boolean }): Promise<void> {
   );
 }
 
-async function findPage(config: Config): Promise<RunningPage['shown']> {
+async function findPage(config: Config): Promise<PageLink> {
   const { dataFolder } = config;
   if (config.url !== undefined) return { page: config.url };
   const running = await findRunningPageServer(dataFolder);

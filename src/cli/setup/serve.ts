@@ -21,7 +21,7 @@ import { followLocalCalls } from '../agent/import-calls.ts';
 import { saveServerSettings } from '../agent/setup/save-settings.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
-import { findLoginName } from '../access/current-user.ts';
+import { createPageLink, ensureCurrentUser, type PageLink } from './page-link.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
 import { followSharing } from './share.ts';
@@ -72,8 +72,7 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
 }
 
 export interface RunningPage {
-  /** The address of the page. In a trusted namespace, `signIn` signs in the user of this machine. */
-  readonly shown: { readonly page: string; readonly signIn?: string };
+  readonly shown: PageLink;
   close(): Promise<void>;
 }
 
@@ -258,23 +257,4 @@ async function readInvited({ principals, tokens }: Store): Promise<string[]> {
     if (isInvitationAlive(await tokens.list({ principal: id }), new Date().toISOString())) invited.push(id);
   }
   return invited;
-}
-
-/** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */
-export async function createPageLink(page: string, config: Config, store: Store): Promise<RunningPage['shown']> {
-  const user = isTrustedNamespace(config, process.env) ? await ensureCurrentUser(store) : undefined;
-  if (user === undefined) return { page };
-  const { createOneTimeSignInToken } = await import('../../server/sign-in/session.ts');
-  return { page, signIn: `${page}/sign-in#${await createOneTimeSignInToken(user, store)}` };
-}
-
-/** Adds the user of this machine, so that they can sign in at once. Returns undefined if the user has no name. */
-async function ensureCurrentUser(store: Store): Promise<string | undefined> {
-  const id = findLoginName();
-  if (id === undefined) return undefined;
-  await store.principals.add(
-    { id, kind: 'person', groups: [], email: null },
-    { by: id, time: new Date().toISOString() },
-  );
-  return id;
 }
