@@ -22,6 +22,10 @@ export interface AgentDeps extends EnforcementDeps {
   /** What the user has passed to a coding agent's stage. No record and no commit may have the `secrets`. */
   readonly passed?: {
     readonly variables: Readonly<Record<string, string>>;
+    /** The settings of tools in the user's shell, without their secrets. */
+    readonly settings?: Readonly<Record<string, string>>;
+    /** The names of all variables of that shell. */
+    readonly shellNames?: readonly string[];
     readonly copies: Copies;
     readonly secrets: readonly PassedSecret[];
   };

@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { chown, mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { isReservedVariableName, RESERVED_NAMES_MESSAGE, type AgentRunInput } from '../contract/agent/agent.ts';
 import type { AgentUser } from '../contract/agent/user.ts';
+import { getClonesFolder } from '../files/workspaces.ts';
 
 /** Returns why this process cannot run programs as a user in a folder, or undefined if it can. */
 export async function validateAgentUser({ uid, gid }: AgentUser, folder: string): Promise<string | undefined> {
@@ -55,10 +57,10 @@ export function getWorkspacePath({ runId, stage }: Stage, workspaces: string): s
   const { adapter, sandbox } = stage.agent;
   if (adapter === 'command' && !sandbox) return path.join(workspaces, runId.replaceAll('/', '_'), stage.name);
   // A colon would split the PATH of package scripts, and the sandbox reads brackets as a pattern.
-  return path.join(
-    workspaces,
-    ...[runId, stage.name].map((name) => name.replaceAll(/[^\w.-]/g, (each) => `+${each.charCodeAt(0)}+`)),
-  );
+  const names = [runId, stage.name].map((name) => name.replaceAll(/[^\w.-]/g, (each) => `+${each.charCodeAt(0)}+`));
+  const usual = path.join(workspaces, ...names);
+  // A task that release 0.3.0 has started stays where it is.
+  return adapter === 'command' || existsSync(usual) ? usual : path.join(getClonesFolder(workspaces), ...names);
 }
 
 /**

@@ -30,6 +30,7 @@ export const CREDENTIALS = [
   // Another installation of Mandate than the one that runs the agent.
   '.local/share/mandate',
   'Library/Application Support/mandate',
+  'Library/mandate',
 ];
 
 /** The package registries that programs in the sandbox can reach. */
@@ -54,7 +55,7 @@ export const REGISTRIES = [
 
 /** Matches what the sandbox shares of the user's cache folder: downloads from hosts that it cannot reach. */
 export const SHARED_DOWNLOADS =
-  /^(?:ms-playwright.*|puppeteer|Cypress|selenium|electron|prisma|mongodb-binaries|huggingface|torch)$/;
+  /^(?:ms-playwright.*|puppeteer|Cypress|selenium|electron|prisma|mongodb-binaries|huggingface|torch|pre-commit)$/;
 
 const CACHES = [
   'npm_config_cache',

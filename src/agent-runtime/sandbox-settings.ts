@@ -1,9 +1,11 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isInFolders } from '../files/inside.ts';
+import { readOptionalText } from '../files/read-file.ts';
 import { opensAllPorts } from '../policy/sandbox-access.ts';
 import { CREDENTIALS, REGISTRIES } from './sandbox-lists.ts';
 import { listTokenFiles } from './sandbox-tokens.ts';
+import { listWindowsHomes } from './windows-homes.ts';
 
 /** What a program in the sandbox may use. It can read everything else except `hidden` and credentials. */
 export interface Confinement {
@@ -13,6 +15,8 @@ export interface Confinement {
   readonly hidden: readonly string[];
   /** The user's sources, which are hidden except for the program and the script that a command names. */
   readonly sources?: readonly string[];
+  /** Lets the program read the `sources` all the same. */
+  readonly seesSources?: boolean;
   /** Variables for the program alone. They may name folders that an agent writes, so the runtime must not get them. */
   readonly variables?: Readonly<Record<string, string>>;
   /** Hosts besides the package registries, each with an optional port. */
@@ -25,11 +29,28 @@ export interface Confinement {
   readonly homeFiles?: ReadonlyMap<string, Buffer>;
 }
 
+/** Returns the real paths of all that a program must not read. Under WSL, the user also has a home folder in Windows. */
+export function listSecretPaths(
+  { hidden, sources = [] }: Pick<Confinement, 'hidden' | 'sources'>,
+  home: string,
+  mounts = readOptionalText('/proc/mounts'),
+): string[] {
+  const ofWindows = listWindowsHomes(mounts);
+  const credentials = [home, ...ofWindows].flatMap((each) =>
+    [...CREDENTIALS, ...listTokenFiles(each)].map((name) => path.join(each, name)),
+  );
+  return resolveExisting([
+    ...hidden,
+    ...sources,
+    ...credentials,
+    ...ofWindows.map((each) => path.join(each, 'AppData')),
+  ]);
+}
+
 /** Returns the settings of sandbox-runtime. `used` has the texts in which the program is told about paths. */
 export function createSettings(confinement: Confinement, home: string, used: readonly string[]): object {
-  const { write, read, hidden, sources = [], hosts, closed } = confinement;
-  const credentials = [...CREDENTIALS, ...listTokenFiles(home)].map((name) => path.join(home, name));
-  const secret = resolveExisting([...hidden, ...sources, ...credentials]);
+  const { write, read, hidden, seesSources, hosts, closed } = confinement;
+  const secret = listSecretPaths(seesSources ? { hidden } : confinement, home);
   const allowWrite = resolveExisting(write);
   const allowRead = resolveExisting([...read, ...write]);
   // The runtime accepts no name without a dot, which it cannot allow either.

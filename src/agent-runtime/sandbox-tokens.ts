@@ -3,7 +3,8 @@ import path from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 
 /** The settings of package managers in the home folder that can have the token of a registry. */
-const SETTINGS = [
+export const SETTINGS_FILES = [
+  '.npmrc',
   '.yarnrc.yml',
   '.yarnrc',
   '.bunfig.toml',
@@ -33,7 +34,6 @@ const SETTINGS = [
 
 /** The files of package managers that exist to hold tokens. */
 const LOGINS = [
-  '.npmrc',
   '.config/pnpm/auth.ini',
   'Library/Preferences/pnpm/auth.ini',
   '.pypirc',
@@ -63,6 +63,11 @@ const TOKEN = /token|auth|pass|secret|credential|key|<httpHeaders|:\/\/[^\s/]+@|
 export function listTokenFiles(home: string): string[] {
   return [
     ...LOGINS.filter((name) => existsSync(path.join(home, name))),
-    ...SETTINGS.filter((name) => TOKEN.test(readOptionalText(path.join(home, name)))),
+    ...SETTINGS_FILES.filter((name) => hasToken(name, readOptionalText(path.join(home, name)))),
   ];
+}
+
+/** The settings of npm usually have one, so they are never shown as they are. */
+function hasToken(name: string, text: string): boolean {
+  return name === '.npmrc' ? text !== '' : TOKEN.test(text);
 }

@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { listLoginFiles, listMovedPaths, type Env } from '../files/client-places.ts';
 import { followLinks, isInFolders } from '../files/inside.ts';
 import { readOptionalText } from '../files/read-file.ts';
+import { listWorkspaceFolders } from '../files/workspaces.ts';
 import { CODE_FOLDER } from '../code-folder.ts';
 import type { AgentSpec } from '../contract/run/pipeline.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
@@ -23,6 +24,8 @@ import { cacheVariables } from './sandbox-lists.ts';
 import { isRelayable, listOwnHosts, relayPorts, type OwnAddresses } from './sandbox-ports.ts';
 import { PROXY_SCRIPT } from './sandbox-proxy.ts';
 import { createSettings, resolveExisting, type Confinement } from './sandbox-settings.ts';
+import { listFileSettings } from './settings-files.ts';
+import { listRegistryUrls } from './tool-settings.ts';
 
 /** How a program is started, with or without the sandbox. */
 export type ProgramLaunch = Pick<StartOptions, 'command' | 'cwd' | 'env' | 'ownsDescendants'>;
@@ -50,7 +53,13 @@ export function confineTo(
 ): Confinement {
   const { dataFolder, hostEnv, privateFiles = [] } = deps;
   const logins = listLoginFiles((place) => listMovedPaths(place, hostEnv));
-  const hidden = [dataFolder, ...privateFiles, hostEnv['GOOGLE_APPLICATION_CREDENTIALS'], ...logins];
+  const hidden = [
+    dataFolder,
+    ...listWorkspaceFolders(dataFolder).filter((each) => !isInFolders(each, [dataFolder])),
+    ...privateFiles,
+    hostEnv['GOOGLE_APPLICATION_CREDENTIALS'],
+    ...logins,
+  ];
   return {
     write: [folder],
     read: artifacts.map((each) => each.path),
@@ -95,17 +104,13 @@ export async function withSandbox<T>(
   confinement: Confinement,
   use: (launch: ProgramLaunch, listRefused: () => string[]) => Promise<T>,
 ): Promise<T> {
-  const { cache, closed, variables: own, homeFiles = new Map() } = confinement;
+  const { cache, closed, variables: own } = confinement;
   if (!isSandboxed(agent)) return use({ ...launch, env: { ...launch.env, ...own } }, () => []);
   const runtime = findRuntime();
   if (runtime === undefined) throw new Error(await findSandboxFault(launch.env));
   const realHome = launch.env['HOME'] ?? getHomeFolder();
-  const registry = launch.env['npm_config_registry'] ?? readNpmRegistry(realHome);
-  const named = [
-    ...confinement.hosts,
-    ...listDeclaredHosts(agent),
-    ...listHosts([registry, launch.env['COREPACK_NPM_REGISTRY']]),
-  ];
+  const settings = [...Object.entries({ ...launch.env, ...own }), ...listFileSettings(realHome)];
+  const named = [...confinement.hosts, ...listDeclaredHosts(agent), ...listHosts(listRegistryUrls(settings))];
   const hosts = named.filter((host) => !spell(host).some((each) => closed.includes(each)));
   const scratch = await createSocketFolder('mandate-box-');
   const inScratch = (name: string): string => path.join(scratch, name);
@@ -113,7 +118,7 @@ export async function withSandbox<T>(
   try {
     const [tmp, start] = [inScratch('tmp'), inScratch('start')];
     await Promise.all([tmp, start, cache].map((each) => mkdir(each, { recursive: true })));
-    const home = await ensureHome(cache, realHome, homeFiles);
+    const home = await ensureHome(confinement, realHome);
     // The runtime is a Node program too, and runs outside the sandbox.
     const { TMPDIR: _replaced, NODE_OPTIONS, ...env } = launch.env;
     const inside = {
@@ -129,7 +134,6 @@ export async function withSandbox<T>(
       TMPPREFIX: path.join(tmp, 'zsh'),
       CLAUDE_CODE_TMPDIR: tmp,
       ...omitNames(cacheVariables(cache), env),
-      ...(registry !== undefined && omitNames({ npm_config_registry: registry }, env)),
       ...(process.platform === 'darwin' && omitNames({ SSL_CERT_FILE: MACOS_CERTIFICATES }, env)),
       ...(hosts.some(needsProxy) && { NO_PROXY: '', no_proxy: '' }),
     };
@@ -223,12 +227,6 @@ export function listHosts(urls: readonly (string | undefined)[]): string[] {
     const { hostname, port, protocol } = new URL(url);
     return hostname === '' ? [] : [`${hostname}:${port || (protocol === 'http:' ? 80 : 443)}`];
   });
-}
-
-/** The file itself is hidden, because it may hold a token for publishing. */
-function readNpmRegistry(home: string): string | undefined {
-  const text = readOptionalText(path.join(home, '.npmrc'));
-  return /^\s*registry\s*=\s*"?([^\s"@]+)"?\s*$/m.exec(text)?.[1];
 }
 
 function findRuntime(): string | undefined {

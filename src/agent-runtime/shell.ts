@@ -2,13 +2,15 @@ import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
 import { isReservedVariableName, type AgentRunInput } from '../contract/agent/agent.ts';
+import { removeFolder } from '../files/remove-folder.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import { readOptionalFile } from '../lib/durable-file.ts';
 import { listPassedSecrets } from '../policy/passed-secrets.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { getWorkspacePath } from './agent-user.ts';
-import { SHELL_VARIABLES } from './coding/clients.ts';
+import { selectShellSettings, SHELL_VARIABLES } from './coding/clients.ts';
 import { removeCopy, type Copies } from './coding/copies.ts';
+import { getSandboxHome } from './sandbox-home.ts';
 
 /** What a task takes from the shell that started it. */
 const Shell = z.object({
@@ -16,6 +18,9 @@ const Shell = z.object({
   /** The values of `SHELL_VARIABLES`. Release 0.2.0 did not keep them. */
   tools: z.record(z.string(), z.string().optional()).optional(),
   variables: z.record(z.string(), z.string()),
+  /** Release 0.3.0 kept neither these nor the names. */
+  settings: z.record(z.string(), z.string()).optional(),
+  names: z.array(z.string()).optional(),
 });
 const StoredCopies = z.record(z.string(), z.base64());
 
@@ -61,11 +66,17 @@ export async function withShell(deps: AgentDeps, spec: AgentRunInput): Promise<A
   return {
     ...deps,
     hostEnv: { ...hostEnv, ...tools, PATH: shell?.searchPath ?? hostEnv['PATH'] },
-    passed: { variables, copies, secrets },
+    passed: {
+      variables,
+      copies,
+      secrets,
+      settings: shell?.settings ?? selectShellSettings(hostEnv),
+      shellNames: shell?.names ?? [],
+    },
   };
 }
 
-/** Deletes the passed values and copied files of a stage that has ended. */
+/** Deletes the passed values of a stage that has ended, and its copies of the user's files. */
 export async function forgetShell(spec: AgentRunInput, workspaces: string): Promise<void> {
   // The stage has ended either way, and pruning removes what is left.
   if (spec.stage.agent.adapter !== 'command') await removePassed(spec, workspaces).catch(() => undefined);
@@ -74,12 +85,12 @@ export async function forgetShell(spec: AgentRunInput, workspaces: string): Prom
 async function removePassed(spec: AgentRunInput, workspaces: string): Promise<void> {
   const workspace = getWorkspacePath(spec, workspaces);
   const names = Object.keys((await readStored(getCopiesFile(workspace), StoredCopies)) ?? {});
-  for (const name of names) {
-    for (const clone of ['tree', 'clean'].map((each) => path.join(workspace, each)))
-      await (name.startsWith('~/') ? removeCopy(`${clone}.cache`, `home/${name.slice(2)}`) : removeCopy(clone, name));
-  }
+  const clones = ['tree', 'clean'].map((each) => path.join(workspace, each));
+  for (const name of names.filter((each) => !each.startsWith('~/')))
+    for (const clone of clones) await removeCopy(clone, name);
   const files = [getCopiesFile(workspace), getShellFile(workspaces, path.basename(path.dirname(workspace)))];
   await Promise.all(files.map((file) => rm(file, { force: true })));
+  await Promise.all(clones.map((clone) => removeFolder(getSandboxHome(`${clone}.cache`))));
 }
 
 async function readStored<T>(file: string, schema: z.ZodType<T>): Promise<T | undefined> {

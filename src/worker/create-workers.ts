@@ -32,6 +32,7 @@ import { listChannelNames } from '../notifications/channels.ts';
 import { copyRestrictionsWhenMade } from '../activities/recovery/restriction-copies.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';
+import { getWorkspacesFolder } from '../files/workspaces.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { loadConfiguredKinds, takeCredentials } from '../config/kinds.ts';
 import { readIncomingMailSettings } from '../config/mail.ts';
@@ -222,7 +223,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         },
         activities: {
           ...createRunActivities(deps),
-          ...createEndAgentActivities({ store, workspaces: getWorkspacesFolder(config) }),
+          ...createEndAgentActivities({ store, workspaces: getWorkspacesFolder(config.dataFolder) }),
           ...createOrderActivities(deps),
           ...omitFacts(createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' })),
           ...createNotificationActivities(deps),
@@ -316,7 +317,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
           activities: {
             ...createAgentActivities({
               ...shared,
-              workspaces: getWorkspacesFolder(config),
+              workspaces: getWorkspacesFolder(config.dataFolder),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
               ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl, host.env)],
@@ -356,14 +357,10 @@ function createWarningLogger(message: string): (trouble: unknown) => void {
   return (trouble) => Runtime.instance().logger.warn(message, { error: trouble });
 }
 
-function getWorkspacesFolder({ dataFolder }: Config): string {
-  return path.join(dataFolder, 'workspaces');
-}
-
 async function testAgentUser(config: Config): Promise<void> {
   if (config.agentUser === undefined) return;
-  await mkdir(getWorkspacesFolder(config), { recursive: true, mode: 0o711 });
-  const obstacle = await validateAgentUser(config.agentUser, getWorkspacesFolder(config));
+  await mkdir(getWorkspacesFolder(config.dataFolder), { recursive: true, mode: 0o711 });
+  const obstacle = await validateAgentUser(config.agentUser, getWorkspacesFolder(config.dataFolder));
   if (obstacle !== undefined) throw new BadConfiguration(`MANDATE_AGENT_USER cannot be used: ${obstacle}.`);
 }
 

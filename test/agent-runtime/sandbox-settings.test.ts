@@ -8,7 +8,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { REGISTRIES } from '../../src/agent-runtime/sandbox-lists.ts';
 import { addMavenProxy } from '../../src/agent-runtime/sandbox-proxy.ts';
 import { explainRefusals } from '../../src/agent-runtime/sandbox-refusals.ts';
+import { listSecretPaths } from '../../src/agent-runtime/sandbox-settings.ts';
 import { confineTo, withSandbox } from '../../src/agent-runtime/sandbox.ts';
+import { writeFiles } from '../support/git-world.ts';
 
 interface Settings {
   readonly network: Record<'allowedDomains' | 'deniedDomains', readonly string[]>;
@@ -60,6 +62,21 @@ it("tells the sandbox to hide credentials and Mandate's data, and to limit write
   expect(filesystem.allowWrite.filter((each) => each.startsWith(root) && !each.startsWith(cwd))).toEqual([]);
   expect(network.allowedDomains).toEqual([...REGISTRIES, 'shop.example']);
   expect(network.deniedDomains).toEqual(['db.example:5432', 'localhost:41001', '127.0.0.1:41001', '[::1]:41001']);
+});
+
+it.each([
+  ['WSL 1', 'C:\\134 DRIVE drvfs rw,noatime 0 0'],
+  ['WSL 2', 'C:\\134 DRIVE 9p rw,noatime,aname=drvfs;path=C:\\;uid=1000 0 0'],
+])('also hides the credentials in the home folder of Windows under %s', (_name, mount) => {
+  const drive = realpathSync(mkdtempSync(path.join(tmpdir(), 'mandate drive-')));
+  onTestFinished(() => rmSync(drive, { recursive: true }));
+  const home = path.join(drive, 'Users/ana');
+  writeFiles(home, { '.aws/credentials': '', '.npmrc': '_auth=made-up', 'AppData/Roaming/gh': '', 'notes.txt': '' });
+  const mounts = `/dev/sdc / ext4 rw 0 0\n${mount.replace('DRIVE', drive.replaceAll(' ', '\\040'))}\n`;
+
+  expect(listSecretPaths({ hidden: [] }, drive, mounts)).toEqual(
+    ['.aws', '.npmrc', 'AppData'].map((name) => path.join(home, name)),
+  );
 });
 
 describe('the profile for macOS', () => {

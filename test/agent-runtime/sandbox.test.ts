@@ -111,20 +111,31 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
   it('writes its folder and a home folder with the settings, and sees no credentials or other data', async () => {
     const home = createFolder();
     writeFiles(home, { '.toolrc': 'set\n', '.ssh/key': 'key\n', '.npmrc': 'real\n', '.config/old/rc': 'old\n' });
+    writeFiles(home, {
+      '.tool/logs/calls.txt': 'one\n',
+      '.tool/long.log': 'old\n'.repeat(100_000),
+      '.local/share/uv/tools/.lock': '',
+    });
+    writeFiles(home, { '.claude/.credentials.json': 'hidden', '.moved/netrc': 'hidden' });
+    symlinkSync('.moved/netrc', path.join(home, '.netrc'));
     const script = `set -e; touch made ~/new; mkdir ~/.config/new; mkdir -p ~/.cache/new; test ! -e ../keys; test ! -e ~/.ssh/key
-      cat ~/.toolrc ~/.config/old/rc ~/.npmrc; (echo changed > ~/.toolrc) 2>/dev/null || echo read-only`;
+      cat ~/.toolrc ~/.config/old/rc ~/.npmrc; echo changed > ~/.toolrc; cat ~/.toolrc
+      cd ~/.tool; echo two >> logs/calls.txt; echo anew >> long.log; touch logs/new ../.local/share/uv/tools/.lock; cat logs/* long.log
+      grep -rs hidden ~/.claude/ ~/.moved/ ~/.netrc || true`;
 
     expect(await run(script, { home, homeFiles: new Map([['.npmrc', Buffer.from('copied\n')]]) })).toMatchObject({
       code: 0,
-      lines: ['set', 'old', 'copied', 'read-only'],
+      lines: ['set', 'old', 'copied', 'changed', 'one', 'two', 'anew'],
     });
-    expect(readFileSync(path.join(home, '.npmrc'), 'utf8')).toBe('real\n');
+    const read = (name: string): string => readFileSync(path.join(home, name), 'utf8');
+    expect(['.npmrc', '.toolrc', '.tool/logs/calls.txt'].map(read)).toEqual(['real\n', 'set\n', 'one\n']);
     expect(existsSync(path.join(home, 'new'))).toBe(false);
   });
 
-  it("sees no package manager's token unless it is copied, but their settings without one", async () => {
+  it("sees no package manager's token unless it is copied, but their settings", async () => {
     const home = createFolder();
     const tokens = {
+      '.npmrc': 'ignore-scripts=true\n//npm.example/:_authToken=plum',
       '.yarnrc.yml': 'npmAuthToken: plum',
       '.m2/settings.xml': '<password>plum</password>',
       '.bunfig.toml': 'registry = { token = "plum" }',
@@ -134,10 +145,16 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
     };
     writeFiles(home, { ...tokens, '.config/uv/uv.toml': 'mirror\n' });
     const files = Object.keys(tokens).map((name) => `'${home}/${name}' ~/${name}`);
-    const script = `cat ${files.join(' ')} ~/.config/uv/uv.toml "$CARGO_HOME/credentials.toml" | grep -oE 'plum|named|mirror'`;
+    const script = `cat ${files.join(' ')} ~/.config/uv/uv.toml "$CARGO_HOME/credentials.toml" | grep -oE 'plum|named|mirror|ignore-scripts|pypi.example'`;
     const homeFiles = new Map([['.cargo/credentials.toml', Buffer.from('named\n')]]);
 
-    expect((await run(script, { home, homeFiles })).lines).toEqual(['named', 'mirror', 'named']);
+    expect((await run(script, { home, homeFiles })).lines).toEqual([
+      'ignore-scripts',
+      'pypi.example',
+      'named',
+      'mirror',
+      'named',
+    ]);
   });
 
   it.runIf(process.platform === 'linux')(

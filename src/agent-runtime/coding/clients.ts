@@ -6,6 +6,7 @@ import { CODING_CLIENTS, listClientsWith, type TaskFacts } from '../../contract/
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
 import type { Env } from '../../files/client-places.ts';
 import { selectAgentEnvironment } from '../agent-user.ts';
+import { selectSettings } from '../tool-settings.ts';
 
 /** A client that runs tasks: its facts, with its code. */
 export interface Client extends TaskFacts, TaskAdapter {
@@ -55,6 +56,11 @@ export const TOOL_VARIABLES = [
   'COREPACK_NPM_REGISTRY',
   ...SHELL_VARIABLES,
 ];
+
+/** Returns the settings of tools in a shell, other than those that every program gets as they are. */
+export function selectShellSettings(env: Env): Record<string, string> {
+  return Object.fromEntries(Object.entries(selectSettings(env)).filter(([name]) => !TOOL_VARIABLES.includes(name)));
+}
 
 /** Returns the names of the variables that a client needs from this environment, with those of its cloud. */
 export function listClientVariables(client: Client, env: Env): string[] {

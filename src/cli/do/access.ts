@@ -1,12 +1,20 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
-import { SHELL_VARIABLES, TASK_CLIENTS } from '../../agent-runtime/coding/clients.ts';
+import {
+  selectShellSettings,
+  selectVariables,
+  SHELL_VARIABLES,
+  TASK_CLIENTS,
+} from '../../agent-runtime/coding/clients.ts';
 import { findRoot, readCopies } from '../../agent-runtime/coding/copies.ts';
 import { findPortFault, listDatabaseHosts } from '../../agent-runtime/sandbox-ports.ts';
+import { cacheVariables } from '../../agent-runtime/sandbox-lists.ts';
 import { saveShell } from '../../agent-runtime/shell.ts';
+import { listToolVariables } from '../../agent-runtime/tool-settings.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { isOwnSetting } from '../../contract/agent/agent.ts';
 import { expandHome, getHomeFolder } from '../../files/home.ts';
+import { getWorkspacesFolder } from '../../files/workspaces.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { ALL_PORTS_RISK, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import { usageError } from '../errors.ts';
@@ -77,14 +85,20 @@ export async function checkHosts({ hosts, isSandboxed }: Task, { dataFolder, dat
     );
 }
 
-/** Hands this shell's PATH and the passed values to the run, without Temporal or the database. */
+/** Hands this shell's PATH and settings, and the passed values, to the run, without Temporal or the database. */
 export async function passShell(
   { dataFolder }: Config,
   runId: string,
   variables: Record<string, string>,
 ): Promise<void> {
   const tools = Object.fromEntries(SHELL_VARIABLES.map((name) => [name, process.env[name]]));
-  await saveShell(path.join(dataFolder, 'workspaces'), runId, { searchPath: process.env['PATH'], tools, variables });
+  await saveShell(getWorkspacesFolder(dataFolder), runId, {
+    searchPath: process.env['PATH'],
+    tools,
+    variables,
+    settings: selectShellSettings(process.env),
+    names: Object.keys(process.env),
+  });
 }
 
 /** Returns the sentence about what the agent can read, after a blank, or an empty text. */
@@ -93,9 +107,19 @@ export function describeAccess({ copies, variables }: Task): string {
   return names.length === 0 ? '' : ` The agent can read ${names.join(', ')}.`;
 }
 
-/** Says what the client has in the user's terminal, but not in a task. Another program in its place has none of that. */
-export function printLeftOut({ agent, folder, isSandboxed }: Task): void {
-  if (agent.command !== undefined) return;
-  const parts = TASK_CLIENTS[agent.adapter].listLeftOut(process.env, folder, isSandboxed);
-  printToStderr(escapeControls(`Left out of this task: ${parts.join('; ')}.`));
+/** Says what the client and the tools have in the user's terminal, but not in a task. */
+export function printLeftOut({ agent, folder, isSandboxed, variables }: Task): void {
+  // Another program in place of the client has none of its settings.
+  const parts =
+    agent.command === undefined ? TASK_CLIENTS[agent.adapter].listLeftOut(process.env, folder, isSandboxed) : [];
+  const kept = { ...selectVariables(process.env, []), ...selectShellSettings(process.env) };
+  // The sandbox has caches of its own, and npx sets its paths for every command.
+  const isExpected = (name: string): boolean =>
+    name in cacheVariables('') || (name.startsWith('npm_config_') && 'npm_command' in process.env);
+  const changed = listToolVariables(process.env).filter(
+    (name) =>
+      process.env[name] !== '' && kept[name] !== process.env[name] && !variables.includes(name) && !isExpected(name),
+  );
+  if (changed.length > 0) parts.push(`the secrets or paths in ${changed.join(', ')}, unless you add --env NAME`);
+  if (parts.length > 0) printToStderr(escapeControls(`Left out of this task: ${parts.join('; ')}.`));
 }

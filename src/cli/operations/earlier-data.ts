@@ -1,4 +1,3 @@
-import path from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
 import { listDueWorkspaces, measureFolder } from '../../worker/retention/workspaces.ts';
@@ -13,8 +12,7 @@ export async function describeEarlierData(
   const { runs, requests, sessions, notifications } = await pruning.countBefore(since);
   let [workspaces, bytes] = [0, 0];
   if (retention.workspaces === undefined) {
-    const root = path.join(dataFolder, 'workspaces');
-    for await (const { folder } of listDueWorkspaces(root, { from: '', before: since }, pruning)) {
+    for await (const { folder } of listDueWorkspaces(dataFolder, { from: '', before: since }, pruning)) {
       workspaces += 1;
       bytes += await measureFolder(folder);
     }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { getCacheFolder } from '../../config/cache-folder.ts';
+import { listWorkspaceFolders } from '../../files/workspaces.ts';
 import { readConfig } from '../../config/config.ts';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
@@ -87,6 +88,9 @@ function hasHook(file: string): boolean {
 function printRemains(dataFolder: string, projects: readonly SetupFolders[], lost: readonly string[]): void {
   const places = [
     ['data: ledger, requests, tasks', dataFolder] as const,
+    ...listWorkspaceFolders(dataFolder)
+      .slice(1)
+      .map((folder) => ['clones of tasks', folder] as const),
     ['cache: Temporal, tools of tasks', getCacheFolder(process.env)] as const,
     ...projects.map(({ project }) => ['rules', join(project, RULES_FILE)] as const),
   ];

@@ -3,12 +3,13 @@ import path from 'node:path';
 import { createArtifactStore } from '../../store/artifact-store.ts';
 import type { Config } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { removeFolder } from '../../files/remove-folder.ts';
 import { newId } from '../../lib/new-id.ts';
 import { findDuePeriod, type RetentionPeriod } from '../../policy/retention.ts';
 import { takeOverEarlierCalls } from '../../server/mcp/earlier-calls.ts';
 import type { Store } from '../../store/open.ts';
 import type { PruneOptions, Pruning } from '../../store/operations/retention.ts';
-import { listDueWorkspaces, measureFolder, removeFolder } from './workspaces.ts';
+import { listDueWorkspaces, measureFolder } from './workspaces.ts';
 
 const NOTHING = {
   workspaces: 0,
@@ -97,8 +98,7 @@ class FilePruner {
 
   async removeWorkspaces(period: RetentionPeriod): Promise<void> {
     const { kept } = this.result;
-    const root = path.join(this.dataFolder, 'workspaces');
-    for await (const { folder, isKept } of listDueWorkspaces(root, period, this.pruning)) {
+    for await (const { folder, isKept } of listDueWorkspaces(this.dataFolder, period, this.pruning)) {
       if (!isKept) await this.remove('workspaces', await measureFolder(folder), () => removeFolder(folder));
       else if ((kept.count += 1) <= MAX_LISTED) kept.folders.push(folder);
     }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
-import { chmod, lstat, opendir, rm } from 'node:fs/promises';
+import { lstat, opendir } from 'node:fs/promises';
 import path from 'node:path';
+import { listWorkspaceFolders } from '../../files/workspaces.ts';
 import type { RetentionPeriod } from '../../policy/retention.ts';
 import { PAGE } from '../../store/operations/pages.ts';
 import type { Pruning } from '../../store/operations/retention.ts';
@@ -13,6 +14,14 @@ export interface WorkspaceFolder {
 
 /** Yields the folders of the runs that are due. Folders that belong to no known run are never due. */
 export async function* listDueWorkspaces(
+  dataFolder: string,
+  period: RetentionPeriod,
+  pruning: Pruning,
+): AsyncGenerator<WorkspaceFolder, void> {
+  for (const root of listWorkspaceFolders(dataFolder)) yield* listDueIn(root, period, pruning);
+}
+
+async function* listDueIn(
   root: string,
   period: RetentionPeriod,
   pruning: Pruning,
@@ -41,22 +50,6 @@ async function* listFolderPages(root: string): AsyncGenerator<string[], void> {
 function guessRunIds(name: string): string[] {
   const decoded = name.replaceAll(/\+(\d{2,5})\+/g, (_, code: string) => String.fromCharCode(Number(code)));
   return [...new Set([name, decoded, name.replaceAll('_', '/')])];
-}
-
-/** Deletes a folder, also with the read-only folders that some package managers leave. Follows no links. */
-export async function removeFolder(folder: string): Promise<void> {
-  try {
-    await rm(folder, { recursive: true, force: true });
-  } catch {
-    await makeWritable(folder);
-    await rm(folder, { recursive: true, force: true });
-  }
-}
-
-async function makeWritable(folder: string): Promise<void> {
-  await chmod(folder, 0o700);
-  for await (const entry of await opendir(folder))
-    if (entry.isDirectory()) await makeWritable(path.join(folder, entry.name));
 }
 
 /** Returns the bytes of the files that this user can see in a folder. */
