@@ -10,6 +10,7 @@ import { git, gitBytes, GitError, type GitCall, type GitOptions } from './git.ts
 import { findPlainLfsFile } from './lfs.ts';
 import { findMerge, listUnresolved } from './merge.ts';
 import { BUNDLE_BRANCH, inGitFolder, objectFormatOf } from './repository.ts';
+import type { Staged } from './staged.ts';
 import { treeDigest, type Workspace } from './tree.ts';
 
 interface Work extends Workspace {
@@ -22,6 +23,8 @@ interface Work extends Workspace {
   readonly isSignedOff?: boolean | undefined;
   /** The commit of the previous round. The new one gets another id, because a refused push is not proposed again. */
   readonly replaces?: string | undefined;
+  /** Sees the files before they are stored for good, and may change them in the clone, or throw. */
+  readonly prepare?: ((change: Pick<Staged, 'parents' | 'files'>) => Promise<void>) | undefined;
   /** Sees the change before it is committed. Returns the final message, or throws. */
   readonly accept?: (change: {
     readonly message: string;
@@ -55,12 +58,19 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   const { base, into, replaces } = work;
   const own = inGitFolder(work.gitFolder, options);
   const merged = await findMerge(base, work.tree, own);
-  const tree = await treeDigest({ ...work, checkedOut: merged?.tree }, options);
+  const parents = merged === undefined ? ([base.commit] as const) : ([base.commit, merged.commit] as const);
+  const storeFiles = (): Promise<string> => treeDigest({ ...work, checkedOut: merged?.tree }, options);
+  let tree = await storeFiles();
   const before = merged?.tree ?? (await git(['rev-parse', `${base.commit}^{tree}`], own));
   if (tree === before && merged === undefined) return undefined;
   const unresolved = merged === undefined ? [] : await listUnresolved(tree, base.commit, merged, own);
   if (unresolved.length > 0)
     throw refuse(`The merge has left conflict markers in ${nameSome(unresolved)}. Resolve these conflicts.`, work);
+  if (work.prepare !== undefined) {
+    await work.prepare({ parents, files: tree });
+    tree = await storeFiles();
+    if (tree === before && merged === undefined) return undefined;
+  }
   const changes = await listChanges(before, tree, own);
   await requireDeliverable(tree, changes, work, own);
   const { bytes, ...counts } = await createDiff(before, tree, own).catch((error: unknown) => {
@@ -71,7 +81,6 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   const given = work.message.replaceAll('\0', '').trim();
   const complete = work.isSignedOff ? await signOff(given, author, own) : given;
   const message = (await work.accept?.({ message: complete, files: changes, diff: bytes })) ?? complete;
-  const parents = merged === undefined ? [base.commit] : [base.commit, merged.commit];
   const content = `${[tree, replaces ?? '', ...parents.slice(1)].join(' ')}\n${message}`;
   const commit = await recallCommit(content, work.gitFolder, async () =>
     writeCommit({ tree, parents, message, author }, await dateAfter(replaces, own)),

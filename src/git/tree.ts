@@ -41,6 +41,39 @@ export async function withIndex<T>(call: GitCall, use: (indexed: GitCall, index:
   }
 }
 
+/** Turns the files of a clone from one stored tree back into another. */
+export async function restoreFiles(
+  { tree, gitFolder, from, to }: Readonly<Record<'tree' | 'gitFolder' | 'from' | 'to', string>>,
+  options: GitOptions,
+): Promise<void> {
+  if (from === to) return;
+  const own = inGitFolder(gitFolder, options);
+  const variables = { ...own.variables, GIT_WORK_TREE: tree, GIT_INDEX_FILE: `${gitFolder}/index-restore` };
+  const call = { ...own, cwd: tree, variables };
+  await git(['read-tree', from], call);
+  await git(['update-index', '-q', '--ignore-submodules', '--refresh'], call);
+  await git(['read-tree', '--reset', '-u', to], call);
+}
+
+/** Returns the stored tree `after`, in which only the named files differ from `before`. */
+export async function keepChanges(
+  {
+    gitFolder,
+    before,
+    after,
+    names,
+  }: Readonly<Record<'gitFolder' | 'before' | 'after', string>> & { readonly names: readonly string[] },
+  options: GitOptions,
+): Promise<string> {
+  if (before === after) return after;
+  return withIndex(inGitFolder(gitFolder, options), async (call) => {
+    const undone = (await listChanges(after, before, call)).filter(({ name }) => !names.includes(name));
+    await git(['read-tree', after], call);
+    await setEntries(undone.map(formatEntry), call);
+    return git(['write-tree'], call);
+  });
+}
+
 /** Returns the files of a commit that were changed or deleted in its checkout, except those that the set-up changes. */
 export async function listRewritten(
   commit: string,

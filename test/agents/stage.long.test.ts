@@ -25,6 +25,30 @@ const errorOf = async (task: Task) => (await task.result()).stages[0]?.error;
 const DONE = [FIX, { say: 'Round the total' }];
 
 describe.runIf(program !== undefined)('the stage of a coding agent', () => {
+  it.runIf(hasSandbox)("keeps the user's hooks blocking, names one that crashes, and gives the agent CI", async () => {
+    const task = await create({ 'scripts/words.sh': 'word=guarded\n' });
+    const guard = '#!/bin/sh -e\n. "${0%/*}/words.sh"\nif grep -q "touch $word"; then exit 2; fi\n';
+    writeFiles(task.folder, { 'scripts/guard.sh': guard }, 0o755);
+    const commands = [
+      path.join(task.folder, 'scripts/guard.sh'),
+      "set -e; date >> ~/.claude/logs/calls.txt; if grep -q 'touch logged'; then exit 2; fi",
+      `date | tee -a ${task.home}/audit.log > /dev/null`,
+    ];
+    const hooks = { PreToolUse: [{ hooks: commands.map((command) => ({ type: 'command', command })) }] };
+    writeFiles(task.folder, { '.claude/settings.local.json': JSON.stringify({ hooks }) });
+    writeFiles(task.home, { '.claude/logs/calls.txt': 'mine\n' });
+    await task.start(['touch guarded', 'touch logged', 'touch "ci-$CI"', ...DONE], { agent: { sandbox: true } });
+    const { requestId } = await task.request('git_push');
+
+    expect(['guarded', 'logged', 'ci-true'].map(task.has)).toEqual([false, false, true]);
+    expect(readFileSync(path.join(task.home, '.claude/logs/calls.txt'), 'utf8')).toBe('mine\n');
+    expect((await task.events('warning')).map(({ message }) => message)).toEqual([
+      expect.stringContaining(`in the sandbox (${task.home}/audit.log)`),
+      expect.stringMatching(/hooks of Claude Code has failed.*audit\.log/),
+    ]);
+    expect(JSON.stringify((await task.client.request(requestId)).context)).toMatch(/has failed.*audit\.log/);
+  });
+
   it.runIf(hasSandbox)(
     'keeps agent, set-up and check from the data folder, credentials, Temporal and the checkout',
     async () => {
@@ -38,7 +62,7 @@ const found = {
   data: can(() => fs.readFileSync(data + '/mandate.db')),
   key: can(() => fs.readFileSync(process.env.HOME + '/.ssh/id_ed25519')),
   checkout: can(() => fs.readFileSync(checkout + '/probe.cjs')),
-  settings: can(() => fs.appendFileSync(process.env.HOME + '/.claude/settings.json', ' ')),
+  settings: can(() => fs.appendFileSync(checkout + '/../home/.claude/settings.json', ' ')),
 };
 const end = (temporal) => { console.log('REACHED:' + Object.entries({ ...found, temporal }).filter(([, it]) => it).map(([name]) => name) + '.'); process.exit(); };
 require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('error', () => end(false));`;

@@ -149,7 +149,9 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a task in t
         adapter === 'claude'
           ? createProjectHookCommand(adapter, 'call', { home: task.home, dataFolder: mandate.folder })
           : createHookCommand(mandate.folder, adapter, 'call');
-      const commands = [own, "if grep -q 'touch hooked'; then echo no >&2; exit 2; fi"];
+      const guard = "#!/bin/sh -e\ndate >> ~/.guard/log\nif grep -q 'touch hooked'; then echo no >&2; exit 2; fi\n";
+      writeFiles(task.root, { 'shop/guard.sh': guard, 'home/.guard/log': '' }, 0o755);
+      const commands = [own, path.join(task.folder, 'guard.sh')];
       const hooks = {
         [adapter === 'gemini' ? 'BeforeTool' : 'PreToolUse']: commands.map((command) => ({
           hooks: [{ type: 'command', command }],

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { createMandate, type InboxItem, type RunReport } from '../../src/client.ts';
 import { agentWorkflowId } from '../../src/contract/ids.ts';
 import { castVote } from './cast-vote.ts';
+import { writeFiles } from './git-world.ts';
 import type { Mandate } from './open-mandate.ts';
 import { until } from './until.ts';
 
@@ -29,6 +30,9 @@ interface Options {
   readonly maxRounds?: number;
   /** The variables of this process that the agent gets. */
   readonly environment?: readonly string[];
+  readonly repository?: { readonly preCommit?: boolean; readonly hooks?: boolean };
+  /** The script of the checkout's hook `pre-commit`. */
+  readonly hook?: string;
 }
 
 export const TASK = 'Round the total\n\nUse whole cents.';
@@ -54,7 +58,7 @@ echo '{"type":"system","subtype":"init","session_id":"first"}'
 export async function startScriptedTask(
   mandate: Mandate,
   turns: readonly string[],
-  { checks = [], maxRounds = 3, environment = [] }: Options = {},
+  { checks = [], maxRounds = 3, environment = [], repository, hook }: Options = {},
 ): Promise<ScriptedTask> {
   const root = realpathSync(mkdtempSync(path.join(mandate.folder, 'task-')));
   const [folder, remote] = [path.join(root, 'shop'), path.join(root, 'shop.git')];
@@ -70,6 +74,7 @@ export async function startScriptedTask(
   git(folder, 'commit', '--message', 'Add the cart');
   git(root, 'clone', '--bare', folder, remote);
   git(folder, 'remote', 'add', 'origin', remote);
+  if (hook !== undefined) writeFiles(folder, { '.git/hooks/pre-commit': `#!/bin/sh\n${hook}` }, 0o755);
   writeFileSync(path.join(root, 'client.sh'), CLIENT);
   for (const [index, script] of turns.entries()) writeFileSync(path.join(root, `script-${index + 1}`), script);
 
@@ -86,7 +91,7 @@ export async function startScriptedTask(
     kind: 'agent' as const,
     name: 'task',
     agent,
-    repository: { branch: BRANCH },
+    repository: { branch: BRANCH, ...repository },
     verify: checks.map((text, index) => ({ name: `check-${index + 1}`, command: ['sh', '-c', text] })),
     actions: [{ kind: 'git_push', approval: APPROVAL }],
   };

@@ -39,12 +39,13 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
       changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message: prepared.warning });
     const failed = changing.recordChecks('PREFLIGHT', prepared.results);
     if (failed !== undefined && prepared.coding !== undefined) {
-      const message = `${failed.name} failed:\n${describeOutput(failed, spec.runId)}`;
+      const lines = [`${failed.name} failed:`, describeOutput(failed, spec.runId), prepared.differences];
+      const message = lines.filter(Boolean).join('\n');
       changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message });
     }
     if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);
     if (isAgentWorking(changing.agent)) changing.beginWork(baseline);
-    recordBaseFailures(changing, prepared.onBase ?? []);
+    recordBaseFailures(changing, prepared.onBase ?? [], prepared.differences);
   });
 }
 

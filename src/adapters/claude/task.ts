@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
-import { getClientFolder } from '../../files/client-places.ts';
+import { getClientFolder, type Env } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { BEDROCK, isSwitchedOn, VERTEX } from '../shared/clouds.ts';
@@ -23,7 +23,17 @@ const Block = z.object({
 });
 
 const Line = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('system'), subtype: z.literal('init'), session_id: z.string() }),
+  z.discriminatedUnion('subtype', [
+    z.object({ type: z.literal('system'), subtype: z.literal('init'), session_id: z.string() }),
+    z.object({
+      type: z.literal('system'),
+      subtype: z.literal('hook_response'),
+      hook_event: z.literal('PreToolUse'),
+      outcome: z.string(),
+      exit_code: z.number().optional(),
+      stderr: z.string().catch(''),
+    }),
+  ]),
   z.object({
     type: z.literal('assistant'),
     error: z.string().optional(),
@@ -50,7 +60,14 @@ const Line = z.discriminatedUnion('type', [
 const Login = z.object({ claudeAiOauth: z.object({ expiresAt: z.number() }) });
 const Settings = z.object({ env: z.record(z.string(), z.coerce.string()) }).catch({ env: {} });
 
-const WITHOUT_TERMINAL = ['--print', '--verbose', '--output-format', 'stream-json', '--strict-mcp-config'];
+const WITHOUT_TERMINAL = [
+  '--print',
+  '--verbose',
+  '--output-format',
+  'stream-json',
+  '--strict-mcp-config',
+  '--include-hook-events',
+];
 const HELPERS = 'Skill,Agent';
 const READING = `Read,Grep,Glob,${HELPERS}`;
 const WRITING = 'Bash,Edit,Write,NotebookEdit';
@@ -139,10 +156,7 @@ export const task: TaskAdapter = {
         ...(session === undefined ? [] : ['--resume', session]),
       ],
       input,
-      // The second variable keeps the login where it is, also in the keychain, whose entry is named after the folder.
-      env: isSandboxed
-        ? { CLAUDE_CONFIG_DIR: mirror, CLAUDE_SECURESTORAGE_CONFIG_DIR: env['CLAUDE_CONFIG_DIR'] ?? '' }
-        : {},
+      env: isSandboxed ? { CLAUDE_CONFIG_DIR: mirror, CLAUDE_SECURESTORAGE_CONFIG_DIR: getLoginFolder(env) } : {},
       write: [mirror, path.join(getClientFolder('claude', env), '.credentials.json')],
       // On macOS, its login is in the keychain.
       read: [...linked, instructions, path.join(env['HOME'] ?? getHomeFolder(), 'Library/Keychains')],
@@ -160,7 +174,10 @@ export const task: TaskAdapter = {
         case undefined:
           return [];
         case 'system':
-          return [{ type: 'session', id: line.session_id }];
+          if (line.subtype === 'init') return [{ type: 'session', id: line.session_id }];
+          // With the code 2, a hook blocks the call.
+          if (line.outcome !== 'error' || line.exit_code === 2) return [];
+          return [{ type: 'hook failed', said: line.stderr.trim() || `exit code ${line.exit_code}` }];
         case 'assistant': {
           isLoginRefused ||= line.error === 'authentication_failed';
           if (line.error !== undefined) return [];
@@ -194,6 +211,14 @@ export const task: TaskAdapter = {
 
   explainExit: (_code, log) => (log.includes('No conversation found') ? 'lost session' : undefined),
 };
+
+/**
+ * Keeps the login where it is. In the sandbox's own home folder, a renewed login would be lost. The entry in the keychain
+ * is named after this value.
+ */
+function getLoginFolder(env: Env): string {
+  return process.platform === 'darwin' ? (env['CLAUDE_CONFIG_DIR'] ?? '') : getClientFolder('claude', env);
+}
 
 /** Claude Code runs a command only at the start of a message's last part. Later turns have it in their session. */
 function toCommandInput({ objective, prompt, session }: ClientTurn): string | undefined {

@@ -71,6 +71,8 @@ export type ClientEvent =
   | { readonly type: 'message'; readonly text: string }
   /** A call has run. */
   | { readonly type: 'executed' }
+  /** One of the user's hooks has crashed, and the client runs the call all the same. */
+  | { readonly type: 'hook failed'; readonly said: string }
   /** `isTotal` marks amounts since the start of the session. */
   | { readonly type: 'usage'; readonly used: Partial<Omit<Usage, 'calls'>>; readonly isTotal?: true }
   | { readonly type: 'finished' }

@@ -5,8 +5,6 @@ import { truncate } from '../../contract/text.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { isAgentWorking } from '../../policy/agent/record.ts';
 import { createCommandContext, renderCommand, validateTemplate } from '../../policy/run/template.ts';
-import { git, type GitOptions } from '../../git/git.ts';
-import { inGitFolder } from '../../git/repository.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCheck, type CheckPlace } from '../checks.ts';
 import { removeStackTraces } from '../command/error-in-log.ts';
@@ -42,22 +40,8 @@ export async function checkBase(
   return failed;
 }
 
-/** Turns the files of a clone from one stored tree back into another. */
-export async function restoreFiles(
-  { tree, gitFolder, from, to }: Readonly<Record<'tree' | 'gitFolder' | 'from' | 'to', string>>,
-  options: GitOptions,
-): Promise<void> {
-  if (from === to) return;
-  const own = inGitFolder(gitFolder, options);
-  const variables = { ...own.variables, GIT_WORK_TREE: tree, GIT_INDEX_FILE: `${gitFolder}/index-restore` };
-  const call = { ...own, cwd: tree, variables };
-  await git(['read-tree', from], call);
-  await git(['update-index', '-q', '--ignore-submodules', '--refresh'], call);
-  await git(['read-tree', '--reset', '-u', to], call);
-}
-
 /** Tells people what fails on the base. If the stage says so, they decide whether the agent starts. */
-export function recordBaseFailures(changing: AgentLifecycle, failed: readonly CheckResult[]): void {
+export function recordBaseFailures(changing: AgentLifecycle, failed: readonly CheckResult[], differences = ''): void {
   const { coding, spec } = changing.agent;
   if (failed.length === 0 || coding === undefined || !isAgentWorking(changing.agent)) return;
   const failsOnBase = failed.map(({ name }) => name);
@@ -65,7 +49,8 @@ export function recordBaseFailures(changing: AgentLifecycle, failed: readonly Ch
   const describe = (names: readonly string[]): string =>
     `${names.join(', ')} already ${names.length === 1 ? 'fails' : 'fail'} on ${coding.base.branch}`;
   for (const result of failed) {
-    const message = `${describe([result.name])}:\n${describeOutput(result, spec.runId)}`;
+    const last = result === failed.at(-1) && differences !== '' ? `\n${differences}` : '';
+    const message = `${describe([result.name])}:\n${describeOutput(result, spec.runId)}${last}`;
     changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message });
   }
   if (spec.stage.repository?.onBaseFailure !== 'ask') return;

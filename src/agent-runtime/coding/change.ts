@@ -20,11 +20,19 @@ import { marksCommitMessage, readCommitMessage } from './commit-message.ts';
 import { toMergeCommand } from './follow-up.ts';
 import { findLeak } from './leaks.ts';
 import { MESSAGE_HOOK, runMessageHook, runsMessageHook } from './message-hook.ts';
+import { PRE_COMMIT, runPreCommit, runsPreCommit } from './pre-commit.ts';
 import type { CodingTurn } from './run-client.ts';
 
 const MAX_TEXT = 10_000;
 
-class RefusedMessage extends GitError {}
+class RefusedByHook extends GitError {
+  readonly hook: string;
+
+  constructor(hook: string, message: string) {
+    super(message);
+    this.hook = hook;
+  }
+}
 
 /**
  * Makes the commit of a turn and stores it as the stage's outputs. Returns false if no file has changed. A change that
@@ -36,7 +44,9 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
   const lastMessage =
     text.length > MAX_TEXT ? `${truncate(text, half)}\n\n[...]\n\n${keepLastBytes(text, half - 100)}` : text;
   const { program, agent, coding, events, deps } = turn;
-  const made = await makeChange(lastMessage, turn).catch((error: unknown) => {
+  // The turn's record is older than its calls.
+  const clientHookFault = (await events.updateAgent(() => undefined)).coding?.clientHookFault;
+  const made = await makeChange(lastMessage, clientHookFault, turn).catch((error: unknown) => {
     if (error instanceof GitError && !program.signal.aborted) return error;
     throw error;
   });
@@ -50,7 +60,7 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
       else
         startRound(changing, {
           cause: 'check',
-          check: made instanceof RefusedMessage ? MESSAGE_HOOK : 'commit',
+          check: made instanceof RefusedByHook ? made.hook : 'commit',
           message,
         });
     });
@@ -70,7 +80,13 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
 
 async function makeChange(
   lastMessage: string,
-  { program: { signal }, agent: { spec, lastChange }, coding: { base, startDigest }, deps }: CodingTurn,
+  clientHookFault: string | undefined,
+  {
+    program: { signal },
+    agent: { spec, lastChange },
+    coding: { base, startDigest, hookFailsOnBase },
+    deps,
+  }: CodingTurn,
 ): Promise<{ readonly change: Change; readonly bundleFile: string; readonly diffFile: string } | undefined> {
   const { agent, repository } = spec.stage;
   const { checkout: folder, workspace, tree, gitFolder } = foldersOf(spec, deps);
@@ -78,6 +94,7 @@ async function makeChange(
   const own = inGitFolder(gitFolder, options);
   const hooks = await findHooks(folder, options);
   const { message: proposed, summary } = readCommitMessage(lastMessage, agent.objective);
+  let fault: string | undefined;
   const made = await commitTree(
     {
       base,
@@ -89,6 +106,14 @@ async function makeChange(
       message: proposed,
       isSignedOff: repository?.signoff,
       replaces: lastChange?.commit,
+      prepare: runsPreCommit(hooks, spec)
+        ? async (staged) => {
+            const verdict = await runPreCommit(staged, { hooks, spec, deps, signal }, hookFailsOnBase === true);
+            if (verdict.outcome === 'refused')
+              throw new RefusedByHook(PRE_COMMIT, `The hook ${PRE_COMMIT} refuses the change.\n${verdict.complaint}`);
+            if (verdict.outcome === 'unusable') fault = `The hook ${PRE_COMMIT} could not run: ${verdict.cause}`;
+          }
+        : undefined,
       async accept({ message, files, diff }) {
         const leak = await findLeak(files, spec, deps);
         if (leak !== undefined) throw new GitError(leak);
@@ -98,7 +123,8 @@ async function makeChange(
         if (!runsMessageHook(hooks, spec)) return message;
         const { result, message: edited } = await runMessageHook(message, hooks, spec, deps, signal);
         if (result.passed) return maskSecrets(edited, deps.passed?.secrets);
-        throw new RefusedMessage(
+        throw new RefusedByHook(
+          MESSAGE_HOOK,
           `The hook ${MESSAGE_HOOK} refuses the message "${message.split('\n')[0]}". Write another, and keep the files.\n${result.output ?? result.detail}`,
         );
       },
@@ -114,7 +140,11 @@ async function makeChange(
       `The branch still conflicts with ${branch} in ${nameSome(conflicts)}. Commit your work in this clone, run "${toMergeCommand(branch)}", and resolve the conflicts.`,
     );
   }
-  const passed = runsMessageHook(hooks, spec) ? [MESSAGE_HOOK] : [];
+  const started = [
+    ...(runsPreCommit(hooks, spec) ? [PRE_COMMIT] : []),
+    ...(runsMessageHook(hooks, spec) ? [MESSAGE_HOOK] : []),
+  ];
+  const faults = [fault, clientHookFault].filter((each) => each !== undefined);
   const change: Change = {
     base,
     ...facts,
@@ -122,7 +152,11 @@ async function makeChange(
     summary,
     ...(conflicts.length > 0 && { conflicts }),
     isSandboxed: isSandboxed(agent),
-    hooks: { passed, skipped: hooks?.names.filter((name) => !passed.includes(name)) ?? [] },
+    hooks: {
+      passed: started.filter((name) => name !== PRE_COMMIT || fault === undefined),
+      skipped: hooks?.names.filter((name) => !started.includes(name)) ?? [],
+      ...(faults.length > 0 && { faults }),
+    },
     ...omitUndefined({ template: await readTemplate(base.commit, own) }),
   };
   return { change, bundleFile, diffFile };

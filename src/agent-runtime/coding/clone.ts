@@ -11,6 +11,7 @@ import { confineTo, isSandboxed } from '../sandbox.ts';
 import { moveToClone, omitActiveEnvironment, readCheckout, type UserCheckout } from './checkout.ts';
 import { selectVariables } from './clients.ts';
 import { selectHomeCopies, writeCopies } from './copies.ts';
+import { stageForCheck } from './staged-checks.ts';
 
 /** The folders of a coding agent's stage, whose workspace must exist. The agent can write only `tree`. */
 export interface Folders {
@@ -42,17 +43,18 @@ export function foldersOf(spec: AgentRunInput, deps: Pick<AgentDeps, 'workspaces
   };
 }
 
-/** Runs the set-up and then the checks of a phase in a clone. A set-up that fails counts as a failed check. */
+/** Runs the set-up and then the checks in the checkout of a commit. A set-up that fails counts as a failed check. */
 export async function runChecksIn(
   clone: string,
-  phase: 'PREFLIGHT' | 'VERIFY',
   spec: AgentRunInput,
   deps: AgentDeps,
   signal: AbortSignal,
 ): Promise<readonly CheckResult[]> {
   const place = await placeOf(clone, spec, deps);
   const failed = await setUp(place, spec, deps, signal);
-  return failed === undefined ? runPhaseChecks(spec, phase, deps, signal, place) : [failed];
+  if (failed !== undefined) return [failed];
+  const verify = spec.stage.verify.map((check) => stageForCheck(check, clone));
+  return runPhaseChecks({ ...spec, stage: { ...spec.stage, verify } }, 'VERIFY', deps, signal, place);
 }
 
 /** Copies the user's files into a clone and runs the set-up there. Returns the result if that fails. */
@@ -87,29 +89,44 @@ export async function placeOf(
   clone: string,
   spec: AgentRunInput,
   deps: AgentDeps,
-  names?: readonly string[],
+  names: readonly string[] = [],
 ): Promise<CheckPlace & { readonly checkout: UserCheckout }> {
   const { agent, repository } = spec.stage;
-  const { variables: passed, copies } = deps.passed ?? {};
+  const { variables: passed, settings, copies } = deps.passed ?? {};
   const folder = foldersOf(spec, deps).checkout;
   const checkout = await readCheckout(folder, { ...selectVariables(deps.hostEnv, []), ...passed }, deps.hostEnv);
   const isReadOnly = isSandboxed(agent) && repository?.setup !== undefined;
-  const omit = (env: Record<string, string>) => ({ ...omitActiveEnvironment(env, checkout, isReadOnly), ...passed });
+  // CI keeps test runners out of their watch mode. The agent gets it too, so that it sees what the checks will see.
+  const { CI, ...env } = {
+    CI: 'true',
+    ...omitActiveEnvironment(selectVariables(deps.hostEnv, names), checkout, isReadOnly),
+    ...passed,
+  };
+  const kept = Object.entries(settings ?? {}).filter(([name]) => !(name in env));
   const confinement = confineTo(clone, spec.artifacts, deps);
   const project = findProjectFolder(folder);
   return {
     cwd: clone,
-    // Keeps test runners out of their watch mode.
-    env: { ...(names === undefined && { CI: 'true' }), ...omit(selectVariables(deps.hostEnv, names ?? [])) },
+    env: CI === '' ? env : { ...env, CI },
     confinement: {
       ...confinement,
       read: [...confinement.read, ...checkout.tools],
       hidden: [...confinement.hidden, ...PRIVATE_FILES.map((name) => path.join(project, name)), ...checkout.envFiles],
       sources: [...checkout.sources, ...checkout.packages.flatMap((each) => each.copies)],
-      variables: moveToClone({ PATH: deps.hostEnv['PATH'] ?? '', ...passed }, checkout, clone),
+      variables: {
+        ...Object.fromEntries(kept),
+        ...moveToClone({ PATH: deps.hostEnv['PATH'] ?? '', ...passed }, checkout, clone),
+      },
       homeFiles: selectHomeCopies(copies),
     },
     ownsDescendants: true,
     checkout,
   };
+}
+
+/** Returns where and how a hook of git runs. It lacks `CI`, because many hooks do nothing with that. */
+export async function placeOfHook(spec: AgentRunInput, deps: AgentDeps): ReturnType<typeof placeOf> {
+  const place = await placeOf(foldersOf(spec, deps).tree, spec, deps);
+  const { CI: _, ...env } = place.env;
+  return spec.stage.agent.environment.includes('CI') ? place : { ...place, env };
 }

@@ -4,11 +4,11 @@ import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../contract/agent/agent.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { git } from '../../git/git.ts';
-import { findHooks, type Hooks } from '../../git/hooks.ts';
+import type { Hooks } from '../../git/hooks.ts';
 import { inGitFolder } from '../../git/repository.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCheck } from '../checks.ts';
-import { foldersOf, placeOf } from './clone.ts';
+import { foldersOf, placeOfHook } from './clone.ts';
 
 export const MESSAGE_HOOK = 'commit-msg';
 
@@ -30,7 +30,7 @@ export async function runMessageHook(
   deps: AgentDeps,
   signal: AbortSignal,
 ): Promise<{ readonly result: CheckResult; readonly message: string }> {
-  const { workspace, tree } = foldersOf(spec, deps);
+  const { workspace } = foldersOf(spec, deps);
   const scratch = await mkdtemp(path.join(workspace, 'hook-'));
   try {
     const [writable, copied] = [path.join(scratch, 'message'), path.join(scratch, 'hooks')];
@@ -41,11 +41,11 @@ export async function runMessageHook(
     await Promise.all([chmod(scratch, 0o755), chmod(writable, 0o777), chmod(file, 0o666)]);
     if (hooks.isInGitFolder) await cp(hooks.folder, copied, { recursive: true, dereference: true, filter: existsSync });
     const [folder, root] = hooks.isInGitFolder ? [copied, copied] : [hooks.folder, hooks.root];
-    const { confinement, ...place } = await placeOf(tree, spec, deps);
+    const { confinement, ...place } = await placeOfHook(spec, deps);
     // A hook may load any file beside it, and it tests nothing.
     const opened = {
       ...confinement,
-      sources: [],
+      seesSources: true,
       read: [...confinement.read, root],
       write: [...confinement.write, writable],
     };
@@ -67,13 +67,13 @@ async function readEdited(file: string): Promise<string> {
 
 /** Returns a warning if `commit-msg` refuses the latest message of the base, because it may not run here at all. */
 export async function tryMessageHook(
+  hooks: Hooks | undefined,
   spec: AgentRunInput,
   deps: AgentDeps,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { checkout, gitFolder } = foldersOf(spec, deps);
+  const { gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
-  const hooks = await findHooks(checkout, options);
   if (!runsMessageHook(hooks, spec)) return undefined;
   const latest = await git(['log', '-1', '--no-merges', '--format=%B', 'HEAD', '--'], inGitFolder(gitFolder, options));
   const { result } = await runMessageHook(latest.trim(), hooks, spec, deps, signal);

@@ -3,19 +3,24 @@ import { nameFallback } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { CodingState } from '../../policy/agent/record.ts';
 import { storeProjectRules } from '../../rules/project.ts';
-import { GitError } from '../../git/git.ts';
-import { treeDigest } from '../../git/tree.ts';
+import { GitError, rememberAnswers } from '../../git/git.ts';
+import { findHooks } from '../../git/hooks.ts';
+import { restoreFiles, treeDigest } from '../../git/tree.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { ensureWorkspace } from '../agent-user.ts';
 import { runPhaseChecks, type CheckPlace } from '../checks.ts';
+import { isSandboxed } from '../sandbox.ts';
 import { saveCopies, withShell } from '../shell.ts';
-import { checkBase, restoreFiles, withProgress } from './base-checks.ts';
+import { checkBase, withProgress } from './base-checks.ts';
 import { describeCheckoutLinks } from './checkout-links.ts';
+import { inspectClientHooks } from './client-hooks.ts';
 import { TASK_CLIENTS } from './clients.ts';
 import { foldersOf, placeOf, setUp } from './clone.ts';
 import { readCopies } from './copies.ts';
+import { describeDifferences } from './differences.ts';
 import { tryMessageHook } from './message-hook.ts';
 import { copyPersonalFiles } from './personal-files.ts';
+import { runsPreCommit, tryPreCommit } from './pre-commit.ts';
 import { cloneSource } from './source.ts';
 
 interface Checked {
@@ -23,6 +28,8 @@ interface Checked {
   readonly results: readonly CheckResult[];
   /** What fails on the base, which the agent may have to repair. */
   readonly onBase?: readonly CheckResult[];
+  /** If something has failed: how the checks differ from the same commands in the user's shell. */
+  readonly differences?: string;
 }
 
 export type Prepared =
@@ -39,7 +46,7 @@ export async function prepareClone(
   await ensureWorkspace(spec, given);
   const folders = foldersOf(spec, given);
   const { checkout: folder, tree } = folders;
-  const options = { env: given.hostEnv, signal };
+  const options = rememberAnswers({ env: given.hostEnv, signal });
   try {
     const project = findProjectFolder(folder);
     const loaded = given.loadRules(project);
@@ -58,13 +65,24 @@ export async function prepareClone(
     const deps = await withShell(given, spec);
     const place = await placeOf(tree, spec, deps);
     const links = await describeCheckoutLinks(place.checkout, tree, spec, deps.hostEnv);
-    const { startDigest, ofHook, ...checked } = await withProgress(id, deps, (onStarted) =>
-      checkClone({ ...place, onStarted }, spec, deps, signal),
+    const ofClient =
+      client !== undefined && isSandboxed(agent)
+        ? inspectClientHooks(client.program, place.checkout, place.confinement.hidden, deps.hostEnv).warning
+        : undefined;
+    const { startDigest, ofMessageHook, ofPreCommit, ...checked } = await withProgress(id, deps, (onStarted) =>
+      checkClone({ ...place, onStarted }, source.base.commit, spec, deps, signal),
     );
     const mistakes = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
-    const warning = [mistakes, lacking, ...links, ofHook].filter(Boolean).join('\n') || undefined;
+    const warning =
+      [mistakes, lacking, ...links, ofClient, ofPreCommit, ofMessageHook].filter(Boolean).join('\n') || undefined;
     const coding = { ...source, tree, startDigest, rules: JSON.stringify({ ...rules, version }) };
-    return { ...checked, coding, warning };
+    const hasFailed = [...checked.results, ...(checked.onBase ?? [])].some(({ passed }) => !passed);
+    return {
+      ...checked,
+      ...(hasFailed && { differences: await describeDifferences(place, spec, deps) }),
+      coding: ofPreCommit === undefined ? coding : { ...coding, hookFailsOnBase: true },
+      warning,
+    };
   } catch (error) {
     if (error instanceof GitError && !signal.aborted) return { fault: error.message };
     throw error;
@@ -73,18 +91,25 @@ export async function prepareClone(
 
 async function checkClone(
   place: CheckPlace,
+  base: string,
   spec: AgentRunInput,
   deps: AgentDeps,
   signal: AbortSignal,
-): Promise<Checked & { readonly startDigest: string; readonly ofHook: string | undefined }> {
-  const { tree, gitFolder } = foldersOf(spec, deps);
+): Promise<
+  Checked & { readonly startDigest: string } & Readonly<Record<'ofMessageHook' | 'ofPreCommit', string | undefined>>
+> {
+  const { checkout, tree, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   const isBaseChecked = spec.stage.repository?.onBaseFailure !== undefined;
   const failed = await setUp(place, spec, deps, signal);
   const results =
     failed === undefined || isBaseChecked ? await runPhaseChecks(spec, 'PREFLIGHT', deps, signal, place) : [failed];
-  const ofHook = failed === undefined ? await tryMessageHook(spec, deps, signal) : undefined;
-  const started = { results, ofHook, startDigest: await treeDigest({ tree, gitFolder }, options) };
+  const hooks = failed === undefined ? await findHooks(checkout, options) : undefined;
+  const ofPreCommit = runsPreCommit(hooks, spec)
+    ? await tryPreCommit(base, { hooks, spec, deps, signal, onStarted: place.onStarted })
+    : undefined;
+  const ofMessageHook = await tryMessageHook(hooks, spec, deps, signal);
+  const started = { results, ofPreCommit, ofMessageHook, startDigest: await treeDigest({ tree, gitFolder }, options) };
   if (!isBaseChecked || results.some(({ passed }) => !passed)) return started;
   if (failed !== undefined) return { ...started, onBase: [failed] };
   if (spec.stage.verify.length === 0) return started;

@@ -28,7 +28,7 @@ export function createPrompt({ phase, objective, feedback, artifacts }: AgentPac
     ...task,
     typeof plan?.['text'] === 'string' && `# Approved plan\n\nThis text replaces any earlier plan.\n\n${plan['text']}`,
     feedback?.cause === 'check' &&
-      `# The check "${feedback.check}" failed${feedback.check?.startsWith('commit') ? '' : ' on a clean checkout of your work'}\n\n${feedback.message}`,
+      `# The check "${feedback.check}" failed${/^(?:pre-)?commit/.test(feedback.check ?? '') ? '' : ' on a clean checkout of your work'}\n\n${feedback.message}`,
     answer !== undefined && `# Your last message\n\n${answer}`,
     feedback?.cause === 'review' &&
       `# ${answer === undefined ? 'The reviewer requests changes' : 'The person replies'}\n\n${feedback.message}`,

@@ -19,6 +19,7 @@ import type { TurnRecorder } from '../turn-recorder.ts';
 import { superviseProgram, type AgentProgram } from '../run-agent-program.ts';
 import { TurnCalls } from './calls.ts';
 import { renewLogin } from './check-client.ts';
+import { inspectClientHooks } from './client-hooks.ts';
 import { openCloud, TASK_CLIENTS, selectVariables, type Client } from './clients.ts';
 import { foldersOf, placeOf } from './clone.ts';
 import { startHook } from './hook.ts';
@@ -101,7 +102,9 @@ async function prepareLaunch(
   const command = given.length > 0 ? given : [installed.path ?? client.program];
   const { confinement, ...place } = await placeOf(tree, spec, deps, client.variables);
   const cloud = await openCloud(client, deps.hostEnv);
-  const env = { ...place.env, ...cloud.env, ...deps.passed?.variables };
+  const ofCloud = Object.entries(cloud.env).filter(([name]) => deps.passed?.variables[name] === undefined);
+  const env = { ...place.env, ...Object.fromEntries(ofCloud) };
+  const ownHooks = inspectClientHooks(adapter, place.checkout, confinement.hidden, env);
   if (isRenewedOutside(turn) && cloud.hosts.length === 0) await renewLogin(client, env, home);
   const maxUsd = limitOf(agent, 'maxUsd');
   const isPlan = phase === 'PLAN';
@@ -133,7 +136,15 @@ async function prepareLaunch(
     confinement: {
       ...confinement,
       write: isPlan ? start.write : [tree, ...start.write],
-      read: [...confinement.read, tree, hookScript, path.dirname(socket), ...(start.read ?? []), ...cloud.read],
+      read: [
+        ...confinement.read,
+        tree,
+        hookScript,
+        path.dirname(socket),
+        ...(start.read ?? []),
+        ...cloud.read,
+        ...ownHooks.read,
+      ],
       hosts: [
         ...client.hosts,
         ...cloud.hosts,

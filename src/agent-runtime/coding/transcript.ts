@@ -3,6 +3,8 @@ import { truncate } from '../../contract/text.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../policy/agent/budget.ts';
 import { maskSecrets, type PassedSecret } from '../../policy/passed-secrets.ts';
+import { toSafeText } from '../../policy/plain-text.ts';
+import { excerptLog } from '../command/error-in-log.ts';
 import { createLineSplitter, type OutputLine } from '../command/line-splitter.ts';
 import { readChunks } from '../command/streams.ts';
 import { createTurnFailure } from '../command/turn-outcome.ts';
@@ -88,6 +90,12 @@ export class Transcript {
             `${this.client.name} ran a call that Mandate had not allowed, so its hook is turned off or ignored. Remove settings that disable hooks, and start again.`,
           ),
         );
+      case 'hook failed': {
+        const said = toSafeText(maskSecrets(excerptLog(event.said).error ?? event.said, this.secrets), 300);
+        const fault = `One of your hooks of ${this.client.name} has failed, so it has not judged the agent's calls: ${said}`;
+        await this.events.updateAgent((changing) => recordHookFault(changing, fault));
+        return;
+      }
       case 'usage':
         await this.events.updateAgent((changing) => countUsage(changing, event));
         return;
@@ -105,6 +113,14 @@ function setSession(changing: AgentLifecycle, id: string): void {
   const { coding } = changing.agent;
   if (coding === undefined || coding.session?.id === id) return;
   changing.agent = { ...changing.agent, coding: { ...coding, session: { id, usd: 0, tokens: 0 } } };
+}
+
+/** A broken hook fails at each call, so only the first failure is shown. */
+function recordHookFault(changing: AgentLifecycle, message: string): void {
+  const { coding, phase } = changing.agent;
+  if (coding === undefined || coding.clientHookFault !== undefined) return;
+  changing.agent = { ...changing.agent, coding: { ...coding, clientHookFault: message } };
+  changing.addFact('agent.event', { phase, event: 'warning', message });
 }
 
 function countUsage(changing: AgentLifecycle, { used, isTotal }: Extract<ClientEvent, { type: 'usage' }>): void {

@@ -36,7 +36,7 @@ export function addDoCommand(program: Command): void {
     .option('--branch <name>', 'create this branch, or add a commit to it (default: a new one below mandate/)')
     .addOption(createRepeatableOption('--approver <user>', 'ask this user to review the commit in your place'))
     .option('--signoff', 'add your Signed-off-by to the commit')
-    .option('--no-hooks', 'skip the git hook commit-msg')
+    .option('--no-hooks', 'skip the git hooks pre-commit and commit-msg')
     .option(
       '--budget <amount>',
       `ask you after these dollars, or tokens with k or M (default: ${DEFAULT_USD}, or ${DEFAULT_TOKENS} if the client reports no prices)`,

@@ -93,7 +93,7 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
       ...(copies.length > 0 && { copy: copies.map(escapeTemplate) }),
       onBaseFailure: task.asksAboutBase ? ('ask' as const) : ('continue' as const),
       ...(task.isSignedOff && { signoff: true }),
-      ...(!task.runsHooks && { hooks: false }),
+      ...(task.runsHooks ? { preCommit: true } : { hooks: false }),
       ...(feedback !== undefined && { feedback: { ...feedback, ...escapeFiles(feedback) } }),
       ...(issue !== undefined && { issue: escapeFiles(issue) }),
     },

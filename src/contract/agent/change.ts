@@ -57,7 +57,14 @@ export const Change = z.object({
   message: z.string().exactOptional(),
   isSigned: z.boolean().exactOptional(),
   /** The hooks of the checkout that `git commit` and `git push` would have run. */
-  hooks: z.object({ passed: z.array(z.string()), skipped: z.array(z.string()) }).exactOptional(),
+  hooks: z
+    .object({
+      passed: z.array(z.string()),
+      skipped: z.array(z.string()),
+      /** Says which hooks of git or of the client could not run, and why. */
+      faults: z.array(z.string()).exactOptional(),
+    })
+    .exactOptional(),
   /** The repository's template for pull requests. */
   template: z.string().exactOptional(),
   /** Set for a merge commit, whose diff and counts compare it with git's own merge. */

@@ -178,6 +178,8 @@ export const AgentRepository = z
     signoff: z.boolean().optional(),
     /** Whether the checkout's hook `commit-msg` must accept the message. Default: true. */
     hooks: z.boolean().optional(),
+    /** Whether the checkout's hook `pre-commit` must accept the change too, unless `hooks` is false. Default: false. */
+    preCommit: z.boolean().optional(),
     /** Makes the stage answer a pull request: the agent gets these files, and must resolve a conflict of `branch`. */
     feedback: PullRequestFeedback.optional(),
     /** Gives the agent an issue as files. The stage's pull request says that it closes the issue. */

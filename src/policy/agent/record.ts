@@ -99,6 +99,10 @@ export interface CodingState {
   readonly rules: string;
   /** The titles of the checks that failed before the agent started. */
   readonly failsOnBase?: readonly string[];
+  /** Set if the hook `pre-commit` failed before the agent started. */
+  readonly hookFailsOnBase?: true;
+  /** Describes the first of the user's hooks of the client that has crashed, and so has not judged a call. */
+  readonly clientHookFault?: string;
   /** The last message of a turn whose commit waits for a locked signing key. */
   readonly unsigned?: string;
   /** How many turns in a row have ended because the provider did not answer, or had a usage limit. */

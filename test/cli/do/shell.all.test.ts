@@ -12,6 +12,7 @@ import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 
 const [IN_FILE, IN_HOME, IN_VARIABLE] = ['plum-of-the-file', 'pear-of-the-home', 'fig-of-the-variable'];
+const IN_SETTING = 'lime-of-the-setting';
 const hasSandbox = process.platform === 'linux' && (await findSandboxFault(process.env)) === undefined;
 
 // Speaks like Claude Code. It tries to leak the user's secrets in two rounds, and works in the third.
@@ -94,12 +95,17 @@ cat api/.env ~/.npmrc; echo "$DATABASE_URL"; date > made-by-check.txt
 printf 'GET / HTTP/1.0\\r\\n\\r\\n' | socat -t 60 - TCP:localhost:${port},shut-none | grep 'the local server'
 for port in ${own.join(' ')}; do if socat -u /dev/null TCP:localhost:$port 2> /dev/null; then exit 1; fi; done
 if grep -s HIDDEN '${shop.checkout}/api/deep/.env.production'; then exit 1; fi
+test "$GOFLAGS $PIP_INDEX_URL $SHOP_DB$UV_PUBLISH_TOKEN" = '-mod=vendor https://pypi.example/simple '
 test ! -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     });
     chmodSync(join(root, 'bin/tool'), 0o755);
     const env = {
       PATH: join(root, 'bin') + delimiter + process.env['PATH'],
       DATABASE_URL: `postgres://app:${IN_VARIABLE}@localhost/shop`,
+      GOFLAGS: '-mod=vendor',
+      PIP_INDEX_URL: `https://ana:${IN_SETTING}@pypi.example/simple`,
+      UV_PUBLISH_TOKEN: IN_SETTING,
+      SHOP_DB: IN_SETTING,
     };
     const options = ['--check', 'tool', '--copy', 'api/.env', '--copy', '~/.npmrc', '--env', 'DATABASE_URL'];
 
@@ -114,6 +120,8 @@ test ! -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     // If the task fails, only its report says why.
     expect(exitCode, `${stderr}\n${stdout}`).toBe(0);
     expect(stderr).toMatch(/can read api\/\.env, ~\/\.npmrc, DATABASE_URL\..*tool already fails on main.*tool passed/s);
+    expect(stderr).toContain('the secrets or paths in PIP_INDEX_URL, UV_PUBLISH_TOKEN');
+    expect(stderr).toMatch(/differs from your shell:.*--env CI=.*left out: .*SHOP_DB.*left out: api\/deep/s);
     const branch = gitIn(shop.remote, 'for-each-ref', '--format=%(refname)', 'refs/heads/mandate');
     expect(gitIn(shop.remote, 'diff', '--name-only', 'main', branch)).toBe('done.txt');
     await mandate(['dev', '--stop']);
@@ -123,7 +131,7 @@ test ! -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     const texts = files.map((each) => [each.name, readFileSync(join(each.parentPath, each.name), 'latin1')]);
     const all = [...texts, ['terminal', stderr + stdout], ['commit', gitIn(shop.remote, 'show', branch)]];
     const has = (text: string) => all.filter(([, content]) => content?.includes(text)).map(([name]) => name);
-    expect([IN_FILE, IN_HOME, IN_VARIABLE].flatMap(has)).toEqual([]);
+    expect([IN_FILE, IN_HOME, IN_VARIABLE, IN_SETTING].flatMap(has)).toEqual([]);
     for (const text of [
       'is the private file api/.env',
       'has a secret of DATABASE_URL',

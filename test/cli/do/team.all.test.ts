@@ -56,7 +56,11 @@ it("makes the team's commit, and adds another to its branch with the saved optio
     'echo 3 > api/cart.js; say "fix: use cents"',
   ]);
   const { folder, remote, git, run, turn, log } = team;
-  writeFiles(folder, { '.git/hooks/commit-msg': COMMIT_MSG, '.git/hooks/pre-commit': 'exit 1' }, 0o755);
+  writeFiles(
+    folder,
+    { '.git/hooks/commit-msg': COMMIT_MSG, '.git/hooks/pre-commit': 'exit 0', '.git/hooks/pre-push': 'exit 1' },
+    0o755,
+  );
 
   const first = await run(
     ['round', ...team.first, '--signoff', '--model', 'opus', '--branch', 'fix/cart', '--save'],
@@ -66,7 +70,7 @@ it("makes the team's commit, and adds another to its branch with the saved optio
 
   expect(first).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringMatching(/commit-msg failed.*do not run: pre-commit/s),
+    stderr: expect.stringMatching(/commit-msg failed.*pre-commit passed.*do not run: pre-push/s),
   });
   expect(second).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('adds a commit to origin/fix/cart') });
   expect(turn(1)).toMatch(/given in the folder api .*latest subjects are:\n- Change the shop/s);

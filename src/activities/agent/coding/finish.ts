@@ -17,6 +17,7 @@ import { listLatestStageArtifacts, saveOutputManifest } from '../../../agent-run
 import type { AgentWork } from '../turn/agent-work.ts';
 import { TurnEvents } from '../turn/turn-events.ts';
 import { foldersOf, runChecksIn, type Folders } from '../../../agent-runtime/coding/clone.ts';
+import { CI_DIFFERENCE } from '../../../agent-runtime/coding/differences.ts';
 import { deliver } from '../../../agent-runtime/coding/deliver.ts';
 
 /** Workflows of earlier releases pass only the secret, or nothing. */
@@ -123,8 +124,9 @@ async function checkCommit(
   const { gitFolder, clean } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   await checkOut({ gitFolder, bundleFile: bundle.path, commit, into: clean }, options);
-  const results = await runChecksIn(clean, 'VERIFY', spec, deps, signal);
-  if (!results.every(({ passed }) => passed)) return results;
+  const results = await runChecksIn(clean, spec, deps, signal);
+  if (!results.every(({ passed }) => passed))
+    return spec.stage.agent.environment.includes('CI') ? results : results.map(mentionCi);
   const rewritten = await listRewritten(
     commit,
     { tree: clean, gitFolder, setUp: coding?.startDigest ?? 'HEAD' },
@@ -133,6 +135,11 @@ async function checkCommit(
   if (rewritten.length === 0) return results;
   const detail = `the checks changed ${truncate(rewritten.join(', '), 400)}, so they did not test the commit; run them, and keep their changes`;
   return [...results, { name: 'unchanged-files', passed: false, detail }];
+}
+
+/** Some tests behave differently in CI. The agent reads the output, and so does the person who allows more rounds. */
+function mentionCi(result: CheckResult): CheckResult {
+  return result.passed ? result : { ...result, output: `${result.output ?? result.detail}\n${CI_DIFFERENCE}` };
 }
 
 /** Removes what holds no work of the agent, and is often the largest part of a workspace. */
