@@ -1,4 +1,4 @@
-import { constants } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { copyFile, lstat, mkdir, mkdtemp, readdir, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { followLinks, isInFolders } from '../files/inside.ts';
@@ -6,7 +6,7 @@ import { readOptionalText } from '../files/read-file.ts';
 import { MOVED_FOLDERS, SHARED_DOWNLOADS } from './sandbox-lists.ts';
 import { addMavenProxy, MAVEN_SETTINGS } from './sandbox-proxy.ts';
 import { listSecretPaths, type Confinement } from './sandbox-settings.ts';
-import { listTokenFiles } from './sandbox-tokens.ts';
+import { listTokenFiles, SETTINGS_FILES } from './sandbox-tokens.ts';
 import { readFilesWithoutTokens } from './settings-files.ts';
 
 const CACHES = ['.cache', 'Library/Caches'];
@@ -16,8 +16,9 @@ const SHARED_FOLDERS = ['.config', '.local/share', '.local/state', 'Library/Appl
 // A tool's own folder and the folders in it, such as `.claude/logs` or `.local/share/uv/tools`.
 const TOOL_FOLDER = /^(?:\.(?:config|cache|local\/share|local\/state)\/|\.)[^/]+(?:\/[^/]+)?$/;
 // These limits keep the start quick, whatever the home folder holds.
-const MAX_ENTRIES = 2_000;
+const MAX_ENTRIES = 1_000;
 const MAX_FILE_BYTES = 256 * 1024;
+const SCRIPT_FILE = /\.(?:sh|bash|py|[cm]?[jt]s|rb)$/;
 const LOG_FILE = /log[^/]*\.(?:txt|jsonl?)$|\.log$/i;
 
 /**
@@ -39,6 +40,15 @@ export async function ensureHome(confinement: Confinement, real: string): Promis
   for (const [name, content] of files) {
     await mkdir(path.dirname(path.join(draft, name)), { recursive: true });
     await writeFile(path.join(draft, name), content, { flag: 'wx', mode: 0o600 });
+  }
+  // Cargo also reads the folders above its own, and would get each setting twice.
+  const plain = SETTINGS_FILES.filter(
+    (name) =>
+      !tokens.includes(name) &&
+      existsSync(path.join(real, name)) &&
+      !(name.startsWith('.cargo/') && isInFolders(cache, [real])),
+  );
+  for (const name of [...files.keys(), ...plain]) {
     const moved = MOVED_FOLDERS[path.dirname(name)];
     if (moved === undefined) continue;
     await mkdir(path.join(cache, moved), { recursive: true });
@@ -98,14 +108,18 @@ async function listNames(folder: string, { real, replaced }: Mirror): Promise<st
 /** Copies or links an entry. Returns its name instead if it is a folder of a tool. */
 async function mirrorEntry(name: string, { real, draft, secret }: Mirror): Promise<string[]> {
   const [from, to] = [path.join(real, name), path.join(draft, name)];
-  const isOpen = name.startsWith('.') && !isInFolders(followLinks(from), secret);
+  // The sandbox also hides places outside the home folder, such as /run.
+  const place = followLinks(from);
+  const isOpen = name.startsWith('.') && isInFolders(place, [followLinks(real)]) && !isInFolders(place, secret);
   const found = isOpen ? await lstat(from).catch(() => undefined) : undefined;
   const target = found?.isSymbolicLink() ? await stat(from).catch(() => undefined) : found;
   if (target?.isDirectory() && TOOL_FOLDER.test(name)) return [name];
   // A long log starts anew, because programs append to it.
   if (found?.isFile() && found.size > MAX_FILE_BYTES && LOG_FILE.test(name)) return [];
   const link = (): Promise<void> => symlink(from, to);
-  const isCopied = found?.isFile() && found.size <= MAX_FILE_BYTES;
+  // Scripts stay read-only, because they may be the user's hooks.
+  const isCopied =
+    found?.isFile() && found.size <= MAX_FILE_BYTES && (found.mode & 0o111) === 0 && !SCRIPT_FILE.test(name);
   await (isCopied ? copyFile(from, to, constants.COPYFILE_FICLONE).catch(link) : link());
   return [];
 }

@@ -24,7 +24,7 @@ import { cacheVariables } from './sandbox-lists.ts';
 import { isRelayable, listOwnHosts, relayPorts, type OwnAddresses } from './sandbox-ports.ts';
 import { PROXY_SCRIPT } from './sandbox-proxy.ts';
 import { createSettings, resolveExisting, type Confinement } from './sandbox-settings.ts';
-import { listFileSettings } from './settings-files.ts';
+import { listFileRegistries } from './settings-files.ts';
 import { listRegistryUrls } from './tool-settings.ts';
 
 /** How a program is started, with or without the sandbox. */
@@ -109,8 +109,8 @@ export async function withSandbox<T>(
   const runtime = findRuntime();
   if (runtime === undefined) throw new Error(await findSandboxFault(launch.env));
   const realHome = launch.env['HOME'] ?? getHomeFolder();
-  const settings = [...Object.entries({ ...launch.env, ...own }), ...listFileSettings(realHome)];
-  const named = [...confinement.hosts, ...listDeclaredHosts(agent), ...listHosts(listRegistryUrls(settings))];
+  const registries = [...listRegistryUrls(Object.entries({ ...launch.env, ...own })), ...listFileRegistries(realHome)];
+  const named = [...confinement.hosts, ...listDeclaredHosts(agent), ...listHosts(registries)];
   const hosts = named.filter((host) => !spell(host).some((each) => closed.includes(each)));
   const scratch = await createSocketFolder('mandate-box-');
   const inScratch = (name: string): string => path.join(scratch, name);

@@ -62,6 +62,8 @@ export async function withShell(deps: AgentDeps, spec: AgentRunInput): Promise<A
     variables,
     [...copies].map(([name, bytes]) => [name, bytes.toString()]),
   );
+  // These are meant for Mandate's own process, whose image sets NODE_ENV=production.
+  const { NODE_ENV: _mode, NODE_OPTIONS: _options, ...ofWorker } = hostEnv;
   const tools = shell?.tools && Object.fromEntries(SHELL_VARIABLES.map((name) => [name, shell.tools?.[name]]));
   return {
     ...deps,
@@ -70,7 +72,7 @@ export async function withShell(deps: AgentDeps, spec: AgentRunInput): Promise<A
       variables,
       copies,
       secrets,
-      settings: shell?.settings ?? selectShellSettings(hostEnv),
+      settings: shell?.settings ?? selectShellSettings(ofWorker),
       shellNames: shell?.names ?? [],
     },
   };

@@ -6,28 +6,35 @@ export type ToolSetting = readonly [name: string, value: string];
 
 // Other variables stay out, because only its owner knows whether `SHOP_DB=plum` is a name or a password.
 const OF_TOOLS = [
-  /^(?:p?npm_config|yarn|bun_config|corepack|pip|uv|poetry|pdm|pytest|cargo|maven|gradle|bundle|dotnet|nuget|composer|cmake|cgo|lc)_/i,
-  /^(?:PYTHON\w+|RUST\w+|GO[A-Z\d]+|[A-Z]+FLAGS|CC|CXX|JAVA_OPTS|NODE_(?:ENV|OPTIONS))$/,
+  /^(?:p?npm_config|yarn|bun_config|corepack|pip|uv|poetry|pdm|pytest|cargo|bundle|cmake|cgo|lc)_/i,
+  /^(?:PYTHON\w+|RUST\w+|GO[A-Z\d]+|[A-Z]+FLAGS|CC|CXX|NODE_(?:ENV|OPTIONS))$/,
+  // People name their own passwords after these tools, as in MAVEN_REPO_PSW.
+  /^(?:JAVA|MAVEN|GRADLE)_(?:OPTS|ARGS)$/,
   // These turn git's hooks off.
   /^(?:HUSKY|SKIP|PRE_COMMIT_\w+|LEFTHOOK\w*)$/,
 ];
 // With `npx mandate`, npm describes its own command in these.
 const OF_NPX = /^npm_config_(?:call|package|yes|workspaces?|user_agent|npm_version|loglevel)$/;
 const SECRET =
-  /pass|pwd?\b|secret|token|auth|key|cred|user_?name|login|otp|cookie|session|header|basic|e-?mail|^BUNDLE_(?!BUILD__|MIRROR__).+__/i;
+  /pass|secret|token|auth|key|cred|user_?name|login|cookie|session|header|basic|e-?mail|(?<![a-z])(?:pw|pwd|psw|pin|pat|otp)(?![a-z])/i;
+// Bundler names a login after its host, so all its other names count as secret.
+const BUNDLER_LOGIN = /^BUNDLE_(?!(?:FROZEN|DEPLOYMENT|WITH|WITHOUT|ONLY|JOBS|RETRY|PATH|BUILD__.*)$)/;
 // The sandbox has its own proxy. Go uses the word for its registry.
 const PROXY = /(?<!go|gono)proxy/i;
 const REGISTRY =
   /^(?:(?:p?npm_config_|corepack_npm_|yarn_)?registry|(?:yarn_)?npm_?registry_?server|(?:pip_|uv_)?(?:extra.)?index.url|uv_(?:default_)?index|goproxy)$/i;
 const URLS = /[a-z][a-z\d+]*:\/\/[^\s"',|<>]+/gi;
+// The login and the query are not captured. An address of another form, as in JDBC, may have a password anywhere.
+const PLAIN_URL = /^([a-z\d+]+:\/\/)(?:.*@)?((?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?)(\/[\w./~%+-]*)?(?:[?#].*)?$/i;
 // Words, numbers and options such as `Xmx4g` or `MaxHeapSize`. A token changes between cases and digits more often.
-const WORD = /^(?:[A-Za-z][a-z]{0,15}(?:[A-Z][a-z]{2,15})*|[A-Z]{1,12})?(?:\d{1,10}[A-Za-z]{0,2})?$/;
+const WORD = /^(?:[A-Za-z][a-z]{0,19}(?:[A-Z][a-z]{2,15})*|[A-Z]{1,12})?(?:\d{1,10}[A-Za-z]{0,2})?$/;
+const RANDOM_NAME = /^(?=.*\d)(?=.*[a-z])(?=.*[A-Z]).{16,}$|^[\da-f]{8}(?:-[\da-f]{4}){3}-/;
 const SHORTEST_TOKEN = 12;
 
 /** Returns the settings of tools among some variables, without their secrets. */
 export function selectSettings(env: Env): Record<string, string> {
   const entries = listToolVariables(env).flatMap((name) => {
-    const value = removeSecrets([name, env[name] ?? '']);
+    const value = adaptSetting([name, env[name] ?? '']);
     return value === undefined ? [] : [[name, value]];
   });
   return Object.fromEntries(entries) as Record<string, string>;
@@ -39,23 +46,27 @@ export function listToolVariables(env: Env): string[] {
   );
 }
 
-/** Returns the value of a setting for the sandbox, or undefined if it may be a secret or would not work there. */
+/** Like `removeSecrets`, but also leaves out the user's folders, which are read-only, and other files of settings. */
+export function adaptSetting([name, value]: ToolSetting): string | undefined {
+  const hasPath = /(?:^|[\s"',:=])~?\//.test(value.replaceAll(URLS, ''));
+  const isUsable = !hasPath || (isFile(value.replaceAll(/["']/g, '')) && !/(?:config|config.file|env)$/i.test(name));
+  return isUsable ? removeSecrets([name, value]) : undefined;
+}
+
+/** Returns the value of a setting without the logins in its addresses, or undefined if it may be a secret or a proxy. */
 export function removeSecrets([name, value]: ToolSetting): string | undefined {
-  if (value === '' && !PROXY.test(name)) return value;
-  if (mayBeSecret(name) || PROXY.test(name)) return undefined;
+  if (PROXY.test(name)) return undefined;
+  if (value === '') return value;
   const rest = value.replaceAll(URLS, '');
-  // Java's own switches are no words, and an @ is left of a login that has a comma.
-  if (mayBeSecret(rest) || PROXY.test(rest) || /[$@]/.test(rest) || !isWords(rest.replaceAll(/-XX:[+-]?\w+/g, '')))
-    return undefined;
-  const paths = rest.split(/[\s"',]+/).filter((word) => /^~?\//.test(word));
-  // The user's folders are read-only in the sandbox, and another file of settings may have tokens.
-  if (paths.length > 0 && (!isFile(value.replaceAll(/["']/g, '')) || /(?:config|config.file|env)$/i.test(name)))
-    return undefined;
-  return value.replaceAll(URLS, removeLogin);
+  if (mayBeSecret(name) || mayBeSecret(rest) || PROXY.test(rest)) return undefined;
+  // An @ is left of a login that has a comma, and Java's own switches are no words.
+  if (/[$@]/.test(rest) || !splitWords(rest.replaceAll(/-XX:[+-]?\w+/g, '')).every(isWord)) return undefined;
+  const urls = value.match(URLS) ?? [];
+  return urls.every((url) => PLAIN_URL.test(url)) ? value.replaceAll(URLS, removeLogin) : undefined;
 }
 
 export function mayBeSecret(name: string): boolean {
-  return SECRET.test(name);
+  return SECRET.test(name) || BUNDLER_LOGIN.test(name);
 }
 
 /** Returns the addresses of the default registries that some settings name. */
@@ -67,11 +78,16 @@ export function listRegistryUrls(settings: readonly ToolSetting[]): string[] {
 
 /** The address stays, so that a tool does not fall back to the public registry. Some registries have a token in the path. */
 function removeLogin(url: string): string {
-  const [, scheme = '', host = '', path = ''] = /^(.+?:\/\/)(?:.*@)?([^/?#]*)([^?#]*)/.exec(url) ?? [];
-  const parts = path.split('/').map((part) => (part.length < SHORTEST_TOKEN || isWords(part) ? part : 'removed'));
-  return scheme + host + parts.join('/');
+  const [, scheme = '', host = '', path = ''] = PLAIN_URL.exec(url) ?? [];
+  const isToken = (part: string): boolean =>
+    RANDOM_NAME.test(part) || splitWords(part).some((word) => word.length >= SHORTEST_TOKEN && !isWord(word));
+  return scheme + host + path.replaceAll(/[^/]+/g, (part) => (isToken(part) ? 'removed' : part));
 }
 
-function isWords(text: string): boolean {
-  return text.split(/[^A-Za-z\d]+/).every((word) => word.length <= 24 && WORD.test(word));
+function splitWords(text: string): string[] {
+  return text.split(/[^A-Za-z\d]+/);
+}
+
+function isWord(word: string): boolean {
+  return word.length <= 24 && WORD.test(word);
 }

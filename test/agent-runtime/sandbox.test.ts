@@ -116,16 +116,21 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
       '.tool/long.log': 'old\n'.repeat(100_000),
       '.local/share/uv/tools/.lock': '',
     });
-    writeFiles(home, { '.claude/.credentials.json': 'hidden', '.moved/netrc': 'hidden' });
+    writeFiles(home, { '.claude/.credentials.json': 'hidden', '.moved/netrc': 'hidden', '.tool/guard.sh': '' });
+    const outside = mkdtempSync('/tmp/mandate-other-');
+    onTestFinished(() => rmSync(outside, { recursive: true }));
+    writeFiles(outside, { token: process.platform === 'linux' ? 'hidden' : '' });
+    symlinkSync(outside, path.join(home, '.outside'));
     symlinkSync('.moved/netrc', path.join(home, '.netrc'));
     const script = `set -e; touch made ~/new; mkdir ~/.config/new; mkdir -p ~/.cache/new; test ! -e ../keys; test ! -e ~/.ssh/key
       cat ~/.toolrc ~/.config/old/rc ~/.npmrc; echo changed > ~/.toolrc; cat ~/.toolrc
       cd ~/.tool; echo two >> logs/calls.txt; echo anew >> long.log; touch logs/new ../.local/share/uv/tools/.lock; cat logs/* long.log
-      grep -rs hidden ~/.claude/ ~/.moved/ ~/.netrc || true`;
+      grep -rs hidden ~/.claude/ ~/.moved/ ~/.netrc ~/.outside/ || true
+      (echo 'exit 0' > guard.sh) 2>/dev/null || echo read-only`;
 
     expect(await run(script, { home, homeFiles: new Map([['.npmrc', Buffer.from('copied\n')]]) })).toMatchObject({
       code: 0,
-      lines: ['set', 'old', 'copied', 'changed', 'one', 'two', 'anew'],
+      lines: ['set', 'old', 'copied', 'changed', 'one', 'two', 'anew', 'read-only'],
     });
     const read = (name: string): string => readFileSync(path.join(home, name), 'utf8');
     expect(['.npmrc', '.toolrc', '.tool/logs/calls.txt'].map(read)).toEqual(['real\n', 'set\n', 'one\n']);
@@ -143,9 +148,9 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
       '.config/pypoetry/auth.toml': 'pypi = "plum"',
       '.cargo/credentials.toml': 'token = "plum"',
     };
-    writeFiles(home, { ...tokens, '.config/uv/uv.toml': 'mirror\n' });
+    writeFiles(home, { ...tokens, '.config/uv/uv.toml': 'mirror\n', '.gradle/gradle.properties': 'mirror\n' });
     const files = Object.keys(tokens).map((name) => `'${home}/${name}' ~/${name}`);
-    const script = `cat ${files.join(' ')} ~/.config/uv/uv.toml "$CARGO_HOME/credentials.toml" | grep -oE 'plum|named|mirror|ignore-scripts|pypi.example'`;
+    const script = `cat ${files.join(' ')} ~/.config/uv/uv.toml "$CARGO_HOME/credentials.toml" "$GRADLE_USER_HOME"/* | grep -oE 'plum|named|mirror|ignore-scripts|pypi.example'`;
     const homeFiles = new Map([['.cargo/credentials.toml', Buffer.from('named\n')]]);
 
     expect((await run(script, { home, homeFiles })).lines).toEqual([
@@ -154,6 +159,7 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
       'named',
       'mirror',
       'named',
+      'mirror',
     ]);
   });
 

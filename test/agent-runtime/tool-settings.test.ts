@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { getWorkspacePath } from '../../src/agent-runtime/agent-user.ts';
-import { listFileSettings, readFilesWithoutTokens } from '../../src/agent-runtime/settings-files.ts';
+import { listFileRegistries, readFilesWithoutTokens } from '../../src/agent-runtime/settings-files.ts';
 import { listRegistryUrls, selectSettings } from '../../src/agent-runtime/tool-settings.ts';
 import type { AgentRunInput } from '../../src/contract/agent/agent.ts';
 import { listWorkspaceFolders } from '../../src/files/workspaces.ts';
@@ -20,6 +20,7 @@ it.each([
   ['GOFLAGS', '-mod=vendor -tags=integration'],
   ['GOPROXY', 'https://go.example/api/v4,direct'],
   ['PIP_INDEX_URL', 'https://pypi.example:8443/simple/'],
+  ['UV_INDEX', 'https://nexus.example/pypi-3rdparty/pypiregistrymirror'],
   ['npm_config_ignore_scripts', 'true'],
   ['UV_EXCLUDE_NEWER', '2026-01-31'],
   ['MAVEN_OPTS', '-Xmx4g -XX:+UseG1GC -XX:MaxRAMPercentage=75'],
@@ -35,7 +36,11 @@ it.each([
   ['SHOP_DB', 'plum'],
   ['GOOGLE_API', 'plum'],
   ['UV_INDEX_SHOP_PASSWORD', 'plum'],
-  ['MAVEN_CENTRAL_PW', 'plum'],
+  ['MAVEN_REPO_PSW', 'plum'],
+  ['CARGO_SHOP_PWD_PROD', 'plum'],
+  ['BUNDLE_NEXUS', 'ana:plum'],
+  ['MAVEN_OPTS', '-Durl=jdbc:sqlserver://db:1433;user=sa;password=plum'],
+  ['PYTHONPATH', ':/home/ana/shop/src'],
   ['NPM_CONFIG__AUTH', 'plum'],
   ['POETRY_HTTP_BASIC_SHOP_USERNAME', 'plum'],
   ['BUNDLE_GITHUB__COM', 'ana:plum'],
@@ -82,14 +87,21 @@ it.each([
   ],
   [
     '.cargo/config.toml',
-    '[build]\njobs = 2\nrustflags = [\n  "plum",\n]\n[env]\nSHOP = "plum"\n[registry]\ntoken = "plum"\n',
-    '[build]\njobs = 2\n[registry]\n',
+    '[build]\nrustflags = [\n  "-D warnings",\n]\n[env.SHOP]\nvalue = "plum"\n[registry]\ntoken = "plum"\n[source.local]\ndirectory = "/opt/crates"\n[patch."https://ana:plum@git.example/lib"]\nlib = { path = "lib" }\n',
+    '"build" = { "rustflags" = ["-D warnings"] }\n"source" = { "local" = { "directory" = "/opt/crates" } }\n',
   ],
   [
     '.config/pypoetry/config.toml',
     '[installer]\nparallel = false\n[pypi-token]\nshop = "plum"\n',
-    '[installer]\nparallel = false\n',
+    '"installer" = { "parallel" = false }\n',
   ],
+  ['.npmrc', 'registry=https://npm.example/x7Kq2mPz9LwA/\n', 'registry=https://npm.example/x7Kq2mPz9LwA/\n'],
+  [
+    '.yarnrc.yml',
+    'npmRegistries:\n  //npm.example/x7Kq2mPz9LwA:\n    npmAlwaysAuth: true\n    enable: true\n',
+    undefined,
+  ],
+  ['.m2/settings.xml', '<password/><mirror><url>${env.NEXUS}</url></mirror>', undefined],
   ['.gradle/gradle.properties', 'org.gradle.caching=true\nshop=plum\nsigning.key=plum\n', 'org.gradle.caching=true\n'],
   ['.bundle/config', 'BUNDLE_FROZEN: "true"\nBUNDLE_GEMS__EXAMPLE__COM: "plum"\n', 'BUNDLE_FROZEN: "true"\n'],
   [
@@ -111,11 +123,18 @@ it('names the default registries, and no other address in the settings', () => {
     '.npmrc':
       'registry=https://npm.example/\n@shop:registry=https://other.example\ninit-author-url=https://other.example\n',
     '.config/go/env': 'GOPROXY=https://go.example,direct\n',
+    '.config/uv/uv.toml': '[[index]]\nurl = "https://uv.example"\n',
+    '.cargo/config.toml':
+      '[source.crates-io]\nregistry = "https://other.example"\nreplace-with = "own"\n[source.own]\nregistry = "sparse+https://cargo.example"\n',
+    '.m2/settings.xml': '<mirror><url>https://maven.example</url></mirror>',
   });
 
-  expect(listRegistryUrls([...listFileSettings(home), ['PIP_INDEX_URL', 'https://pypi.example']])).toEqual([
+  expect([...listFileRegistries(home), ...listRegistryUrls([['PIP_INDEX_URL', 'https://pypi.example']])]).toEqual([
     'https://npm.example/',
+    'https://uv.example',
     'https://go.example',
+    'https://cargo.example',
+    'https://maven.example',
     'https://pypi.example',
   ]);
 });

@@ -102,7 +102,7 @@ export async function placeOf(
     ...omitActiveEnvironment(selectVariables(deps.hostEnv, names), checkout, isReadOnly),
     ...passed,
   };
-  const kept = Object.entries(settings ?? {}).filter(([name]) => !(name in env));
+  const kept = Object.fromEntries(Object.entries(settings ?? {}).filter(([name]) => !(name in env)));
   const confinement = confineTo(clone, spec.artifacts, deps);
   const project = findProjectFolder(folder);
   return {
@@ -114,8 +114,8 @@ export async function placeOf(
       hidden: [...confinement.hidden, ...PRIVATE_FILES.map((name) => path.join(project, name)), ...checkout.envFiles],
       sources: [...checkout.sources, ...checkout.packages.flatMap((each) => each.copies)],
       variables: {
-        ...Object.fromEntries(kept),
-        ...moveToClone({ PATH: deps.hostEnv['PATH'] ?? '', ...passed }, checkout, clone),
+        ...kept,
+        ...moveToClone({ PATH: deps.hostEnv['PATH'] ?? '', ...kept, ...passed }, checkout, clone),
       },
       homeFiles: selectHomeCopies(copies),
     },
