@@ -1,8 +1,11 @@
 import { existsSync } from 'node:fs';
 import { cp, lstat, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { git, type GitOptions } from './git.ts';
+import { readOptionalText } from '../files/read-file.ts';
+import { replaceFile } from '../files/replace-file.ts';
+import { git, type GitOptions, type Setting } from './git.ts';
 import { inGitFolder, objectFormatOf } from './repository.ts';
+import { keepChanges, restoreFiles, treeDigest } from './tree.ts';
 
 /** A commit that is about to be made. */
 export interface Staged {
@@ -11,52 +14,66 @@ export interface Staged {
   readonly parents: readonly [string, ...string[]];
   /** The id of its files. */
   readonly files: string;
-  readonly author: { readonly name: string; readonly email: string };
+  readonly config: readonly Setting[];
 }
 
 type Clone = Readonly<Record<'tree' | 'gitFolder', string>>;
 
 /**
  * Calls `use` while a clone looks as it does during `git commit`. The agent may have committed, stashed or configured
- * anything, so its `.git` is put aside meanwhile.
+ * anything, so its `.git` is put aside meanwhile. Afterwards, only the files that `use` names in `kept` have changed.
  */
 export async function withStaged<T>(
   clone: Clone,
   staged: Staged,
   options: GitOptions,
-  use: () => Promise<T>,
+  use: () => Promise<{ readonly result: T; readonly kept: readonly string[] }>,
 ): Promise<T> {
   const { tree, gitFolder } = clone;
-  const [used, draft] = [path.join(tree, '.git'), `${tree}.staged`];
-  await restoreGitFolder(tree);
-  await rm(draft, { recursive: true, force: true });
+  const { aside, draft, record } = locateParts(tree);
+  const used = path.join(tree, '.git');
+  await undoStaging(clone, options);
   await createStagedFolder(draft, gitFolder, staged, options);
-  if ((await lstat(used).catch(() => undefined)) === undefined) await mkdir(used);
-  await rename(used, getAside(tree));
+  replaceFile(record, await treeDigest(clone, options));
+  let kept: readonly string[] = [];
   try {
+    if ((await lstat(used).catch(() => undefined)) === undefined) await mkdir(used);
+    await rename(used, aside);
     await rename(path.join(draft, '.git'), used);
-    return await use();
+    const done = await use();
+    kept = done.kept;
+    return done.result;
   } finally {
-    await restoreGitFolder(tree);
-    await rm(draft, { recursive: true, force: true });
+    await undoStaging(clone, { ...options, signal: undefined }, kept);
   }
 }
 
-/** Gives a clone its own `.git` back, if that is aside. The process that has put it there may have died. */
-export async function restoreGitFolder(tree: string): Promise<void> {
-  if ((await lstat(getAside(tree)).catch(() => undefined)) === undefined) return;
-  await rm(path.join(tree, '.git'), { recursive: true, force: true, maxRetries: 3 });
-  await rename(getAside(tree), path.join(tree, '.git'));
+/** Gives a clone its own `.git` and its files back, also if the process that has called `withStaged` died. */
+export async function undoStaging(clone: Clone, options: GitOptions, kept: readonly string[] = []): Promise<void> {
+  const { tree, gitFolder } = clone;
+  const { aside, draft, record } = locateParts(tree);
+  await rm(draft, { recursive: true, force: true });
+  const before = readOptionalText(record);
+  if (before === '') return;
+  if ((await lstat(aside).catch(() => undefined)) !== undefined) {
+    await rm(path.join(tree, '.git'), { recursive: true, force: true, maxRetries: 3 });
+    await rename(aside, path.join(tree, '.git'));
+  }
+  const after = await treeDigest(clone, options);
+  const to = await keepChanges({ gitFolder, before, after, names: kept }, options);
+  await restoreFiles({ tree, gitFolder, from: after, to }, options);
+  await rm(record);
 }
 
-function getAside(tree: string): string {
-  return `${tree}.git`;
+/** They lie beside the clone, where the agent cannot write. `record` has the id of its files before the call. */
+function locateParts(tree: string): Readonly<Record<'aside' | 'draft' | 'record', string>> {
+  return { aside: `${tree}.git`, draft: `${tree}.staged`, record: `${tree}.before` };
 }
 
 async function createStagedFolder(
   folder: string,
   gitFolder: string,
-  { branch, parents: [base, merged], files, author }: Staged,
+  { branch, parents: [base, merged], files, config }: Staged,
   options: GitOptions,
 ): Promise<void> {
   const inside = (name: string): string => path.join(folder, '.git', name);
@@ -69,8 +86,7 @@ async function createStagedFolder(
   const call = inGitFolder(inside(''), options);
   await git(['update-ref', 'HEAD', base], call);
   await git(['read-tree', files], call);
-  await git(['config', '--', 'user.name', author.name], call);
-  await git(['config', '--', 'user.email', author.email], call);
+  for (const [name, value] of config) await git(['config', '--add', '--', name, value], call);
   if (merged === undefined) return;
   await writeFile(inside('MERGE_HEAD'), `${merged}\n`);
   await writeFile(inside('MERGE_MSG'), 'Merge\n');

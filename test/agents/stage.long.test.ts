@@ -37,7 +37,11 @@ describe.runIf(program !== undefined)('the stage of a coding agent', () => {
     const hooks = { PreToolUse: [{ hooks: commands.map((command) => ({ type: 'command', command })) }] };
     writeFiles(task.folder, { '.claude/settings.local.json': JSON.stringify({ hooks }) });
     writeFiles(task.home, { '.claude/logs/calls.txt': 'mine\n' });
-    await task.start(['touch guarded', 'touch logged', 'touch "ci-$CI"', ...DONE], { agent: { sandbox: true } });
+    writeFiles(task.folder, { 'scripts/local.sh': 'key=plum\n' });
+    await task.start(
+      ['touch guarded', 'touch logged', `touch "ci-$CI$(cat ${task.folder}/scripts/local.sh)"`, ...DONE],
+      { agent: { sandbox: true } },
+    );
     const { requestId } = await task.request('git_push');
 
     expect(['guarded', 'logged', 'ci-true'].map(task.has)).toEqual([false, false, true]);
@@ -46,7 +50,7 @@ describe.runIf(program !== undefined)('the stage of a coding agent', () => {
       expect.stringContaining(`in the sandbox (${task.home}/audit.log)`),
       expect.stringMatching(/hooks of Claude Code has failed.*audit\.log/),
     ]);
-    expect(JSON.stringify((await task.client.request(requestId)).context)).toMatch(/has failed.*audit\.log/);
+    expect(JSON.stringify((await task.client.request(requestId)).review)).toMatch(/has failed.*audit\.log/);
   });
 
   it.runIf(hasSandbox)(

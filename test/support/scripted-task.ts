@@ -33,6 +33,8 @@ interface Options {
   readonly repository?: { readonly preCommit?: boolean; readonly hooks?: boolean };
   /** The script of the checkout's hook `pre-commit`. */
   readonly hook?: string;
+  /** Changes the user's checkout before the task starts. */
+  readonly prepare?: (folder: string, git: (...args: string[]) => string) => void;
 }
 
 export const TASK = 'Round the total\n\nUse whole cents.';
@@ -58,7 +60,7 @@ echo '{"type":"system","subtype":"init","session_id":"first"}'
 export async function startScriptedTask(
   mandate: Mandate,
   turns: readonly string[],
-  { checks = [], maxRounds = 3, environment = [], repository, hook }: Options = {},
+  { checks = [], maxRounds = 3, environment = [], repository, hook, prepare }: Options = {},
 ): Promise<ScriptedTask> {
   const root = realpathSync(mkdtempSync(path.join(mandate.folder, 'task-')));
   const [folder, remote] = [path.join(root, 'shop'), path.join(root, 'shop.git')];
@@ -75,6 +77,7 @@ export async function startScriptedTask(
   git(root, 'clone', '--bare', folder, remote);
   git(folder, 'remote', 'add', 'origin', remote);
   if (hook !== undefined) writeFiles(folder, { '.git/hooks/pre-commit': `#!/bin/sh\n${hook}` }, 0o755);
+  prepare?.(folder, (...args) => git(folder, ...args));
   writeFileSync(path.join(root, 'client.sh'), CLIENT);
   for (const [index, script] of turns.entries()) writeFileSync(path.join(root, `script-${index + 1}`), script);
 

@@ -22,6 +22,7 @@ import { truncate } from '../../contract/truncate.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
 import { findUnfinishedChange, type AgentRecord } from '../../policy/agent/record.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
+import { ensureEndPunctuation } from '../../policy/plain-text.ts';
 import { describeFollowUpWork } from '../../policy/review/follow-up.ts';
 import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
 import { endsBeforeStart, findStageByPath } from '../../policy/run/stage-paths.ts';
@@ -101,7 +102,13 @@ async function readQuestionReview(agent: AgentRecord, stage: StageRecord, store:
 function addNotes(evidence: Evidence, stage: AgentStage | undefined, change?: Change): Evidence {
   if (stage === undefined) return evidence;
   const [notes, branchNotes] = [listAccess(stage), describeFollowUpWork(stage, change)];
-  return { ...evidence, ...(notes.length > 0 && { notes }), ...(branchNotes.length > 0 && { branchNotes }) };
+  const hookNotes = change?.hooks?.faults?.map(ensureEndPunctuation);
+  return {
+    ...evidence,
+    ...(notes.length > 0 && { notes }),
+    ...(branchNotes.length > 0 && { branchNotes }),
+    ...omitUndefined({ hookNotes }),
+  };
 }
 
 function taskOf({ spec }: AgentRecord): string {

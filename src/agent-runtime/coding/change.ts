@@ -27,10 +27,13 @@ const MAX_TEXT = 10_000;
 
 class RefusedByHook extends GitError {
   readonly hook: string;
+  /** The line in which it says that it lacks a program. */
+  readonly lack: string | undefined;
 
-  constructor(hook: string, message: string) {
+  constructor(hook: string, message: string, lack?: string) {
     super(message);
     this.hook = hook;
+    this.lack = lack;
   }
 }
 
@@ -53,6 +56,9 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
   if (made instanceof GitError) {
     await events.updateAgent((changing) => {
       setUnsigned(changing, made instanceof SigningError ? lastMessage : undefined);
+      const { coding: now } = changing.agent;
+      if (made instanceof RefusedByHook && made.lack !== undefined && now !== undefined)
+        changing.agent = { ...changing.agent, coding: { ...now, hookLack: made.lack } };
       const { message } = made;
       if (made instanceof SigningError)
         changing.ask({ about: 'login', isKey: true, error: message, command: made.command });
@@ -81,12 +87,7 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
 async function makeChange(
   lastMessage: string,
   clientHookFault: string | undefined,
-  {
-    program: { signal },
-    agent: { spec, lastChange },
-    coding: { base, startDigest, hookFailsOnBase },
-    deps,
-  }: CodingTurn,
+  { program: { signal }, agent: { spec, lastChange }, coding: { base, startDigest, hookLack }, deps }: CodingTurn,
 ): Promise<{ readonly change: Change; readonly bundleFile: string; readonly diffFile: string } | undefined> {
   const { agent, repository } = spec.stage;
   const { checkout: folder, workspace, tree, gitFolder } = foldersOf(spec, deps);
@@ -108,9 +109,13 @@ async function makeChange(
       replaces: lastChange?.commit,
       prepare: runsPreCommit(hooks, spec)
         ? async (staged) => {
-            const verdict = await runPreCommit(staged, { hooks, spec, deps, signal }, hookFailsOnBase === true);
+            const verdict = await runPreCommit(staged, { hooks, spec, deps, signal }, hookLack);
             if (verdict.outcome === 'refused')
-              throw new RefusedByHook(PRE_COMMIT, `The hook ${PRE_COMMIT} refuses the change.\n${verdict.complaint}`);
+              throw new RefusedByHook(
+                PRE_COMMIT,
+                `The hook ${PRE_COMMIT} refuses the change.\n${verdict.complaint}`,
+                verdict.lack,
+              );
             if (verdict.outcome === 'unusable') fault = `The hook ${PRE_COMMIT} could not run: ${verdict.cause}`;
           }
         : undefined,

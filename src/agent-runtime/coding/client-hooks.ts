@@ -1,4 +1,3 @@
-import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { readJsonSettings } from '../../adapters/shared/user-files.ts';
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
@@ -9,6 +8,7 @@ import { followLinks, isInFolders } from '../../files/inside.ts';
 import { isFile } from '../../files/is-file.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { nameSome } from '../../git/base.ts';
+import { askGit, splitEntries } from '../../git/git.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { isSource, listNamedPaths, type UserCheckout } from './checkout.ts';
 
@@ -26,12 +26,12 @@ const HOME = /(?:~|"?\$HOME"?|"?\$\{HOME\}"?)(?=\/)/g;
 const LOG = /\blogs?\b|\.jsonl$/i;
 
 /** Reads the hooks in the user's folder and in the checkout. Those in the clone do not count, because the agent writes them. */
-export function inspectClientHooks(
+export async function inspectClientHooks(
   adapter: CodingAdapter,
   checkout: UserCheckout,
   hidden: readonly string[],
   env: Env,
-): ClientHooks {
+): Promise<ClientHooks> {
   const home = followLinks(env['HOME'] ?? getHomeFolder());
   const inCheckout = checkout.roots.flatMap((root) =>
     CODING_CLIENTS[adapter].projectFolders.map((name) => path.join(root, name)),
@@ -40,8 +40,8 @@ export function inspectClientHooks(
   const listPaths = (text: string): string[] => listNamedPaths(text.replaceAll(HOME, () => home));
   const scripts = commands.flatMap(listPaths).filter((file) => isFile(file) && !isInFolders(file, hidden));
   const own = scripts.filter((file) => isSource(file, checkout));
-  const read =
-    own.length === 0 ? [] : [...own.flatMap(listBeside), ...inCheckout.map((each) => path.join(each, 'hooks'))];
+  const beside = await Promise.all(own.map((script) => listBeside(script, env)));
+  const read = own.length === 0 ? [] : [...beside.flat(), ...inCheckout.map((each) => path.join(each, 'hooks'))];
 
   const ofProject = commands.flatMap((text) => text.match(/\.\w+\/hooks\/[\w./-]+/g) ?? []);
   const files = [...scripts, ...ofProject.map((name) => path.join(checkout.roots[0] ?? home, name))];
@@ -69,12 +69,10 @@ function listCommands(folder: string): string[] {
     .filter((command) => !containsMandateHook(command));
 }
 
-/** Returns a script, and the scripts of its language beside it, which it may load. */
-function listBeside(script: string): string[] {
+/** Returns a script, and the tracked scripts of its language beside it, which it may load. Untracked ones may be secret. */
+async function listBeside(script: string, env: Env): Promise<string[]> {
   const { dir, ext } = path.parse(script);
   if (!/^\.(?:sh|bash|py|[cm]?[jt]s|rb)$/.test(ext)) return [script];
-  const entries = readdirSync(dir, { withFileTypes: true }).filter(
-    (entry) => entry.isFile() && entry.name.endsWith(ext),
-  );
-  return entries.map(({ name }) => path.join(dir, name));
+  const tracked = await askGit(['ls-files', '-z', '--', `:(glob)*${ext}`], { env, cwd: dir, asUser: true });
+  return [script, ...splitEntries(tracked ?? '').map((name) => path.join(dir, name))];
 }

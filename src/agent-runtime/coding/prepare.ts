@@ -1,4 +1,5 @@
 import type { AgentRunInput, CheckResult } from '../../contract/agent/agent.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { nameFallback } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { CodingState } from '../../policy/agent/record.ts';
@@ -30,6 +31,12 @@ interface Checked {
   readonly onBase?: readonly CheckResult[];
   /** If something has failed: how the checks differ from the same commands in the user's shell. */
   readonly differences?: string;
+}
+
+interface CheckedClone extends Checked {
+  readonly startDigest: string;
+  readonly ofPreCommit: Awaited<ReturnType<typeof tryPreCommit>>;
+  readonly ofMessageHook: string | undefined;
 }
 
 export type Prepared =
@@ -67,20 +74,21 @@ export async function prepareClone(
     const links = await describeCheckoutLinks(place.checkout, tree, spec, deps.hostEnv);
     const ofClient =
       client !== undefined && isSandboxed(agent)
-        ? inspectClientHooks(client.program, place.checkout, place.confinement.hidden, deps.hostEnv).warning
+        ? (await inspectClientHooks(client.program, place.checkout, place.confinement.hidden, deps.hostEnv)).warning
         : undefined;
     const { startDigest, ofMessageHook, ofPreCommit, ...checked } = await withProgress(id, deps, (onStarted) =>
       checkClone({ ...place, onStarted }, source.base.commit, spec, deps, signal),
     );
     const mistakes = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
     const warning =
-      [mistakes, lacking, ...links, ofClient, ofPreCommit, ofMessageHook].filter(Boolean).join('\n') || undefined;
+      [mistakes, lacking, ...links, ofClient, ofPreCommit.warning, ofMessageHook].filter(Boolean).join('\n') ||
+      undefined;
     const coding = { ...source, tree, startDigest, rules: JSON.stringify({ ...rules, version }) };
     const hasFailed = [...checked.results, ...(checked.onBase ?? [])].some(({ passed }) => !passed);
     return {
       ...checked,
       ...(hasFailed && { differences: await describeDifferences(place, spec, deps) }),
-      coding: ofPreCommit === undefined ? coding : { ...coding, hookFailsOnBase: true },
+      coding: { ...coding, ...omitUndefined({ hookLack: ofPreCommit.lack }) },
       warning,
     };
   } catch (error) {
@@ -95,9 +103,7 @@ async function checkClone(
   spec: AgentRunInput,
   deps: AgentDeps,
   signal: AbortSignal,
-): Promise<
-  Checked & { readonly startDigest: string } & Readonly<Record<'ofMessageHook' | 'ofPreCommit', string | undefined>>
-> {
+): Promise<CheckedClone> {
   const { checkout, tree, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   const isBaseChecked = spec.stage.repository?.onBaseFailure !== undefined;
@@ -107,7 +113,7 @@ async function checkClone(
   const hooks = failed === undefined ? await findHooks(checkout, options) : undefined;
   const ofPreCommit = runsPreCommit(hooks, spec)
     ? await tryPreCommit(base, { hooks, spec, deps, signal, onStarted: place.onStarted })
-    : undefined;
+    : {};
   const ofMessageHook = await tryMessageHook(hooks, spec, deps, signal);
   const started = { results, ofPreCommit, ofMessageHook, startDigest: await treeDigest({ tree, gitFolder }, options) };
   if (!isBaseChecked || results.some(({ passed }) => !passed)) return started;

@@ -104,7 +104,7 @@ async function prepareLaunch(
   const cloud = await openCloud(client, deps.hostEnv);
   const ofCloud = Object.entries(cloud.env).filter(([name]) => deps.passed?.variables[name] === undefined);
   const env = { ...place.env, ...Object.fromEntries(ofCloud) };
-  const ownHooks = inspectClientHooks(adapter, place.checkout, confinement.hidden, env);
+  const ownHooks = await inspectClientHooks(adapter, place.checkout, confinement.hidden, env);
   if (isRenewedOutside(turn) && cloud.hosts.length === 0) await renewLogin(client, env, home);
   const maxUsd = limitOf(agent, 'maxUsd');
   const isPlan = phase === 'PLAN';

@@ -8,7 +8,7 @@ import { createClone } from '../../git/clone.ts';
 import { readConventions } from '../../git/conventions.ts';
 import { GitError, type GitOptions } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
-import { restoreGitFolder } from '../../git/staged.ts';
+import { undoStaging } from '../../git/staged.ts';
 import type { Store } from '../../store/open.ts';
 import { prepareFollowUp, writeGivenFiles } from './follow-up.ts';
 
@@ -42,7 +42,7 @@ export async function cloneSource(
   if (isPushed) await requirePushable({ folder, base, branch: branchOf(spec) }, options);
   await requireAuthor(folder, signoff, options);
   // An interrupted attempt may have left half a set-up. The agent has not worked yet.
-  await restoreGitFolder(tree);
+  await undoStaging({ tree, gitFolder }, options);
   await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
   const pointers = await createClone({ folder, base: found, tree, gitFolder }, options);
   const warning =

@@ -3,7 +3,10 @@ import { listKeys, readJsonSettings } from '../../adapters/shared/user-files.ts'
 import type { Check } from '../../contract/run/pipeline.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 
-const READS_INDEX = /\b(?:lint|nano)-staged\b|--(?:staged|cached)\b|\b(?:pre-commit|prek|lefthook)\b|\bdiff-index\b/;
+const READS_INDEX =
+  /\b(?:lint|nano)-staged\b|\s--(?:staged|cached)\b|\b(?:pre[-_]commit|prek|lefthook) run\b|(?:^|[\s/])pre-commit\s*$/;
+// With these, a command is told which files to read, or tests that the checkout is clean.
+const NAMES_FILES = /\s(?:--(?:from-ref|all-files|files|diff)|-a)\b|\bgit diff\b[^|]*\s--(?:exit-code|quiet)\b/;
 // A later check sees the commit again.
 const SCRIPT =
   'commit=$(git rev-parse HEAD) && git reset --quiet --soft HEAD^ && "$@"; code=$?; git reset --quiet --soft "$commit"; exit $code';
@@ -14,7 +17,9 @@ const SHELL_SCRIPT = /^#!.*sh\b/;
  * staged, so it would always pass. Other checks stay as they are, because they may expect a clean checkout.
  */
 export function stageForCheck(check: Check, clone: string): Check {
-  const isStaged = listCalledTexts(check.command.join(' '), clone).some((text) => READS_INDEX.test(text));
+  const isStaged = listCalledTexts(check.command.join(' '), clone)
+    .flatMap((text) => text.replaceAll(/(?:^|\s)#.*/g, '').split(/\n|&&|;/))
+    .some((command) => READS_INDEX.test(command) && !NAMES_FILES.test(command));
   return isStaged ? { ...check, command: ['sh', '-c', SCRIPT, 'sh', ...check.command] } : check;
 }
 

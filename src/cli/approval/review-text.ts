@@ -89,13 +89,23 @@ export function reviewText(view: RequestDetails, layout: Layout): string {
 }
 
 function evidenceLines(evidence: Evidence, { colors, width }: Layout): string[] {
-  const { agent, checks, denied, deniedCount, summary, commit, notes = [], branchNotes = [] } = evidence;
+  const {
+    agent,
+    checks,
+    denied,
+    deniedCount,
+    summary,
+    commit,
+    notes = [],
+    branchNotes = [],
+    hookNotes = [],
+  } = evidence;
   const isRepeated = summary !== undefined && commit?.message.includes(summary.trim()) === true;
   const facts = commit === undefined || commit.facts.length === 0 ? '' : ` (${commit.facts.join(', ')})`;
   const earlier = deniedCount - denied.length;
   const beforeReason = width === Infinity ? '  ' : '\n  ';
   return [
-    ...[...notes, ...branchNotes].map((note) => colors.yellow(escapeControls(note))),
+    ...[...notes, ...branchNotes, ...hookNotes].map((note) => colors.yellow(escapeControls(note))),
     ...checks
       .filter(({ passed }) => !passed)
       .map(({ name, detail }) => colors.red(escapeControls(`${name}: ${detail}`))),

@@ -45,6 +45,8 @@ export const Evidence = z.object({
   notes: z.array(z.string()).readonly().exactOptional(),
   /** Which feedback it was given, what it merged and what still conflicts, as sentences. */
   branchNotes: z.array(z.string()).readonly().exactOptional(),
+  /** Which of the user's hooks could not run, and why, as sentences. */
+  hookNotes: z.array(z.string()).readonly().exactOptional(),
 });
 export type Evidence = Readonly<z.infer<typeof Evidence>>;
 

@@ -5,7 +5,7 @@ import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
-import { ensureEndPunctuation, quoteBranch, quoteForShell } from '../../policy/plain-text.ts';
+import { quoteBranch, quoteForShell } from '../../policy/plain-text.ts';
 import { findForge, findFormUrl } from '../../git/forge.ts';
 import { explainConflict, hasCommit, pushCommit } from '../../git/push.ts';
 import { findTip, listBranches, type Branches } from '../../git/remote.ts';
@@ -90,11 +90,8 @@ export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
 };
 
 function describeCommit({ hooks }: Change): Note[] {
-  const { skipped = [], faults = [] } = hooks ?? {};
-  return [
-    ...faults.map(ensureEndPunctuation),
-    skipped.length > 0 && `These git hooks do not run: ${skipped.join(', ')}.`,
-  ];
+  const { skipped = [] } = hooks ?? {};
+  return [skipped.length > 0 && `These git hooks do not run: ${skipped.join(', ')}.`];
 }
 
 /** Returns the remote's branches, or undefined if it is slow. Throws if it is unreachable, so that an approved push waits. */

@@ -99,8 +99,8 @@ export interface CodingState {
   readonly rules: string;
   /** The titles of the checks that failed before the agent started. */
   readonly failsOnBase?: readonly string[];
-  /** Set if the hook `pre-commit` failed before the agent started. */
-  readonly hookFailsOnBase?: true;
+  /** The line in which the hook `pre-commit` has said that it lacks a program, a file or a host. */
+  readonly hookLack?: string;
   /** Describes the first of the user's hooks of the client that has crashed, and so has not judged a call. */
   readonly clientHookFault?: string;
   /** The last message of a turn whose commit waits for a locked signing key. */

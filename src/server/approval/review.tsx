@@ -102,11 +102,12 @@ function Check({ check }: { check: RecordedCheck }): Html {
 
 /** Folds rounds, cost and denied calls. What needs a look has a badge, or starts open. */
 function WorkDetails({ evidence }: { evidence: Evidence }): Html {
-  const { rounds, usage, deniedCount, isSandboxed, notes = [], branchNotes = [] } = evidence;
-  const count = rounds.length + deniedCount + notes.length + branchNotes.length;
+  const { rounds, usage, deniedCount, isSandboxed, notes = [], branchNotes = [], hookNotes = [] } = evidence;
+  const urgent = branchNotes.length + hookNotes.length;
+  const count = rounds.length + deniedCount + notes.length + urgent;
   if (count === 0 && usage === undefined && isSandboxed !== false) return <></>;
   return (
-    <details class="strip" open={branchNotes.length > 0}>
+    <details class="strip" open={urgent > 0}>
       <summary>
         <Icon name="agent" />{' '}
         <span class="strip-badges">
@@ -138,7 +139,7 @@ function TryCommand({ command }: { command: string }): Html {
 }
 
 function Facts({
-  evidence: { rounds, usage, denied, deniedCount, isSandboxed, notes = [], branchNotes = [] },
+  evidence: { rounds, usage, denied, deniedCount, isSandboxed, notes = [], branchNotes = [], hookNotes = [] },
 }: {
   evidence: Evidence;
 }): Html {
@@ -174,16 +175,8 @@ function Facts({
           </dd>
         </>
       )}
-      {branchNotes.length > 0 && (
-        <>
-          <dt>Branch</dt>
-          <dd>
-            {branchNotes.map((note) => (
-              <p>{escapeMisleadingCharacters(note)}</p>
-            ))}
-          </dd>
-        </>
-      )}
+      <Sentences label="Branch" sentences={branchNotes} />
+      <Sentences label="Hooks" sentences={hookNotes} />
       {(isSandboxed === false || notes.length > 0) && (
         <>
           <dt>Sandbox</dt>
@@ -201,6 +194,20 @@ function Facts({
         </>
       )}
     </dl>
+  );
+}
+
+function Sentences({ label, sentences }: { label: string; sentences: readonly string[] }): Html {
+  if (sentences.length === 0) return <></>;
+  return (
+    <>
+      <dt>{label}</dt>
+      <dd>
+        {sentences.map((sentence) => (
+          <p>{escapeMisleadingCharacters(sentence)}</p>
+        ))}
+      </dd>
+    </>
   );
 }
 

@@ -1,12 +1,13 @@
-import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { stageForCheck } from '../../../src/agent-runtime/coding/staged-checks.ts';
-import type { InboxItem } from '../../../src/client.ts';
-import { restoreGitFolder } from '../../../src/git/staged.ts';
-import { createGitWorld } from '../../support/git-world.ts';
+import { createMandate, type InboxItem } from '../../../src/client.ts';
+import { undoStaging, withStaged } from '../../../src/git/staged.ts';
+import { createGitWorld, writeFiles } from '../../support/git-world.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { startScriptedTask } from '../../support/scripted-task.ts';
+import { until } from '../../support/until.ts';
 
 let mandate: Mandate;
 beforeAll(async () => {
@@ -15,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => mandate.stop());
 
 const WRITE = 'echo 2 > cart.js; say "Round"';
-const notesOf = ({ context }: InboxItem): string => JSON.stringify(context);
+const notesOf = ({ review }: InboxItem): string => JSON.stringify(review);
 const repository = { preCommit: true };
 const REFUSE_BAD = 'if git diff --cached | grep -q +bad; then echo NO-BAD-WORDS; exit 1; fi';
 
@@ -30,7 +31,7 @@ describe('the hook pre-commit', () => {
     await task.result();
 
     expect(task.turn(2)).toMatch(/"pre-commit" failed\n.*NO-BAD-WORDS/s);
-    expect([task.pushed('cart.js'), notesOf(review)]).toEqual(['own', expect.not.stringContaining('hook')]);
+    expect([task.pushed('cart.js'), notesOf(review)]).toEqual(['own', expect.stringContaining('pre-commit passed')]);
   });
 
   it.each([
@@ -48,18 +49,46 @@ describe('the hook pre-commit', () => {
   });
 
   it.each([
-    ['a program', 'git diff --cached --quiet || absent-linter', /could not run.*absent-linter/],
-    ['a module', 'echo No module named pre_commit; exit 1', /could not run.*No module named/],
-  ])('is named in the review if it lacks %s', async (_what, hook, concern) => {
-    const task = await startScriptedTask(mandate, [WRITE], { hook, repository });
+    ['a program, after one round', 'git diff --cached --quiet || absent-linter', /could not run.*absent-linter/, 2],
+    ['a module on the base too', 'echo No module named pre_commit; exit 1', /could not run.*No module named/, 1],
+  ])('is named in the review if it lacks %s', async (_what, hook, concern, rounds) => {
+    const task = await startScriptedTask(mandate, [WRITE, WRITE], { hook, repository });
 
     expect(notesOf(await task.decideNext())).toMatch(concern);
     expect((await task.result()).status).toBe('completed');
+    expect(task.turn(rounds)).toContain('# Task');
+    expect(() => task.turn(rounds + 1)).toThrow(/ENOENT/);
+  });
+
+  it.each(['Husky', 'a link'])("runs the user's version from its place in the clone, with %s", async (kind) => {
+    const script = `#!/bin/sh\ncd "$(dirname "$(readlink -f "$0")")/.."\n! grep "$(git config secrets.patterns)$(git config shop.token)" cart.js\n`;
+    const prepare = (folder: string, git: (...args: string[]) => string): void => {
+      writeFiles(folder, { '.husky/pre-commit': script }, 0o755);
+      git('add', '.');
+      git('commit', '--message', 'Add a hook');
+      git('push', 'origin', 'main');
+      git('config', 'secrets.patterns', 'bad');
+      git('config', 'shop.token', 'plum');
+      if (kind === 'a link') return symlinkSync('../../.husky/pre-commit', path.join(folder, '.git/hooks/pre-commit'));
+      writeFiles(folder, { '.husky/_/pre-commit': '#!/bin/sh\nsh "${0%/*}/../pre-commit"\n' }, 0o755);
+      git('config', 'core.hooksPath', '.husky/_');
+    };
+    const turns = ['echo bad > cart.js; echo true > .husky/pre-commit; say "Round"', WRITE];
+    const task = await startScriptedTask(mandate, turns, { prepare, repository });
+
+    await task.decideNext();
+    await task.result();
+
+    expect(task.turn(2)).toContain('refuses the change');
+    expect(['cart.js', '.husky/pre-commit'].map(task.pushed)).toEqual(['2', 'true']);
+    expect(() => task.pushed('.husky/_/pre-commit')).toThrow(/does not exist/);
   });
 
   it('still refuses if only the change lacks a module', async () => {
-    const hook = 'if grep -q bad cart.js; then echo "Cannot find module bad"; exit 1; fi';
-    const task = await startScriptedTask(mandate, ['echo bad > cart.js; say "Round"', WRITE], { hook, repository });
+    const hook =
+      'absent-option; git diff --cached --quiet && exit 0; ! grep bad cart.js || { echo "Cannot find module"; exit 1; }';
+    const bad = 'echo bad > cart.js; say "Round"';
+    const task = await startScriptedTask(mandate, [bad, bad, WRITE], { hook, repository });
 
     await task.decideNext();
     await task.result();
@@ -70,21 +99,44 @@ describe('the hook pre-commit', () => {
   it.each([[{}], [{ ...repository, hooks: false }]])('does not run in a pipeline with %j', async (given) => {
     const task = await startScriptedTask(mandate, [WRITE], { hook: 'exit 1', repository: given });
 
-    expect(notesOf(await task.decideNext())).toContain('do not run: pre-commit');
+    expect(notesOf(await task.decideNext())).not.toContain('pre-commit');
+    await task.result();
+    expect(task.pushed('cart.js')).toBe('2');
+  });
+
+  it('loses no work and adds no file if the worker dies while it runs', async () => {
+    const hook = `git diff --cached --quiet && exit 0; here=$(dirname "$(git config remote.origin.url)")
+      [ -e "$here/hung" ] && exit 0; git stash --quiet; touch cache "$here/hung"; sleep 600`;
+    const task = await startScriptedTask(mandate, [WRITE, 'say "Round"'], { hook, repository });
+    await until('the hook', () => existsSync(path.join(task.folder, '../hung')));
+    // A copy has the state that a killed process leaves.
+    const workspace = path.join(mandate.folder, 'workspaces', task.runId, 'task');
+    const left = path.join(task.folder, '../left');
+    cpSync(workspace, left, { recursive: true });
+    const tree = path.join(left, 'tree');
+
+    await undoStaging({ tree, gitFolder: path.join(left, 'git') }, { env: process.env });
+    await createMandate(mandate.client).operate(task.runId, { order: 'cancel', by: 'gus', reason: 'the test is over' });
+
+    expect(readdirSync(tree)).toEqual(['.git', 'cart.js']);
+    expect(['cart.js', '.git/HEAD'].map((name) => readFileSync(path.join(tree, name), 'utf8'))).toEqual([
+      '2\n',
+      'ref: refs/heads/main\n',
+    ]);
     await task.result();
   });
 
-  it("leaves the agent's git folder to be restored if the worker dies", async () => {
-    const { tree, clone } = createGitWorld();
-    await clone();
-    const head = readFileSync(path.join(tree, '.git/HEAD'), 'utf8');
-    renameSync(path.join(tree, '.git'), `${tree}.git`);
-    mkdirSync(path.join(tree, '.git/hooks'), { recursive: true });
+  it('sees a merge as git shows it', async () => {
+    const world = createGitWorld({ 'cart.js': '1\n' });
+    await world.clone();
+    const base = world.git(world.folder, 'rev-parse', 'HEAD');
+    const staged = { branch: 'fix', parents: [base, base] as const, files: base, config: [] };
 
-    await restoreGitFolder(tree);
-    await restoreGitFolder(tree);
+    const seen = await withStaged(world, staged, world.options, () =>
+      Promise.resolve({ result: world.git(world.tree, 'rev-parse', 'MERGE_HEAD'), kept: [] }),
+    );
 
-    expect([readFileSync(path.join(tree, '.git/HEAD'), 'utf8'), existsSync(`${tree}.git`)]).toEqual([head, false]);
+    expect([seen, existsSync(path.join(world.tree, '.git/MERGE_HEAD'))]).toEqual([base, false]);
   });
 });
 
@@ -107,6 +159,9 @@ describe('a check', () => {
     ['make lint', true],
     ['./scripts/lint', true],
     ['npm test', false],
+    ['pre-commit run --from-ref origin/main --to-ref HEAD', false],
+    ['git add . && git diff --cached --exit-code', false],
+    ['true # as pre-commit run does', false],
     ['make build', false],
   ])('%s gets staged files: %s', (text, isStaged) => {
     const { folder } = createGitWorld({

@@ -58,7 +58,11 @@ it("makes the team's commit, and adds another to its branch with the saved optio
   const { folder, remote, git, run, turn, log } = team;
   writeFiles(
     folder,
-    { '.git/hooks/commit-msg': COMMIT_MSG, '.git/hooks/pre-commit': 'exit 0', '.git/hooks/pre-push': 'exit 1' },
+    {
+      '.git/hooks/commit-msg': COMMIT_MSG,
+      '.git/hooks/pre-commit': `git diff --cached --name-only >> '${team.root}/staged'`,
+      '.git/hooks/pre-push': 'exit 1',
+    },
     0o755,
   );
 
@@ -74,6 +78,7 @@ it("makes the team's commit, and adds another to its branch with the saved optio
   });
   expect(second).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('adds a commit to origin/fix/cart') });
   expect(turn(1)).toMatch(/given in the folder api .*latest subjects are:\n- Change the shop/s);
+  expect(readFileSync(path.join(team.root, 'staged'), 'utf8')).toContain('api/cart.js');
   expect(turn(2)).toContain('Start with fix:');
   expect(turn(3)).toContain('--model opus');
   const trailers = '\n\nSigned-off-by: Test User <user@example.com>\nChange-Id: I1';

@@ -7,7 +7,7 @@ import { isAgentWorking, type AgentRecord } from '../../../policy/agent/record.t
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import { GitError } from '../../../git/git.ts';
-import { restoreGitFolder } from '../../../git/staged.ts';
+import { undoStaging } from '../../../git/staged.ts';
 import { treeDigest } from '../../../git/tree.ts';
 import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
 import type { AgentTurnOutcome } from '../../../agent-runtime/command/turn-outcome.ts';
@@ -42,7 +42,7 @@ export async function runCodingTurn(
   const { adapter } = spec.stage.agent;
   if (coding === undefined || adapter === 'command') throw new Error(`Agent ${program.id} has no clone.`);
   const turn = { adapter, program, agent, coding, events, deps };
-  await restoreGitFolder(coding.tree);
+  await undoStaging(foldersOf(spec, deps), { env: deps.hostEnv });
   // Only the signature is missing, so the client does not start again.
   if (coding.unsigned !== undefined) return keepResult(coding.unsigned, { status: 'done' }, turn);
   const client = TASK_CLIENTS[adapter];
