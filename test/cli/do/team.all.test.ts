@@ -87,7 +87,7 @@ it("makes the team's commit, and adds another to its branch with the saved optio
 });
 
 it.runIf(hasProgram('ssh-keygen'))(
-  'refuses a key that cannot sign, and asks if it stops signing during the work',
+  'refuses a key that cannot sign, and asks if it stops signing during the work, also after Mandate has stopped',
   async () => {
     const team = createTeam(['echo 2 > api/cart.js; mv "$here/key" "$here/away"; say "Round it"']);
     const { root, folder, remote, git } = team;
@@ -106,6 +106,9 @@ it.runIf(hasProgram('ssh-keygen'))(
     renameSync(away, key);
     const following = await team.start(task);
     await following.sees(/signing key is locked/);
+    // The command then runs Mandate itself, and must not start its task again.
+    await team.mandate(['dev', '--stop']);
+    await following.sees(/Connected to the server/);
     renameSync(away, key);
     following.closeInput('approve\napprove\n');
 
