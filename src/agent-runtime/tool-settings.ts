@@ -56,7 +56,8 @@ export function adaptSetting([name, value]: ToolSetting): string | undefined {
 /** Returns the value of a setting without the logins in its addresses, or undefined if it may be a secret or a proxy. */
 export function removeSecrets([name, value]: ToolSetting): string | undefined {
   if (PROXY.test(name)) return undefined;
-  if (value === '') return value;
+  // A switch is no secret, but one such as `always-auth` would demand the token that is gone.
+  if (/^(?:|[01]|true|false)$/.test(value) && !/auth/i.test(name)) return value;
   const rest = value.replaceAll(URLS, '');
   if (mayBeSecret(name) || mayBeSecret(rest) || PROXY.test(rest)) return undefined;
   // An @ is left of a login that has a comma, and Java's own switches are no words.

@@ -27,6 +27,7 @@ it.each([
   ['NODE_OPTIONS', '--max-old-space-size=4096'],
   ['CC', process.execPath],
   ['HUSKY', '0'],
+  ['COREPACK_ENABLE_AUTO_PIN', '0'],
   ['COREPACK_INTEGRITY_KEYS', ''],
 ])('keeps %s=%s', (name, value) => {
   expect(selectSettings({ [name]: value })).toEqual({ [name]: value });
@@ -42,6 +43,7 @@ it.each([
   ['MAVEN_OPTS', '-Durl=jdbc:sqlserver://db:1433;user=sa;password=plum'],
   ['PYTHONPATH', ':/home/ana/shop/src'],
   ['NPM_CONFIG__AUTH', 'plum'],
+  ['NPM_CONFIG_ALWAYS_AUTH', 'true'],
   ['POETRY_HTTP_BASIC_SHOP_USERNAME', 'plum'],
   ['BUNDLE_GITHUB__COM', 'ana:plum'],
   ['MAVEN_OPTS', '-Xmx4g -Ddb.password=plum'],
