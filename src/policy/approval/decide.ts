@@ -79,7 +79,9 @@ export type AuthenticatedDecision = Omit<IncomingDecision, 'by' | 'proof'> & { r
  * the same person counts as the same one.
  */
 export function completeDecision(state: ApprovalState, wire: AuthenticatedDecision): unknown {
-  const digest = wire.digest ?? (state.digests.length === 1 ? state.digest : undefined);
+  // A client repeats a decision that gets no answer in time, and the first copy may have edited the action.
+  const firstCopy = state.accepted.find(({ decision }) => decision.decisionId === wire.decisionId)?.decision;
+  const digest = wire.digest ?? firstCopy?.digest ?? (state.digests.length === 1 ? state.digest : undefined);
   const complete = digest === undefined ? wire : { ...wire, digest };
   if (wire.decisionId !== undefined) return complete;
 

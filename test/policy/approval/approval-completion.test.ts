@@ -7,6 +7,14 @@ import { anApproval, COMMENT } from '../../support/approval-builders.ts';
 
 const THREE = { approvers: [{ id: 'ana' }, { id: 'ben' }, { id: 'cleo' }], rule: { quorum: 3 }, editable: ['body'] };
 
+test('the repetition of an edit without a digest is a duplicate, and another decision with its id is refused', () => {
+  const edit = { by: 'ana', decisionId: 'first', edits: { body: 'Shorter.' } };
+  const { state } = send(anApproval(THREE), edit);
+
+  expect(send(state, edit).answer).toMatchObject({ outcome: 'accepted', duplicate: true });
+  expect(send(state, { by: 'ben', decisionId: 'first' }).answer).toMatchObject({ outcome: 'Invalid' });
+});
+
 test('a bare name approves the current action', () => {
   const { state, answer } = send(anApproval(), 'ana');
 
