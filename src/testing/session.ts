@@ -22,7 +22,7 @@ export interface TestSession {
 
 /** Calls `find` until it returns a value. After the session's timeout, throws with the text of `explain`. */
 export async function poll<Found>(
-  { timeoutSeconds, closing }: TestSession,
+  { timeoutSeconds, closing }: Pick<TestSession, 'timeoutSeconds' | 'closing'>,
   find: () => Promise<Found | undefined>,
   explain: () => Promise<string> | string,
 ): Promise<Found> {

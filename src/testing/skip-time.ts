@@ -14,7 +14,11 @@ const Duration = createSecondsSchema(1, 10 * 31_536_000);
  * Lets time pass for an open request, by making its stored deadlines earlier. Its workflow then sets a real timer for
  * the new time. Stops at each event, because a worker that is late leaves out reminders.
  */
-export async function skipTime(session: TestSession, requestId: string, duration: string | number): Promise<void> {
+export async function skipTime(
+  session: Pick<TestSession, 'client' | 'store' | 'timeoutSeconds' | 'closing'>,
+  requestId: string,
+  duration: string | number,
+): Promise<void> {
   const { client, store } = session;
   let leftMs = parseInput(Duration, duration) * 1_000;
   const readState = async (): Promise<RequestState | undefined> => (await store.requests.get(requestId))?.state;

@@ -1,11 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import type { WorkflowHandle } from '@temporalio/client';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { govern, runApproved } from '../../packages/tools/index.ts';
+import { build } from 'esbuild';
+import { execa } from 'execa';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { skipTime } from '../../src/testing/skip-time.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { PlainRun } from '../support/plain-run.ts';
@@ -18,71 +20,216 @@ const listBlocks = (language: string) =>
   [...README.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, code = '']) => code);
 const [AGENT = '', RUN = ''] = listBlocks('ts');
 
+/** What the README leaves to its reader. Orders that start with A belong to the customer of the chat. */
+const SHOP = `
+import { writeSync } from 'node:fs';
+import { generateText as generate, jsonSchema, tool } from 'ai6';
+import { createOpenAICompatible } from 'ai6-openai-compatible';
+
+const { CHAT: chatId, MODEL_URL, CRASH } = process.env;
+const print = (event) => writeSync(1, JSON.stringify(event) + '\\n');
+const crashAt = (moment) => CRASH === moment && process.kill(process.pid, 'SIGKILL');
+
+const prompt = 'Refund my order.';
+const model = createOpenAICompatible({ name: 'scripted', baseURL: MODEL_URL + '/v1' })('scripted');
+const shop = { findOrder: (id) => ({ customer: id.startsWith('A') ? 'mia' : 'ben' }) };
+const chats = { get: () => ({ customer: 'mia' }), append: (_, message) => print({ news: message }) };
+const refund = tool({
+  inputSchema: jsonSchema({ type: 'object' }),
+  execute(input) {
+    print({ paid: input });
+    crashAt('payment');
+    return 'The refund is paid.';
+  },
+});
+
+async function generateText(options) {
+  // The timer's process has no chat.
+  if (MODEL_URL === undefined) return;
+  const { response } = await generate(options);
+  crashAt('answer');
+  print({ read: JSON.stringify(response.messages.at(-1)) });
+}
+`;
+
+interface Refund {
+  readonly order: string;
+  readonly amount: number;
+  readonly reason: string;
+}
+
+interface AgentEvent {
+  readonly paid?: Refund;
+  /** What the model has read. */
+  readonly read?: string;
+  /** What `onOutcome` has told the chat. */
+  readonly news?: string;
+}
+
 let world: CallWorld;
 beforeAll(async () => {
   world = await CallWorld.start({ rules: listBlocks('yaml')[0] ?? '' });
 });
 afterAll(() => world.stop());
 
-/** Runs a block with the names that it imports, and those that it leaves to the reader. */
-function runBlock(code: string, names: Record<string, unknown>) {
-  const body = `return (async () => {${code.replace(/^import .*$/gm, '')}})();`;
-  return compileFunction(body, Object.keys(names))(...Object.values(names));
-}
+describe("the README's agent, in a new process for each turn", () => {
+  const SMALL: Refund = { order: 'A-1', amount: 40, reason: 'wet box' };
+  const LARGE: Refund = { order: 'A-2', amount: 900, reason: 'never arrived' };
 
-it("governs the README's agent as its table says", async () => {
-  const { folder } = await createFrameworkProject();
-  vi.stubEnv('MANDATE_URL', world.url).stubEnv('MANDATE_AGENT_KEY', world.key);
-  onTestFinished(() => {
-    vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true });
+  let folder: string;
+  let chatId: string;
+  let paid: Refund[];
+
+  beforeAll(async () => {
+    ({ folder } = await createFrameworkProject());
+    writeFileSync(join(folder, 'readme.ts'), SHOP + AGENT);
+    await build({
+      entryPoints: [join(folder, 'readme.ts')],
+      alias: { 'mandate-tools': fileURLToPath(new URL('../../packages/tools/index.ts', import.meta.url)) },
+      packages: 'external',
+      bundle: true,
+      format: 'esm',
+      platform: 'node',
+      outfile: join(folder, 'readme.mjs'),
+    });
   });
-  const load = createRequire(join(folder, 'agent.cjs'));
-  const { generateText, tool, jsonSchema } = load('ai6');
-  const paid: number[] = [];
-  const refund = tool({
-    inputSchema: jsonSchema({ type: 'object' }),
-    execute: ({ amount }: { amount: number }) => `Refund ${paid.push(amount)} is paid.`,
+  beforeEach(() => {
+    chatId = randomUUID();
+    paid = [];
   });
+  afterAll(() => rmSync(folder, { recursive: true }));
 
-  const news: string[] = [];
-  const chats = { get: () => ({ customer: 'mia' }), append: (_: string, message: string) => news.push(message) };
-
-  async function chat(order: string, amount: number, reason = 'wet box'): Promise<string> {
-    const server = await startModel(() => ({ id: randomUUID(), tool: 'refund', input: { order, amount, reason } }));
-    onTestFinished(() => server.close());
-    const provider = load('ai6-openai-compatible').createOpenAICompatible({ name: 'a', baseURL: `${server.url}/v1` });
-    const shop = { findOrder: (id: string) => ({ customer: id === 'A-1' ? 'mia' : 'ben' }) };
-    const names = { govern, runApproved, generateText, refund, shop, chats, chatId: 'chat', prompt: 'Refund.' };
-    const code = `${AGENT.replace('await generateText', 'const turn = await generateText')}return turn;`;
-    const { response } = await runBlock(code, { ...names, model: provider('scripted') });
-    return JSON.stringify(response.messages.at(-1));
+  async function runAgent(variables: { MODEL_URL?: string; CRASH?: 'payment' | 'answer' | undefined } = {}) {
+    const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, CHAT: chatId, ...variables };
+    const ended = await execa(process.execPath, [join(folder, 'readme.mjs')], { env, lines: true, reject: false });
+    expect(ended).toMatchObject(variables.CRASH === undefined ? { exitCode: 0 } : { signal: 'SIGKILL' });
+    const events = ended.stdout.map((line) => JSON.parse(line) as AgentEvent);
+    paid.push(...events.flatMap((event) => event.paid ?? []));
+    return {
+      read: events.find((event) => event.read)?.read,
+      news: events.flatMap((event) => event.news ?? []),
+    };
   }
 
-  expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
-  expect(await chat('A-1', 40)).toContain('Refund 1 is paid.');
-  expect(await chat('A-1', 900)).toContain('It runs by itself if it is approved');
-  const { requestId } = await until('the request', async () => (await world.client.inbox())[0]);
-  await castVote(world.client, requestId, { by: 'lea', verdict: 'approve', edits: { amount: 600 } });
-  await until('the approval', async () => (await world.client.draft(requestId)).status === 'approved');
-  expect(await chat('B-1', 40)).toContain("it is another customer's order");
-  expect(news).toEqual([expect.stringContaining('Refund 2 is paid.')]);
-  expect(await chat('A-1', 40, 'damaged items')).toContain('waits for approval');
-  expect(await world.client.inbox()).toMatchObject([
-    { approvers: ['lea'], warning: expect.stringContaining('wet box') },
-  ]);
-  expect(paid).toEqual([40, 600]);
+  /** Lets the model ask for the refund, under a new id each time, and returns what it reads. */
+  async function chat(refund: Refund, crash?: 'payment' | 'answer'): Promise<string | undefined> {
+    const model = await startModel(() => ({ id: randomUUID(), tool: 'refund', input: { ...refund } }));
+    const { read } = await runAgent({ MODEL_URL: model.url, CRASH: crash }).finally(() => model.close());
+    return read;
+  }
+
+  const findRequest = () => until('the request', async () => (await world.client.inbox())[0]);
+
+  async function decide(requestId: string, decision: Omit<Parameters<typeof castVote>[2], 'by'>): Promise<void> {
+    await castVote(world.client, requestId, { by: 'lea', ...decision });
+    await until('the decision', async () => (await world.client.draft(requestId)).status !== 'pending');
+  }
+
+  function letTimePass(requestId: string, duration: string): Promise<void> {
+    const { client, store } = world.mandate;
+    return skipTime({ client, store, timeoutSeconds: 60, closing: new AbortController().signal }, requestId, duration);
+  }
+
+  async function restartMandate(): Promise<void> {
+    await world.stopServer();
+    await world.mandate.rest();
+    await world.mandate.work(['worker']);
+    await world.startServer();
+  }
+
+  async function expectRecord(...types: string[]): Promise<void> {
+    const entries = await world.mandate.store.ledger.listEntries({});
+    const ofChat = entries.filter(({ run }) => run?.includes(chatId));
+
+    expect(ofChat.map(({ type }) => type)).toEqual(expect.arrayContaining(types));
+    expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  }
+
+  it('pays 40 at once, and after a crash gives the same call its first result', async () => {
+    await chat(SMALL, 'answer');
+    expect(paid).toEqual([SMALL]);
+    await restartMandate();
+
+    expect(await chat(SMALL)).toContain('The refund is paid.');
+    expect(paid).toEqual([SMALL]);
+    await expectRecord('call.allowed', 'effect.settled');
+  });
+
+  it.each([
+    ['reject', []],
+    ['approve', [{ ...SMALL, reason: 'damaged items' }]],
+  ] as const)('shows Lea both calls if the model rewords its reason after a crash: %s', async (verdict, second) => {
+    await chat(SMALL, 'answer');
+
+    expect(await chat({ ...SMALL, reason: 'damaged items' })).toContain('waits for approval');
+    const request = await findRequest();
+    expect(request).toMatchObject({ approvers: ['lea'], warning: expect.stringContaining('wet box') });
+    expect(JSON.stringify((await world.client.request(request.requestId)).action)).toContain('damaged items');
+    expect(paid).toEqual([SMALL]);
+
+    await decide(request.requestId, { verdict, reason: 'I have asked the customer' });
+    expect((await runAgent()).news).toHaveLength(1);
+    expect(paid).toEqual([SMALL, ...second]);
+  });
+
+  it('pays the amount that Lea approves at the end of the week, once, although Mandate restarts', async () => {
+    expect(await chat(LARGE)).toContain('It runs by itself if it is approved');
+    const { requestId } = await findRequest();
+    await letTimePass(requestId, '167h');
+    await restartMandate();
+    await decide(requestId, { verdict: 'approve', edits: { amount: 600 } });
+    expect(paid).toEqual([]);
+
+    expect((await runAgent()).news).toEqual([expect.stringContaining('The refund is paid.')]);
+    expect(await chat(LARGE)).toContain('The refund is paid.');
+    expect(paid).toEqual([{ ...LARGE, amount: 600 }]);
+    await expectRecord('call.asked', 'approval.edited', 'approval.decision', 'effect.settled');
+  });
+
+  it('pays nothing for an answer after the week, and tells the chat', async () => {
+    await chat(LARGE);
+    const { requestId } = await findRequest();
+    await letTimePass(requestId, '168h');
+
+    const { outcome } = await world.client.decide(requestId, { by: 'lea', verdict: 'approve' });
+
+    expect(outcome).not.toBe('accepted');
+    await until('the expiry', async () => (await world.client.draft(requestId)).status === 'expired');
+    expect((await runAgent()).news).toEqual([expect.stringMatching(/deadline|expired/)]);
+    expect(paid).toEqual([]);
+  });
+
+  it("denies the refund of another customer's order, and tells the model why", async () => {
+    expect(await chat({ ...SMALL, order: 'B-1' })).toContain("it is another customer's order");
+    expect(paid).toEqual([]);
+    await expectRecord('call.denied');
+  });
+
+  it('does not repeat an approved refund whose process dies during the payment', async () => {
+    await chat(LARGE);
+    await decide((await findRequest()).requestId, { verdict: 'approve' });
+    await runAgent({ CRASH: 'payment' });
+    // Mandate would wait a minute for the report of the dead process.
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 120_000, shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
+
+    expect(await chat(LARGE)).toContain('It is not known whether this call took effect');
+    expect(paid).toEqual([LARGE]);
+  });
 });
 
 it("completes the README's run after its signal", async () => {
   const gate = { kind: 'gate', name: 'review', approval: { title: 'Release?', approvers: [{ id: 'lea' }] } };
   const code = RUN.replace(/^.*once it waits for her$/m, 'await waitForLea(run);\n$&');
 
-  const report = await runBlock(`${code}return report;`, {
+  const names = {
     client: world.mandate.client,
     input: { pipeline: { name: 'release', stages: [gate] }, requester: 'gus' },
     waitForLea: (run: WorkflowHandle) => new PlainRun(run).waitForRequest('review'),
-  });
+  };
+
+  const body = `return (async () => {${code}return report;})();`;
+  const report = await compileFunction(body, Object.keys(names))(...Object.values(names));
 
   expect(report).toMatchObject({ runId: 'order-17', status: 'completed' });
 });
