@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { devNull } from 'node:os';
 import path from 'node:path';
 import { redactSecrets } from '../policy/secrets.ts';
 
@@ -42,8 +41,10 @@ export class GitError extends Error {
   override readonly name = 'GitError';
 }
 
+// Git knows this name on Windows too, where it cannot open Node's `os.devNull`.
+const NO_FILE = '/dev/null';
 const NO_PROGRAMS: readonly Setting[] = [
-  ['core.hooksPath', devNull],
+  ['core.hooksPath', NO_FILE],
   ['core.fsmonitor', 'false'],
   ['gc.auto', '0'],
   ['maintenance.auto', 'false'],
@@ -51,8 +52,8 @@ const NO_PROGRAMS: readonly Setting[] = [
 ];
 // Git reads these files even without a configuration.
 const NO_USER_FILES: readonly Setting[] = [
-  ['core.attributesFile', devNull],
-  ['core.excludesFile', devNull],
+  ['core.attributesFile', NO_FILE],
+  ['core.excludesFile', NO_FILE],
 ];
 // Other variables of git could select another repository, as in a hook, or change the output.
 const USER_VARIABLE = /^GIT_(?:SSH|SSL|ASKPASS|PROXY|HTTP|CONFIG_(?:GLOBAL|SYSTEM|NOSYSTEM)|AUTHOR|COMMITTER|CEILING)/;
@@ -155,7 +156,7 @@ function createEnvironment({ env, asUser = false, config = [], variables }: GitC
       ?.split(path.delimiter)
       .map((folder) => path.resolve(folder))
       .join(path.delimiter),
-    ...(asUser ? {} : { GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1', GIT_ATTR_NOSYSTEM: '1' }),
+    ...(asUser ? {} : { GIT_CONFIG_GLOBAL: NO_FILE, GIT_CONFIG_NOSYSTEM: '1', GIT_ATTR_NOSYSTEM: '1' }),
     GIT_CONFIG_COUNT: String(settings.length),
     GIT_TERMINAL_PROMPT: '0',
     GCM_INTERACTIVE: 'never',
