@@ -11,6 +11,12 @@ import { toExecutableName, readCachedPin } from './temporal-pin.ts';
 // The first version with standalone activities.
 const OLDEST_SERVER = [1, 31] as const;
 
+// From tools/temporal/download.mjs.
+const LOGIN_REQUIRED = 'the proxy answered 407';
+const PROXY_ADVICE =
+  'Cannot download the Temporal server: your proxy requires a valid login (HTTP 407). ' +
+  'Set HTTPS_PROXY to http://USER:PASSWORD@HOST:PORT, or set TEMPORAL_CLI_PATH to an installed `temporal` program.';
+
 export interface TemporalBinary {
   readonly path: string;
   readonly source: 'TEMPORAL_CLI_PATH' | 'cache' | 'PATH' | InstallMethod['source'];
@@ -55,6 +61,8 @@ export async function ensureTemporal(
       };
       if (await trySource(method.name, method.remedy, installSupported)) return method.source;
     }
+    // The other downloads pass the same proxy, so their remedies would not help.
+    if (failures.some((failure) => failure.includes(LOGIN_REQUIRED))) throw new Error(PROXY_ADVICE);
     throw new Error(
       [
         'Cannot start a Temporal server. Fix one of these problems:',

@@ -149,7 +149,7 @@ test('when nothing works the error says of each way why, and what to do', async 
       /- temporal on the PATH: the program contains Temporal server 1\.28\.0, but Mandate needs 1\.31 or newer\. Install a newer `temporal`/,
     ),
     expect.stringMatching(
-      /- download by Temporal's SDK: the installation failed: temporal\.download cannot be reached\. Allow/,
+      /- download by Temporal's SDK: the installation failed: temporal\.download cannot be reached: connect ECONNREFUSED .*\. Allow/,
     ),
     expect.stringMatching(/- conda-forge: none of micromamba, mamba, conda, pixi is on the PATH\. Install/),
     expect.stringMatching(/- build with Go: there is no `go` on the PATH\. Install Go 1\.26\.\d or newer/),
@@ -178,6 +178,23 @@ test.each([
   expect(sockets).toHaveLength(1);
   expect(binary.source).toBe('build');
   expect(Date.now() - began).toBeLessThan(30_000);
+});
+
+test.each([
+  ['407 Proxy Authentication Required', /^[^\n]*proxy requires a valid login \(HTTP 407\)\. Set HTTPS_PROXY [^\n]*$/],
+  ['403 Forbidden', /temporal\.download cannot be reached: the proxy answered 403\./],
+])('names the cause if a proxy answers %s, and not its password', async (status, cause) => {
+  const proxy = createServer((socket) => {
+    socket.on('error', () => {}).once('data', () => socket.end(`HTTP/1.1 ${status}\r\n\r\n`));
+  });
+  await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+
+  const env = { HTTPS_PROXY: `http://ana:expired-password@127.0.0.1:${(proxy.address() as AddressInfo).port}` };
+  const failure = await resolveHere(env).catch((error: Error) => error.message);
+  proxy.close();
+
+  expect(failure).toMatch(cause);
+  expect(failure).not.toContain('expired-password');
 });
 
 test('the cache is where the environment or the platform says', () => {

@@ -4,13 +4,23 @@ import { EnvHttpProxyAgent, request } from 'undici';
 
 const ANSWERS_WITHIN_MS = 3_000;
 
-function giveUp() {
-  process.stderr.write('temporal.download cannot be reached\n');
+function giveUp(cause) {
+  process.stderr.write(`temporal.download cannot be reached: ${cause}\n`);
   process.exit(1);
 }
 
-const timer = setTimeout(giveUp, ANSWERS_WITHIN_MS);
-await request('https://temporal.download', { method: 'HEAD', dispatcher: new EnvHttpProxyAgent() }).catch(giveUp);
+function describeError({ message, code }) {
+  const [, status] = /^Proxy response \((\d+)\)/.exec(message) ?? [];
+  // The error for a host with several addresses has only a code.
+  return status === undefined ? message || code : `the proxy answered ${status}`;
+}
+
+const timer = setTimeout(giveUp, ANSWERS_WITHIN_MS, `no answer within ${ANSWERS_WITHIN_MS / 1_000} s`);
+try {
+  await request('https://temporal.download', { method: 'HEAD', dispatcher: new EnvHttpProxyAgent() });
+} catch (error) {
+  giveUp(describeError(error));
+}
 clearTimeout(timer);
 
 const { TestWorkflowEnvironment } = await import('@temporalio/testing');
