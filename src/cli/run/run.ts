@@ -7,6 +7,8 @@ import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { createDecider } from '../approval/decider.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
+import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
+import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseChaosOption, createRunRequestFromFile } from './run-request.ts';
 import type { RunCommand } from './start.ts';
@@ -29,7 +31,7 @@ export function addRunCommand(program: Command): void {
   program
     .command('run')
     .description('run a pipeline and follow it')
-    .argument('[pipeline]', 'pipeline file, in YAML or JSON (not with --resume and --from)')
+    .argument('[pipeline]', 'pipeline file, in YAML or JSON (not with --resume and --of)')
     .addOption(createRepeatableOption('-i, --input <name=value>', 'set an input of the pipeline'))
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--detach', 'run in the background; requires a running server, such as the server of "mandate dev"')
@@ -40,8 +42,8 @@ export function addRunCommand(program: Command): void {
         'set the reaction to questionable proposals of agents (default: as in the pipeline)',
       ).choices(EnforcementMode.options),
     )
-    .option('--from <stage>', 'start at this stage and reuse the outputs of earlier stages (default: first stage)')
-    .option('--of <run>', 'reuse the pipeline, inputs and outputs of this earlier run; requires --from (default: none)')
+    .option('--from <stage>', 'with --of, start at this stage (default: the first that has not completed)')
+    .option('--of <run>', 'reuse the pipeline, inputs and outputs of this earlier run (default: none)')
     .option('--run-id <id>', 'start the run with this id, or follow the existing run with this id (default: random)')
     .option('--chaos <condition@phase>', 'inject a fault, for example lock_lost@EXECUTE (default: none)')
     .option('--json', 'print events as JSON Lines, and the report last')
@@ -69,7 +71,8 @@ Examples:
   echo "approve because I read it" | mandate run pipeline.yaml
   mandate run pipeline.yaml --detach --json
   mandate run --resume
-  mandate run --from publish --of RUN
+  mandate run --of RUN
+  mandate run --of RUN --from publish
 
 Exit codes: 0 completed, 1 failed, cancelled or revoked (its agents were stopped), 2 invalid input, 3 rejected, 130 ended with Ctrl-C`;
 
@@ -82,6 +85,19 @@ async function runPipeline(pipelineFile: string | undefined, options: RunOptions
   // Loaded last: Temporal's libraries are slow, and invalid input is reported first.
   const { startRunWithoutFollowing, attachToRun } = await import('./start.ts');
   await ('resume' in order || !order.detach ? attachToRun(config, order) : startRunWithoutFollowing(config, order));
+}
+
+/** Returns the name of the first top-level stage that a run has not completed. */
+async function findUnfinishedStage(runId: string): Promise<string> {
+  const { stages } = await withReader((reader) => reader.show(runId));
+  const own = stages.filter(({ path }) => isTopLevelStage(path));
+  const unfinished = own.find(({ status }) => status !== 'completed');
+  if (unfinished !== undefined) return unfinished.name;
+  const names = own.map(({ name }) => name);
+  throw usageError(`Run ${runId} has completed all its stages. Add --from with one of: ${names.join(', ')}`, {
+    field: 'from',
+    allowed: names,
+  });
 }
 
 async function readRunSetup(
@@ -112,15 +128,15 @@ async function readRunSetup(
       { field: 'runId', given: runId },
     );
   }
-  const { from, of } = options;
-  if (from !== undefined || of !== undefined) {
-    if (from === undefined || of === undefined || pipelineFile !== undefined || input.length > 0) {
-      throw usageError(
-        'Use --from STAGE together with --of RUN. Remove the pipeline and --input, because the earlier run provides both.',
-      );
-    }
+  const { of } = options;
+  if (of === undefined && options.from !== undefined)
+    throw usageError('--from needs an earlier run. Name it with --of, and find its id with: mandate runs');
+  if (of !== undefined) {
+    if (pipelineFile !== undefined || input.length > 0)
+      throw usageError('--of reuses the pipeline and inputs of the earlier run. Remove the pipeline and --input.');
     const own = omitUndefined({ enforcement: options.enforcement, chaos: parseChaosOption(options.chaos) });
     const earlier = await resolveId(of, 'run', 'change');
+    const from = options.from ?? (await findUnfinishedStage(earlier));
     return { request: { from, of: earlier, requester: who, ...own }, runId, who, decider, detach, json };
   }
   if (pipelineFile === undefined) {

@@ -29,12 +29,11 @@ export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId
  * Converts the end of a request to the end of its stage. `endedApproval` is undefined if the request was refused as
  * invalid. Errors say how to start the stage again if `runId` is given.
  */
-export function toRequestStageEnd(
-  endedApproval: ApprovalState | undefined,
-  error = 'The approval request of the stage is not in the database, so its decision is unknown. Start the stage again with: mandate run --from STAGE --of RUN',
-  runId?: string,
-): StageEnd {
-  if (endedApproval === undefined) return createFailedEnd('failed', error);
+export function toRequestStageEnd(endedApproval: ApprovalState | undefined, error?: string, runId?: string): StageEnd {
+  if (endedApproval === undefined) {
+    const unknown = 'The approval request of the stage is not in the database, so its decision is unknown.';
+    return createFailedEnd('failed', error ?? `${unknown}${restartStageHint(runId)}`);
+  }
   switch (endedApproval.status) {
     case 'approved':
       return { status: 'completed' };
@@ -62,9 +61,9 @@ export function toRequestStageEnd(
   }
 }
 
-/** Returns the command that repeats a run from a stage. */
+/** Returns the command that repeats a run from its first stage that has not completed. */
 export function restartStageCommand(runId: string): string {
-  return `mandate run --from STAGE --of ${quoteIdForShell(runId)}`;
+  return `mandate run --of ${quoteIdForShell(runId)}`;
 }
 
 function restartStageHint(runId: string | undefined): string {

@@ -196,7 +196,7 @@ function requireIntactOutput({
   const { run, stage, name, checksum, content } = row;
   if (computeChecksum(content) !== checksum) {
     throw new OutputChecksumMismatch(
-      `Output "${name}" of stage "${stage}" in run ${run} was changed in the database: its checksum is not ${checksum}. Start the stage again with: mandate run --from STAGE --of ${quoteIdForShell(run)}`,
+      `Output "${name}" of stage "${stage}" in run ${run} was changed in the database: its checksum is not ${checksum}. Start the stage again with: mandate run --from ${quoteIdForShell(stage)} --of ${quoteIdForShell(run)}`,
     );
   }
   return {

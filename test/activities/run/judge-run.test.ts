@@ -312,8 +312,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
 
     expect(await store.agents.get(id)).toMatchObject({
       status: 'FAILED',
-      error:
-        'The Temporal workflow of the agent was terminated. Start the stage again with: mandate run --from STAGE --of run-1',
+      error: 'The Temporal workflow of the agent was terminated. Start the stage again with: mandate run --of run-1',
     });
     expect(await store.runs.getState('run-1')).toMatchObject({ status: 'failed' });
   });

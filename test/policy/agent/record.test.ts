@@ -158,7 +158,7 @@ describe('an agent that repeats one error', () => {
     ).agent;
 
     expect(refused.error).toMatch(
-      /^Agent worker-1 repeated the same error: .* The agent received no new instructions\. No decision before the deadline\. Try again with: mandate run --from STAGE --of run-1$/,
+      /^Agent worker-1 repeated the same error: .* The agent received no new instructions\. No decision before the deadline\. Try again with: mandate run --of run-1$/,
     );
   });
 });

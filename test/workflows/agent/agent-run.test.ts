@@ -122,7 +122,7 @@ describe('an agent', () => {
     await castVote(client, requestId, { by: 'ana', verdict: 'reject', reason: 'too bold' });
 
     expect((await client.result(runId)).stages[0]?.error).toMatch(
-      /the plan of agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --from STAGE --of \w+$/,
+      /the plan of agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --of \w+$/,
     );
   });
 

@@ -299,7 +299,7 @@ describe('from outside', () => {
       status: 'cancelled',
       stages: [
         {
-          error: `The Temporal workflow of the approval request was terminated. Start the stage again with: mandate run --from STAGE --of ${runId}`,
+          error: `The Temporal workflow of the approval request was terminated. Start the stage again with: mandate run --of ${runId}`,
         },
       ],
     });
