@@ -9,18 +9,19 @@ const WAYS_IN = [
   ['your own agent, tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
 ] as const;
 
-const EVERYDAY = [
-  'open',
+// Some commands share a line, so that the help fits a terminal. A command alone shows its own description.
+const EVERYDAY: readonly (string | readonly [names: string, description: string])[] = [
+  ['dev, open', 'start Mandate on this machine, and open its page'],
   'status',
   'inbox',
-  'approve',
-  'reject',
-  'runs',
-  'show',
+  ['approve, reject', 'decide a request'],
+  ['runs, show', 'list runs and sessions, and show what one has done'],
+  'report',
   'rules',
-  'pause',
-  'resume',
-  'dev',
+  'judge',
+  'keys',
+  'people',
+  ['pause, resume', 'pause an agent, a tool or a run, and resume it'],
   'doctor',
 ];
 
@@ -58,7 +59,11 @@ export function listVisibleCommands(command: Command): Command[] {
 
 /** Returns a help that fits a terminal of 24 lines together with the next prompt. */
 function formatShortHelp(program: Command): string {
-  const everyday = EVERYDAY.flatMap((name) => program.commands.filter((each) => each.name() === name));
+  const everyday = EVERYDAY.flatMap((row) => {
+    if (typeof row !== 'string') return [row];
+    const command = program.commands.find((each) => each.name() === row);
+    return command === undefined ? [] : [[formatTerm(command), command.description()] as const];
+  });
   return `Usage: mandate <command> [options]
 ${program.description()}
 
@@ -66,7 +71,7 @@ Start with what you have:
 ${formatRows(WAYS_IN)}
 
 Everyday commands:
-${formatRows(everyday.map((each) => [formatTerm(each), each.description()]))}
+${formatRows(everyday)}
 
 All commands: mandate --help --all    One command: mandate <command> --help
 `;

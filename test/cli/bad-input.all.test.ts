@@ -201,6 +201,11 @@ describe('an invalid command line', () => {
       () => ['run', '--from', 'publish', '--of', 'r1', '--run-id', '../x'],
       '--run-id "../x" is invalid: use 1 to 100 letters, digits, dots, colons, hyphens or underscores.',
     ],
+    [
+      'a stage without its run',
+      () => ['run', '--from', 'publish'],
+      '--from needs an earlier run. Name it with --of, and find its id with: mandate runs',
+    ],
     ['a pipeline to resume', () => gate('--resume', 'x'), RESUME_FAULT],
     ['another mode for a run to resume', () => ['run', '--resume', 'x', '--enforcement', 'shadow'], RESUME_FAULT],
     ['another start of a run to resume', () => ['run', '--resume', 'x', '--from', 'ask', '--of', 'r1'], RESUME_FAULT],
@@ -413,7 +418,6 @@ describe('a data folder without any runs', () => {
     ['inbox'],
     ['show', 'x'],
     ['report', 'x'],
-    ['approve', 'x'],
     ['cancel', 'x'],
     ['ledger', 'verify'],
     ['run', '--resume'],
@@ -421,7 +425,16 @@ describe('a data folder without any runs', () => {
     const { exitCode, stdout, stderr } = await cli.run(args);
 
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
-    expect(stderr).toMatch(/^mandate: No (database found at|runs found in the data folder) /);
+    expect(stderr).toMatch(
+      /^mandate: (No database found at|Nothing found: Mandate has never run with the data folder) /,
+    );
+  });
+
+  it.each([['approve'], ['reject', '--reason', 'no']])('lacks the request for %s', async (...args) => {
+    const { exitCode, stderr } = await cli.run([...args, 'x']);
+
+    expect(exitCode).toBe(1);
+    expect(stderr).toMatch(/^mandate: Request "x" not found: .*mandate dev --detach/s);
   });
 });
 

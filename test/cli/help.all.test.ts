@@ -22,8 +22,15 @@ describe('the help', () => {
     expect(lines.length).toBeLessThanOrEqual(HEIGHT);
     expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
     expect(texts['--help']).toMatch(/mandate do [^]*mandate init[^]*govern\(tool\).*mandate mcp wrap/);
-    expect(listCommands('--help')).toEqual(expect.arrayContaining(['status', 'inbox', 'approve', 'show', 'rules']));
-    expect(listCommands('--help')).not.toContain('calls');
+  });
+
+  it('names the commands that a first agent needs, and only commands that exist', () => {
+    const [, everyday = ''] = (texts['--help'] ?? '').split('Everyday commands:');
+    const names = (everyday.match(/(?<=^ {2})[a-z]+(?:, [a-z]+)*/gm) ?? []).flatMap((row) => row.split(', '));
+
+    expect(names).toEqual(expect.arrayContaining(['inbox', 'approve', 'show', 'keys', 'people', 'judge', 'report']));
+    expect(listCommands('--help --all')).toEqual(expect.arrayContaining(names));
+    expect(everyday).toMatch(/^ {2}judge .*tool/m);
   });
 
   it('lists every command but the aliases with --all, each in one line of at most 80 characters', () => {

@@ -39,13 +39,14 @@ export async function connectToRunningServer(config: Config): Promise<ConnectedC
 
 /**
  * Runs a command on the running server, or starts an embedded one for existing data. Throws NothingHere without a
- * server and data.
+ * server and data. Its message starts with `notFound`.
  */
 export async function withMandate<T>(
   work: (mandate: Mandate, environment: ConnectedClient['environment']) => Promise<T>,
+  notFound?: string,
 ): Promise<T> {
   const config = readConfig(process.env);
-  const session = (await connectToRunningServer(config)) ?? (await startServerWithExistingData(config));
+  const session = (await connectToRunningServer(config)) ?? (await startServerWithExistingData(config, notFound));
   try {
     return await work(session.mandate, session.environment);
   } finally {
@@ -53,18 +54,18 @@ export async function withMandate<T>(
   }
 }
 
-async function startServerWithExistingData(config: Config): Promise<ConnectedClient> {
-  requireTemporalData(config);
+async function startServerWithExistingData(config: Config, notFound: string | undefined): Promise<ConnectedClient> {
+  requireTemporalData(config, notFound);
   return connect(config, () => undefined);
 }
 
 /** Throws NothingHere if no embedded server has ever run. */
-export function requireTemporalData(config: Config): void {
+export function requireTemporalData(config: Config, notFound = 'Nothing found'): void {
   if (hasTemporalDatabase(config)) return;
   referToTeam(config);
-  const message = `No runs found in the data folder ${config.dataFolder}. Start a run with: mandate run PIPELINE`;
+  const message = `${notFound}: Mandate has never run with the data folder ${config.dataFolder}.`;
   throw new CommandError('NothingHere', message, {
-    hint: 'To find existing runs, set MANDATE_DATA to their data folder, or TEMPORAL_ADDRESS to their server.',
+    hint: 'Start it with "mandate dev --detach". If it runs elsewhere, set MANDATE_DATA to its data folder, or MANDATE_URL and MANDATE_TOKEN for its server.',
   });
 }
 

@@ -34,7 +34,7 @@ interface JudgeOptions {
 export function addJudgeCommand(program: Command): void {
   program
     .command('judge')
-    .description('test a command against the rules for coding agents')
+    .description("test a command or a tool's call against the rules")
     .argument('[command]', 'shell command to test, which is never run; with --tool, the arguments as JSON')
     .option(
       '--tool <name>',

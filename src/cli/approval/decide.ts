@@ -8,7 +8,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen, requestStatusText } from '../../policy/approval/request-state.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
@@ -90,6 +90,7 @@ async function runDecision(
   const typed = parseEditOptions(options.edit);
   const decider = createDeciderFromOptions(options.as);
   const requestId = await resolveId(typedId, 'request', 'change');
+  const notFound = `Request ${quoteInvalidValue(requestId)} not found`;
   const { shown, digest, edited, by, decided, isAlone } = await withMandate(async (mandate, { source }) => {
     const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
     const item = needed ? await mandate.request(requestId) : undefined;
@@ -109,7 +110,7 @@ async function runDecision(
     const mustRead = isShown && (item === undefined || given !== undefined);
     const shown = mustRead ? await mandate.request(requestId).catch(() => undefined) : item;
     return { shown, digest, edited, by, decided, isAlone: source === 'embedded' };
-  });
+  }, notFound);
   const message = 'message' in decided ? decided.message : undefined;
   const details = { requestId, digest, ...(edited && { ...edited, digests: [digest, edited.digest] }), by };
   printAnswer(json, { ...details, ...decided }, () => {

@@ -1,7 +1,10 @@
 import type { Command } from 'commander';
-import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
+import { printAnswer, parseLimitOption, formatTable, printToStderr } from '../output.ts';
 import { toTimeCell } from '../times.ts';
 import { withStore } from '../access/store.ts';
+
+const AGENT_CALLS =
+  'These are calls that Mandate makes. For the calls of agents, list their sessions\nwith "mandate runs --sessions", and show one with: mandate show ID';
 
 interface CallsOptions {
   readonly subject?: string;
@@ -18,8 +21,7 @@ export function addListOutgoingCallsCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate calls\n  mandate calls --subject effect_unknown/Q-zCyviofqJKaZ_DDCSiutsH\n\n' +
-        'These are calls that Mandate makes. For the calls of agents, list their sessions\nwith "mandate runs --sessions", and show one with: mandate show ID',
+      `\nExamples:\n  mandate calls\n  mandate calls --subject effect_unknown/Q-zCyviofqJKaZ_DDCSiutsH\n\n${AGENT_CALLS}`,
     )
     .action(printAttempts);
 }
@@ -43,4 +45,5 @@ async function printAttempts({ subject, limit, json = false }: CallsOptions): Pr
         : `Nothing was sent or looked up for ${subject} in the last 30 days. List all attempts with: mandate calls`,
     ),
   );
+  if (!json) printToStderr(AGENT_CALLS);
 }
