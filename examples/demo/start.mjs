@@ -2,7 +2,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { devNull, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
@@ -16,16 +16,16 @@ const here = (file) => fileURLToPath(new URL(file, import.meta.url));
 const MANDATE = here('../../bin/mandate.js');
 const TASK = 'fix the cart total';
 const WIDTH = 80;
-const INTRODUCTION = `A shop's cart adds 0.1 and 0.2 up to 0.30000000000000004, so its test fails.
+const INTRODUCTION = `A shop's cart adds 0.1 and 0.2 up to 0.30000000000000004.
 You give the repair to a coding agent, and Mandate watches over it:
 
   1. The agent tries to force-push to main, and Mandate denies that.
-  2. Its first fix is wrong, so Mandate sends the work back.
+  2. Its first fix breaks a test, so Mandate sends the work back.
   3. You review the second fix. Only if you approve it, Mandate pushes it.
 
 The agent is a script, so you need no model and no account. All else is real,
 and happens in a temporary folder. Starting Mandate ...`;
-const NEXT_STEPS = `  npm install --global "./$(npm pack --silent)"
+const NEXT_STEPS = `  npm run install:global
   mandate judge --past 30d   # what it would have stopped in your past sessions`;
 // The demo must not reach the user's own servers, channels or repositories.
 const USER_SETTING = /^(?:MANDATE_(?!CACHE$)|TEMPORAL_(?!CLI_PATH$)|DATABASE_URL|GIT_)/;
@@ -36,7 +36,7 @@ const remote = join(shop, '.git', 'origin.git');
 const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !USER_SETTING.test(name))),
   MANDATE_DATA: join(folder, 'data'),
-  GIT_CONFIG_GLOBAL: devNull,
+  GIT_CONFIG_GLOBAL: '/dev/null',
 };
 const colors = pc.createColors(isatty(process.stdout.fd) && !process.env.NO_COLOR);
 const children = [];

@@ -2,12 +2,18 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { stripVTControlCharacters } from 'node:util';
 import { execa } from 'execa';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
+import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+// In the order in which the demo announces it.
+const STORY =
+  /The agent is a script.*Mandate denied: git push --force.*npm test failed.*npm test passed.*100\) \/ 100.*Pushed mandate\/cart-total-.*denied: git push.* approved.* pushed \w{7}.*intact.*mandate judge --past/s;
+const UNANNOUNCED = /Claude Code|^\s+at |undefined|Error|already fails|differs from your shell|Not a decision/m;
 
 let folder: string;
 beforeAll(() => built());
@@ -18,10 +24,10 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 // Its type has the existing pipes.
 // oxlint-disable-next-line typescript/explicit-function-return-type
-function start() {
+function start(program = 'npm', args = ['start', '--silent']) {
   // The demo must ignore the user's settings.
   const env = { TMPDIR: folder, MANDATE_DATA: join(folder, 'mandate-demo-user'), MANDATE_URL: 'no address' };
-  return execa('npm', ['start', '--silent'], { cwd: ROOT, env, all: true, reject: false });
+  return execa(program, args, { cwd: ROOT, env, all: true, reject: false });
 }
 
 /** Returns the folders and processes that the demo has left. */
@@ -34,17 +40,32 @@ async function listLeftovers(): Promise<string[]> {
 }
 
 describe('npm start', () => {
-  it('shows its plan, the denial, the diff, the push and the record, in 80 columns', async () => {
+  it.runIf(HAS_TERMINAL)('shows what it announces in a terminal, and asks one question, which takes y', async () => {
+    const demo = start('script', ['-qec', 'stty cols 80 rows 24; npm start --silent', '/dev/null']);
+    let printed = '';
+    demo.stdout.on('data', (part: Buffer) => (printed += part.toString()));
+    const readScreen = (): string => stripVTControlCharacters(printed);
+    await until('the prompt', () => /reject\]\s+> /.test(readScreen()), 180);
+    expect(readScreen()).not.toMatch(UNANNOUNCED);
+
+    demo.stdin.write('y\r');
+    const { exitCode } = await demo;
+
+    expect(readScreen()).toMatch(STORY);
+    expect(readScreen()).not.toMatch(UNANNOUNCED);
+    expect(readScreen().match(/\[approve.*\]/g)).toEqual(['[approve, changes, reject]']);
+    expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
+  });
+
+  it('shows the same without a terminal, in 80 columns', async () => {
     const demo = start();
     demo.stdin.end('approve\n');
 
     const { exitCode, all } = await demo;
 
-    expect(all).toMatch(
-      /The agent is a script.*npm test failed.*npm test passed.*Denied: git push --force.*100\) \/ 100.*Pushed mandate\/cart-total-.*denied: git push.* approved.* pushed \w{7}.*intact.*mandate judge --past/s,
-    );
+    expect(all).toMatch(STORY);
     expect(all).not.toContain('Not used');
-    expect(all).not.toMatch(/Claude Code|^\s+at |undefined/m);
+    expect(all).not.toMatch(UNANNOUNCED);
     expect(all.split('\n').filter((line) => line.length > 80)).toEqual([]);
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });

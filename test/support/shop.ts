@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync } from 'node:fs';
+import { appendFileSync, cpSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,10 +14,11 @@ export interface Shop {
   readonly remote: string;
 }
 
-/** Creates the repository of the demo, whose test fails, with a bare remote. */
+/** Creates the repository of the demo, with a failing test of its bug and a bare remote. */
 export function createShop(folder: string): Shop {
   const [checkout, remote] = [join(folder, 'shop'), join(folder, 'remote.git')];
   cpSync(new URL('shop', DEMO), checkout, { recursive: true });
+  appendFileSync(join(checkout, 'test.js'), 'assert.equal(total([0.1, 0.2]), 0.3);\n');
   gitIn(folder, 'init', '--bare', '--initial-branch=main', remote);
   gitIn(checkout, 'init', '--initial-branch=main');
   gitIn(checkout, 'config', 'user.name', 'Test');

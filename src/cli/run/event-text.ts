@@ -2,7 +2,7 @@ import type { RunEvent } from '../../client.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { isDecidedByVotes } from '../../policy/approval/request-state.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
-import { WorkEvent } from '../../policy/review/activity.ts';
+import { shortenToLine, WorkEvent } from '../../policy/review/activity.ts';
 import { causeText } from '../../policy/review/phrases.ts';
 import { describeVote, repeatsDecision } from '../../policy/review/requested-changes.ts';
 import { actionStatusText } from '../../policy/dispatch/status-text.ts';
@@ -112,10 +112,12 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
   }
 }
 
-/** Describes why an agent starts again or waits. Its calls and messages would be too many lines. */
+/** Describes a denied call, and why an agent starts again or waits. Its other calls and messages would be too many lines. */
 function describeWork(body: JsonObject, { stages }: LiveRun): string | undefined {
   const { data: event } = WorkEvent.safeParse(body);
   const where = stages.length > 1 && typeof body['stage'] === 'string' ? `${body['stage']}: ` : '';
+  if (event?.event === 'call' && event.verdict === 'deny')
+    return colors.yellow(escapeControls(`${where}Mandate denied: ${shortenToLine(event.title)}`));
   if (event?.event === 'waiting')
     return colors.yellow(escapeControls(`${where}waits until ${formatMoment(event.until)}: ${event.message}`));
   if (event?.event === 'warning')

@@ -100,11 +100,18 @@ function readEditablePlan({ kind, editable, action: { payload } }: InboxItem): s
 /** Returns the saved text, or undefined if the editor failed. */
 type Editor = (text: string) => Promise<string | undefined>;
 
+const SHORT_ANSWERS = new Map([
+  ['y', 'approve'],
+  ['yes', 'approve'],
+  ['n', 'reject'],
+  ['no', 'reject'],
+]);
+
 const printedWhole = new WeakSet<RequestDetails>();
 
 /**
  * Reads a line as the decision about a request. Other lines get a message, which for `diff` is the whole diff. At a
- * terminal, which has `edit`, a long diff is printed before it can be approved.
+ * terminal, which has `edit`, `y` approves too, and a long diff is printed before it can be approved.
  */
 export async function readAnswer(line: string, view: RequestDetails, edit?: Editor): Promise<DecisionOrProblem> {
   const { item, files, problem } = view;
@@ -119,7 +126,9 @@ export async function readAnswer(line: string, view: RequestDetails, edit?: Edit
     return { ok: true, decision: { verdict: 'reject', reason: `${REQUEST_CHANGES} ${changes}` } };
   const [plan, correction] = [readEditablePlan(item), readAfterWord('correct', line)];
   if (plan !== undefined && correction !== undefined) return correctPlan(plan, correction, edit);
-  const read = readTypedDecision(line, choicesText(view));
+  // Piped text was written before the question was shown, so a program such as `yes` must not approve.
+  const spelledOut = edit === undefined ? undefined : SHORT_ANSWERS.get(line.trim().toLowerCase());
+  const read = readTypedDecision(spelledOut ?? line, choicesText(view));
   if (!read.ok || read.decision.verdict !== 'approve') return read;
   if (problem !== undefined) return refuse(`Nothing was approved. ${problem}`);
   const isUnseen = edit !== undefined && !printedWhole.has(view) && !fitsInto(files, LAYOUT.maxRows);

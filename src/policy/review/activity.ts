@@ -22,11 +22,11 @@ export function updateActivity(activity: StageActivity, body: JsonObject): Stage
   const { doing: _doing, waitsUntil: _waitsUntil, ...totals } = activity;
   switch (event?.event) {
     case 'call':
-      return { ...totals, doing: VERDICTS[event.verdict] + firstLine(event.title) };
+      return { ...totals, doing: VERDICTS[event.verdict] + shortenToLine(event.title) };
     case 'message':
-      return { ...totals, doing: firstLine(event.message) };
+      return { ...totals, doing: shortenToLine(event.message) };
     case 'waiting':
-      return { ...totals, doing: firstLine(event.message), waitsUntil: event.until };
+      return { ...totals, doing: shortenToLine(event.message), waitsUntil: event.until };
     case 'usage':
       return { ...activity, usage: StageUsage.parse(event) };
     case 'round':
@@ -36,7 +36,8 @@ export function updateActivity(activity: StageActivity, body: JsonObject): Stage
   }
 }
 
-function firstLine(text: string): string {
+/** Returns the start of the first line, and marks a cut. */
+export function shortenToLine(text: string): string {
   const whole = text.trim();
   const line = truncate(whole.split('\n', 1)[0] ?? '', MAX_CHARACTERS);
   return line === whole ? line : `${line} ...`;

@@ -108,11 +108,22 @@ describe('the prompt for a push', () => {
   });
 });
 
-it('prints a line for a round, and shows calls only in the tree', () => {
+it('takes y and n at a terminal, but not from a pipe', async () => {
+  const type = (line: string) => readAnswer(line, PLAN, () => Promise.resolve(undefined));
+
+  expect(await type('y')).toEqual({ ok: true, decision: { verdict: 'approve' } });
+  expect(await type(' Yes')).toEqual({ ok: true, decision: { verdict: 'approve' } });
+  expect(await type('n')).toEqual({ ok: false, message: expect.stringContaining('reason is missing') });
+  expect(await type('yes, but not today')).toMatchObject({ ok: false });
+  expect(await readAnswer('y', PLAN)).toMatchObject({ ok: false });
+});
+
+it('prints a line for a denial and a round, and shows other calls only in the tree', () => {
   const stage = { path: 'stages[0]', name: 'work', kind: 'agent' };
   const events = [
     ['run.started', { pipeline: 'do', stages: [stage] }],
     ['stage.started', stage],
+    ['agent.event', { stage: 'work', event: 'call', title: 'git push -f \u001b[2J\nls', verdict: 'deny' }],
     ['agent.event', { stage: 'work', event: 'round', round: 1, maxRounds: 3, cause: 'check', check: 'npm test' }],
     ['agent.event', { stage: 'work', event: 'usage', usd: 0.6, tokens: 9, calls: 14 }],
     ['agent.event', { stage: 'work', event: 'call', title: 'cat \u001b[2J', verdict: 'allow' }],
@@ -120,6 +131,7 @@ it('prints a line for a round, and shows calls only in the tree', () => {
   const run = events.reduce(applyEvent, UNSTARTED_RUN);
 
   expect(events.flatMap((event) => eventText(event, run, true) ?? [])).toEqual([
+    'Mandate denied: git push -f \\u001b[2J ...',
     'npm test failed; back to the agent (1 of 3)',
   ]);
   expect(runTreeLines(run, 0, 10).at(-1)?.trim()).toBe('round 2 of 3, about $0.60, 14 calls: cat \\u001b[2J');
@@ -159,6 +171,17 @@ describe('a gate after a stage with a patch', () => {
     expect(inbox.stdout).toMatch(SHOWN);
     expect(inbox.stdout).not.toMatch(/^(?:target|payload) /m);
     expect(changes).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--reason TEXT') });
+  });
+
+  it('is repeated by --of without --from, unless its run has completed', async () => {
+    const first = ['run', cli.file('patch-gate.yaml'), '--as', 'gus', '--run-id', 'early'];
+    await cli.run(first, { input: 'reject because it is too early\n' });
+
+    const again = await cli.run(['run', '--of', 'early', '--as', 'gus', '--run-id', 'late'], { input: 'approve\n' });
+    const third = await cli.run(['run', '--of', 'late', '--as', 'gus']);
+
+    expect(again).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('early from accept') });
+    expect(third).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/completed all its stages.*accept/) });
   });
 
   it('shows them also in a run that starts at the gate', async () => {
