@@ -2,17 +2,7 @@
 // command's time. The workflows are also bundled ahead for Temporal's worker.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import {
-  copyFileSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -56,9 +46,17 @@ const BUNDLED = [
   'zod',
 ];
 
-// The first `npx mandate` in a clone links the package into npm's folder and runs this script again while the user waits.
-const { npm_command: command, npm_lifecycle_event: script } = process.env;
-if (command === 'exec' && script === 'prepare' && existsSync(join(dist, 'cli', 'help.json'))) process.exit();
+// It needs an exact version of Temporal's `common`, often an older one than the SDK's, and users would get `common` and
+// `proto` twice. So it is no dependency, and is bundled with the few helpers that it imports from its own `common`.
+const ENVCONFIG = '@temporalio/envconfig';
+const bundleEnvconfig = {
+  name: 'envconfig',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^@temporalio\// }, ({ path, importer }) =>
+      /[\\/]@temporalio[\\/]/.test(importer) ? { path: createRequire(importer).resolve(path) } : undefined,
+    );
+  },
+};
 
 // Some bundled libraries are CommonJS and require Node's modules.
 const REQUIRE = {
@@ -80,6 +78,7 @@ const libraries = exported.filter((entry) => !isWorkflow(entry) && !STANDALONE.i
 await compile([...PROGRAMS, ...LEFT_OUT, ...libraries], {
   external: Object.keys(dependencies).filter((name) => !BUNDLED.includes(name)),
   alias: ALIAS,
+  plugins: [bundleEnvconfig],
   banner: REQUIRE,
   sourcemap: true,
   // Stack traces need only names and lines.
@@ -145,7 +144,7 @@ function requireDeclaredImports(inputs) {
     if (!/^(?:src|packages)\//.test(file)) continue;
     for (const { path, original = path } of imports) {
       const name = /^(?:@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/.exec(original)?.[0];
-      if (name !== undefined && !Object.hasOwn(dependencies, name))
+      if (name !== undefined && name !== ENVCONFIG && !Object.hasOwn(dependencies, name))
         throw new Error(`${file} imports ${name}, which is not among the dependencies in package.json.`);
     }
   }
