@@ -8,6 +8,7 @@ import { checkStraySignals } from './stray-signals.ts';
 import { Reader } from './tutorial.ts';
 
 const PROOFS_HEADING = '## Prove who decides';
+const CLEAN_UP = 'Stop the worker and the server';
 
 /** Returns the dependencies of the tutorial's project, as arguments of `npm install`. */
 export function listExamplePackages(): string[] {
@@ -22,26 +23,34 @@ export function listExamplePackages(): string[] {
  */
 export async function followGovernedRunTutorial(modules: string): Promise<string> {
   const installed = path.join(modules, 'mandate');
-  const [port, uiPort] = await findFreePorts(2);
-  const address = `127.0.0.1:${port}`;
-  const variables = { TEMPORAL_ADDRESS: address, NO_COLOR: '1' };
-  const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'), variables);
+  const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
+  const page = await readFile(path.join(installed, 'docs', 'start', 'governed-run.md'), 'utf8');
+  const linked = page.replace(/^\$ npm install .*/m, `$ ln -s '${modules}' node_modules`);
+  const [withoutProofs = '', withProofs = ''] = (await useOwnTemporal(linked, reader)).split(PROOFS_HEADING);
+  const [withTokens = '', cleanUp = ''] = withProofs.split(CLEAN_UP);
+
+  await reader.follow(withoutProofs);
+  await checkStraySignals(reader, { hasProofs: false });
+  await reader.follow(withTokens);
+  await checkStraySignals(reader, { hasProofs: true });
+  await reader.stopServers();
+  await reader.follow(cleanUp);
+  return readFile(path.join(reader.home, 'orders', 'bank.txt'), 'utf8');
+}
+
+/** Gives the reader the `temporal` command, and returns the page with free ports in place of Temporal's usual ones. */
+export async function useOwnTemporal(page: string, reader: Reader): Promise<string> {
   const temporal = await ensureTemporal({
     env: process.env,
     cacheFolder: getCacheFolder(process.env),
     onProgress() {},
   });
   if (temporal.source !== 'PATH') await symlink(temporal.path, path.join(reader.home, 'bin', 'temporal'));
-  const page = (await readFile(path.join(installed, 'docs', 'start', 'governed-run.md'), 'utf8'))
-    .replace(/^\$ npm install .*/m, `$ ln -s '${modules}' node_modules`)
+  const [port, uiPort] = await findFreePorts(2);
+  const address = `127.0.0.1:${port}`;
+  return page
+    .replaceAll(/^\$ (?=cp |cd )/gm, `$&export TEMPORAL_ADDRESS=${address} NO_COLOR=1 && `)
+    .replace('$ unset', '$& TEMPORAL_ADDRESS')
     .replace('temporal server start-dev', `$& --port ${port} --ui-port ${uiPort}`)
     .replaceAll('localhost:7233', address);
-  const [withoutProofs = '', withProofs = ''] = page.split(PROOFS_HEADING);
-
-  await reader.follow(withoutProofs);
-  await checkStraySignals(reader, { hasProofs: false });
-  await reader.follow(withProofs);
-  await checkStraySignals(reader, { hasProofs: true });
-  await reader.stopServers();
-  return readFile(path.join(reader.home, 'orders', 'bank.txt'), 'utf8');
 }

@@ -1,11 +1,12 @@
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it } from 'vitest';
 import { checkInstallation, packTarball } from './check-installation.ts';
 import { followGovernedRunTutorial, listExamplePackages } from './governed-run-tutorial.ts';
-import { followPage } from './tutorial.ts';
+import { Reader } from './tutorial.ts';
 
-// It starts two Temporal servers and three workers, one after the other.
-const GOVERNED_RUN_MS = 900_000;
+// Each test starts several Temporal servers and workers, one after the other.
+const TUTORIALS_MS = 900_000;
 
 const getProject = checkInstallation({
   source: packTarball,
@@ -13,16 +14,19 @@ const getProject = checkInstallation({
   resolutions: [['nodenext', 'nodenext']],
 });
 
-it.each(['task', 'coding-agent', 'tools'])('does what docs/start/%s.md shows', async (name) => {
-  const installed = path.join(getProject(), 'node_modules', 'mandate');
+it(
+  'does what the tutorials with the playground show, one after the other in one home',
+  async () => {
+    const installed = path.join(getProject(), 'node_modules', 'mandate');
+    const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
 
-  const steps = await followPage(
-    path.join(installed, 'docs', 'start', `${name}.md`),
-    path.join(installed, 'bin', 'mandate.js'),
-  );
-
-  expect(steps).toBeGreaterThan(0);
-});
+    for (const name of ['tools', 'coding-agent', 'task']) {
+      const page = await readFile(path.join(installed, 'docs', 'start', `${name}.md`), 'utf8');
+      expect(await reader.follow(page)).toBeGreaterThan(0);
+    }
+  },
+  TUTORIALS_MS,
+);
 
 it(
   'does what docs/start/governed-run.md shows, and no stray signal opens a gate, with and without proofs',
@@ -31,5 +35,5 @@ it(
 
     expect(paid).toBe('Paid 250 for order-17\nPaid 250 for order-21\n');
   },
-  GOVERNED_RUN_MS,
+  TUTORIALS_MS,
 );

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -42,12 +42,8 @@ export class Reader {
     this.#program = program;
   }
 
-  /** Each terminal starts with `variables`. */
-  static async create(program: string, variables: Readonly<Record<string, string>> = {}): Promise<Reader> {
-    const home = await createHome(program);
-    const exports = Object.entries(variables).map(([name, value]) => `export ${name}='${value}'\n`);
-    await writeFile(path.join(home, '.profile'), exports.join(''));
-    return new Reader(home, program);
+  static async create(program: string): Promise<Reader> {
+    return new Reader(await createHome(program), program);
   }
 
   /**
@@ -99,6 +95,7 @@ export class Reader {
   /** Presses Ctrl-C in the terminal of each server, the latest first. */
   async stopServers(): Promise<void> {
     for (const server of [...this.#servers.values()].toReversed()) await server.interrupt();
+    this.#servers.clear();
   }
 
   /** Starts a server in a terminal of its own, in which it replaces an earlier start of the same server. */
@@ -179,7 +176,7 @@ class Command {
 
   constructor(text: string, home: string, terminal: string) {
     const state = `~/.${terminal}`;
-    const script = `if [ -f ${state} ]; then . ${state}; else . ~/.profile; fi\n${text} || exit\n{ export -p; printf 'cd %q' "$PWD"; } > ${state}`;
+    const script = `if [ -f ${state} ]; then . ${state}; fi\n${text} || exit\n{ export -p; printf 'cd %q' "$PWD"; } > ${state}`;
     this.#text = text;
     const options = readerOptions(home);
     this.#process = execa('bash', ['-c', `exec 2>&1\n${script}`], {

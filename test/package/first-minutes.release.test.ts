@@ -1,0 +1,128 @@
+// What a new user does with a fresh clone of the last commit, and what GitHub does with it for a tag.
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { installNpmPackages } from '../support/npm-packages.ts';
+import { ONLINE } from '../support/registries.ts';
+import { useOwnTemporal } from './governed-run-tutorial.ts';
+import { Reader } from './tutorial.ts';
+
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const TUTORIALS = ['tools', 'python', 'temporal', 'governed-run', 'coding-agent', 'task'];
+
+const read = (...parts: string[]): string => readFileSync(path.join(...parts), 'utf8');
+const readVersion = (folder: string): string =>
+  (JSON.parse(read(folder, 'package.json')) as { version: string }).version;
+
+const version = readVersion(ROOT);
+const folder = mkdtempSync(path.join(tmpdir(), 'mandate-first-'));
+const clone = path.join(folder, 'clone');
+const tarball = path.join(clone, `mandate-${version}.tgz`);
+const prefix = path.join(folder, 'global');
+const installed = path.join(prefix, 'lib', 'node_modules', 'mandate');
+
+function runShell(script: string, cwd: string, variables: Record<string, string> = {}) {
+  const env = { ...ONLINE, npm_config_prefix: prefix, ...variables };
+  return execa('bash', ['-ec', script], { cwd, env, all: true, reject: false });
+}
+
+beforeAll(async () => {
+  await execa('git', ['clone', '--quiet', ROOT, clone]);
+  const [, command = ''] = /^## Install\n.*?```sh\n([^\n]*)\n```/ms.exec(read(clone, 'README.md')) ?? [];
+  const { exitCode, all } = await runShell(command, clone);
+  if (exitCode !== 0) throw new Error(`${command} failed: ${all}`);
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+describe("the README's one command", () => {
+  it('installs mandate', async () => {
+    const { stdout } = await execa(path.join(prefix, 'bin', 'mandate'), ['--version']);
+
+    expect(stdout).toBe(version);
+  });
+
+  // After a release of Temporal's SDK, update the lock file.
+  it("installs the version of Temporal's SDK for which the workflows are bundled", () => {
+    const sdk = readVersion(path.join(installed, 'node_modules', '@temporalio', 'worker'));
+
+    expect(readdirSync(path.join(installed, 'dist'))).toContain(`workflows-${sdk}.bundle.js`);
+  });
+
+  it("installs each package of Temporal's SDK once", () => {
+    const names = readdirSync(installed, { recursive: true, encoding: 'utf8' }).flatMap(
+      (file) => /node_modules\/@temporalio\/([\w-]+)$/.exec(file)?.[1] ?? [],
+    );
+
+    expect(names).toContain('proto');
+    expect(names).toEqual([...new Set(names)]);
+  });
+});
+
+it('names that command when npm cannot install globally from a git address', async () => {
+  const variables = { npm_config_prefix: path.join(folder, 'from-git') };
+
+  const { exitCode, all } = await runShell(`npm install --global git+${pathToFileURL(clone).href}`, folder, variables);
+
+  expect(exitCode).not.toBe(0);
+  expect(all).toContain('run this in the clone: npm run install:global');
+});
+
+it('has no unmet peer dependencies in pnpm', async () => {
+  const project = path.join(folder, 'pnpm');
+  mkdirSync(project);
+  const pnpm = path.join(await installNpmPackages({ pnpm: '10.34.10' }), '.bin', 'pnpm');
+
+  const added = await runShell(`'${pnpm}' add --lockfile-only --strict-peer-dependencies '${tarball}'`, project);
+
+  expect(added).toMatchObject({ exitCode: 0, all: expect.not.stringContaining('peer') });
+});
+
+// Each tutorial comes once before and once after each other one. The last is a repetition in a new folder.
+it.each([[[...TUTORIALS, 'tools']], [TUTORIALS.toReversed()]])(
+  'does what the tutorials show, in one home and in the order %j',
+  async (names) => {
+    const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
+
+    for (const name of names) {
+      const page = read(installed, 'docs', 'start', `${name}.md`).replace('/path/to/mandate-*.tgz', tarball);
+      const steps = await reader.follow(name === 'governed-run' ? await useOwnTemporal(page, reader) : page);
+      await reader.stopServers();
+      expect(steps).toBeGreaterThan(0);
+    }
+    if (names.at(-1) !== 'tools') return;
+    // The rules in the first folder are the same, so the repetition would pass with them too.
+    const ownRules = path.join(await reader.run('pwd -P'), 'mandate.rules.yaml');
+    expect(await reader.run('mandate keys --json')).toContain(ownRules);
+  },
+);
+
+describe('the workflow for a tag', () => {
+  const { jobs } = parse(read(ROOT, '.github', 'workflows', 'packages.yml')) as {
+    jobs: { build: { steps: { run?: string }[] } };
+  };
+  // The installation has run `npm ci`.
+  const script = jobs.build.steps.flatMap(({ run = '' }) => (run === 'npm ci' ? [] : run)).join('\n');
+  const packages = path.join(folder, 'packages');
+
+  it('refuses a tag of another version', async () => {
+    const { exitCode, all } = await runShell(script, clone, { GITHUB_REF_NAME: 'v0.0.1', RUNNER_TEMP: folder });
+
+    expect({ exitCode, isBuilt: existsSync(packages) }).toEqual({ exitCode: 1, isBuilt: false });
+    expect(all).toContain(version);
+  });
+
+  it('builds both tarballs and the wheel', async () => {
+    const built = await runShell(script, clone, { GITHUB_REF_NAME: `v${version}`, RUNNER_TEMP: folder });
+
+    expect(built).toMatchObject({ exitCode: 0 });
+    expect(readdirSync(packages).sort()).toEqual([
+      `mandate-${version}.tgz`,
+      `mandate-tools-${version}.tgz`,
+      `mandate_tools-${version}-py3-none-any.whl`,
+    ]);
+  });
+});
