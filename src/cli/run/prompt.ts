@@ -3,6 +3,7 @@ import type { InboxItem } from '../../client.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
+import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';
@@ -126,8 +127,9 @@ export async function readAnswer(line: string, view: RequestDetails, edit?: Edit
     return { ok: true, decision: { verdict: 'reject', reason: `${REQUEST_CHANGES} ${changes}` } };
   const [plan, correction] = [readEditablePlan(item), readAfterWord('correct', line)];
   if (plan !== undefined && correction !== undefined) return correctPlan(plan, correction, edit);
-  // Piped text was written before the question was shown, so a program such as `yes` must not approve.
-  const spelledOut = edit === undefined ? undefined : SHORT_ANSWERS.get(line.trim().toLowerCase());
+  // A pipe from a program such as `yes` must not approve. What cannot be undone takes a whole word, as on the page.
+  const mayBeShort = edit !== undefined && findActionReversibility(item)?.possible !== 'no';
+  const spelledOut = mayBeShort ? SHORT_ANSWERS.get(line.trim().toLowerCase()) : undefined;
   const read = readTypedDecision(spelledOut ?? line, choicesText(view));
   if (!read.ok || read.decision.verdict !== 'approve') return read;
   if (problem !== undefined) return refuse(`Nothing was approved. ${problem}`);

@@ -108,14 +108,16 @@ describe('the prompt for a push', () => {
   });
 });
 
-it('takes y and n at a terminal, but not from a pipe', async () => {
-  const type = (line: string) => readAnswer(line, PLAN, () => Promise.resolve(undefined));
+it('takes y and n at a terminal, but not from a pipe or for what cannot be undone', async () => {
+  const push = pushOf(CART_DIFF);
+  const type = (line: string, view = push) => readAnswer(line, view, () => Promise.resolve(undefined));
 
   expect(await type('y')).toEqual({ ok: true, decision: { verdict: 'approve' } });
   expect(await type(' Yes')).toEqual({ ok: true, decision: { verdict: 'approve' } });
   expect(await type('n')).toEqual({ ok: false, message: expect.stringContaining('reason is missing') });
   expect(await type('yes, but not today')).toMatchObject({ ok: false });
-  expect(await readAnswer('y', PLAN)).toMatchObject({ ok: false });
+  expect(await readAnswer('y', push)).toMatchObject({ ok: false });
+  expect(await type('y', viewOf({ irreversible: true }))).toMatchObject({ ok: false });
 });
 
 it('prints a line for a denial and a round, and shows other calls only in the tree', () => {
