@@ -1,15 +1,20 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import type { WorkflowHandle } from '@temporalio/client';
 import { build } from 'esbuild';
 import { execa } from 'execa';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi } from 'vitest';
+import { createPhoneAddress, formatPhoneAddress } from '../../src/notifications/phone-address.ts';
 import { skipTime } from '../../src/testing/skip-time.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
+import { startFakeSlack, type FakeSlack } from '../support/fake-slack.ts';
+import { startNtfy, type Ntfy } from '../support/ntfy.ts';
+import { PageWorld } from '../support/page-world.ts';
 import { PlainRun } from '../support/plain-run.ts';
 import { until } from '../support/until.ts';
 import { createFrameworkProject } from './support/frameworks.ts';
@@ -66,11 +71,30 @@ interface AgentEvent {
   readonly news?: string;
 }
 
+const CONFIG = join(tmpdir(), `mandate-readme-${randomUUID()}.yaml`);
+const CHANGER = { by: 'gus', time: '2020-01-01T00:00:00.000Z' };
+
 let world: CallWorld;
+let slack: FakeSlack;
+let ntfy: Ntfy | undefined;
 beforeAll(async () => {
-  world = await CallWorld.start({ rules: listBlocks('yaml')[0] ?? '' });
+  slack = await startFakeSlack({ 'lea@example.org': 'ULEA' });
+  ntfy = inject('ntfy') === '' ? undefined : await startNtfy();
+  writeFileSync(CONFIG, 'approvals: { notify: [slack] }');
+  const phones = ntfy && { MANDATE_NTFY_URL: ntfy.url, MANDATE_NTFY_TOKEN: ntfy.token };
+  const env = { MANDATE_CONFIG: CONFIG, ...slack.env, ...phones };
+  world = await CallWorld.start({ rules: listBlocks('yaml')[0] ?? '', env });
+  await world.mandate.store.principals.add(
+    { id: 'lea', kind: 'person', groups: [], email: 'lea@example.org' },
+    CHANGER,
+  );
 });
-afterAll(() => world.stop());
+afterAll(async () => {
+  await world.stop();
+  await slack.close();
+  await ntfy?.remove();
+  rmSync(CONFIG);
+});
 
 describe("the README's agent, in a new process for each turn", () => {
   const SMALL: Refund = { order: 'A-1', amount: 40, reason: 'wet box' };
@@ -122,8 +146,11 @@ describe("the README's agent, in a new process for each turn", () => {
 
   async function decide(requestId: string, decision: Omit<Parameters<typeof castVote>[2], 'by'>): Promise<void> {
     await castVote(world.client, requestId, { by: 'lea', ...decision });
-    await until('the decision', async () => (await world.client.draft(requestId)).status !== 'pending');
+    await waitForDecision(requestId);
   }
+
+  const waitForDecision = (requestId: string) =>
+    until('the decision', async () => (await world.client.draft(requestId)).status !== 'pending');
 
   function letTimePass(requestId: string, duration: string): Promise<void> {
     const { client, store } = world.mandate;
@@ -184,6 +211,61 @@ describe("the README's agent, in a new process for each turn", () => {
     expect(await chat(LARGE)).toContain('The refund is paid.');
     expect(paid).toEqual([{ ...LARGE, amount: 600 }]);
     await expectRecord('call.asked', 'approval.edited', 'approval.decision', 'effect.settled');
+  });
+
+  it('pays the lower amount that Lea approves on the page', async () => {
+    await chat(LARGE);
+    const { requestId } = await findRequest();
+    const page = new PageWorld(world.mandate.store, { mandate: world.client });
+    const [path, lea] = [`/requests/${requestId}`, await page.signIn('lea')];
+
+    const html = await (await page.get(path, lea)).text();
+    const hidden = [...html.matchAll(/<input type="hidden" name="([^"]*)" value="([^"]*)"/g)];
+    const form = Object.fromEntries(hidden.map(([, name = '', value = '']) => [name, value]));
+    const answer = await page.send(path, { ...form, verdict: 'approve', 'edit.amount': '600' }, lea);
+
+    expect(answer.status).toBe(303);
+    await waitForDecision(requestId);
+    await runAgent();
+    expect(paid).toEqual([{ ...LARGE, amount: 600 }]);
+  });
+
+  it('pays what Lea approves in Slack', async () => {
+    const refund = { ...LARGE, order: 'A-slack' };
+    await chat(refund);
+    const { requestId } = await findRequest();
+
+    const message = await until('the message', () =>
+      slack.messages.find(({ blocks }) => JSON.stringify(blocks).includes(refund.order)),
+    );
+    await slack.press(message, 'Approve', 'ULEA');
+
+    await waitForDecision(requestId);
+    await runAgent();
+    expect(paid).toEqual([refund]);
+  });
+
+  it.skipIf(inject('ntfy') === '')('pays what Lea approves on her phone', async () => {
+    const phone = createPhoneAddress(ntfy!.url, []);
+    const link = {
+      channel: 'ntfy',
+      person: 'lea',
+      address: formatPhoneAddress(phone),
+      mayDecideIrreversible: true,
+    } as const;
+    await world.mandate.store.addresses.setForActivePerson(link, CHANGER);
+    const refund = { ...LARGE, order: 'A-phone' };
+    await chat(refund);
+    const { requestId } = await findRequest();
+
+    const message = await until('the message', async () =>
+      (await ntfy!.messages(phone.topic)).find((each) => JSON.stringify(each).includes(refund.order)),
+    );
+    await ntfy!.tap(message, 'Approve');
+
+    await waitForDecision(requestId);
+    await runAgent();
+    expect(paid).toEqual([refund]);
   });
 
   it('pays nothing for an answer after the week, and tells the chat', async () => {
