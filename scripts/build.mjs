@@ -46,8 +46,8 @@ const BUNDLED = [
   'zod',
 ];
 
-// It needs an exact version of Temporal's `common`, often an older one than the SDK's, and users would get `common` and
-// `proto` twice. So it is no dependency, and is bundled with the few helpers that it imports from its own `common`.
+// This package needs an exact version of Temporal's `common`, which can be older than the SDK. As a dependency, it would
+// install `common` and `proto` a second time. So it is bundled, with the few helpers that it imports from `common`.
 const ENVCONFIG = '@temporalio/envconfig';
 const bundleEnvconfig = {
   name: 'envconfig',

@@ -39,7 +39,7 @@ export async function connectToRunningServer(config: Config): Promise<ConnectedC
 
 /**
  * Runs a command on the running server, or starts an embedded one for existing data. Throws NothingHere without a
- * server and data. Its message starts with `notFound`.
+ * server and data; that error starts with `notFound`.
  */
 export async function withMandate<T>(
   work: (mandate: Mandate, environment: ConnectedClient['environment']) => Promise<T>,
@@ -65,7 +65,7 @@ export function requireTemporalData(config: Config, notFound = 'Nothing found'):
   referToTeam(config);
   const message = `${notFound}: Mandate has never run with the data folder ${config.dataFolder}.`;
   throw new CommandError('NothingHere', message, {
-    hint: 'Start it with "mandate dev --detach". If it runs elsewhere, set MANDATE_DATA to its data folder, or MANDATE_URL and MANDATE_TOKEN for its server.',
+    hint: 'Start it with "mandate dev --detach". If it runs elsewhere, set MANDATE_DATA to its data folder, or MANDATE_URL or TEMPORAL_ADDRESS to its server.',
   });
 }
 

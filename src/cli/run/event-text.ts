@@ -112,7 +112,7 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
   }
 }
 
-/** Describes a denied call, and why an agent starts again or waits. Its other calls and messages would be too many lines. */
+/** Describes a denial, and why an agent starts again or waits. Other calls and messages would be too many lines. */
 function describeWork(body: JsonObject, { stages }: LiveRun): string | undefined {
   const { data: event } = WorkEvent.safeParse(body);
   const where = stages.length > 1 && typeof body['stage'] === 'string' ? `${body['stage']}: ` : '';

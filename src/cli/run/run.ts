@@ -4,10 +4,10 @@ import { isNoServerConfigured, readConfig, type Config } from '../../config/conf
 import { EnforcementMode } from '../../contract/enforcement.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
 import { createDecider } from '../approval/decider.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseChaosOption, createRunRequestFromFile } from './run-request.ts';
