@@ -150,7 +150,8 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a task in t
           ? createProjectHookCommand(adapter, 'call', { home: task.home, dataFolder: mandate.folder })
           : createHookCommand(mandate.folder, adapter, 'call');
       const guard = "#!/bin/sh -e\ndate >> ~/.guard/log\nif grep -q 'touch hooked'; then echo no >&2; exit 2; fi\n";
-      writeFiles(task.root, { 'shop/guard.sh': guard, 'home/.guard/log': '' }, 0o755);
+      writeFiles(task.folder, { 'guard.sh': guard }, 0o755);
+      writeFiles(task.home, { '.guard/log': '' });
       const commands = [own, path.join(task.folder, 'guard.sh')];
       const hooks = {
         [adapter === 'gemini' ? 'BeforeTool' : 'PreToolUse']: commands.map((command) => ({

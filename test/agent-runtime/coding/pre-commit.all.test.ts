@@ -80,7 +80,7 @@ describe('the hook pre-commit', () => {
     await task.result();
 
     expect(task.turn(2)).toContain('refuses the change');
-    expect(['cart.js', '.husky/pre-commit'].map(task.pushed)).toEqual(['2', 'true']);
+    expect(['cart.js', '.husky/pre-commit'].map((name) => task.pushed(name))).toEqual(['2', 'true']);
     expect(() => task.pushed('.husky/_/pre-commit')).toThrow(/does not exist/);
   });
 
