@@ -2,11 +2,17 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { findProgram } from '../lib/find-program.ts';
 
+// A socket of another program may have gone since it was listed, and bubblewrap would fail to cover it.
 const SCRIPT = `#!/bin/sh
-for word; do
-  shift
-  if [ "$last $word" = '--ro-bind /dev/null' ]; then set -- "$@" "\${0%/*}/empty"; else set -- "$@" "$word"; fi
-  last=$word
+left=$#
+while [ $left -gt 0 ]; do
+  if [ "$1 $2" = '--ro-bind /dev/null' ]; then
+    if [ -e "$3" ]; then set -- "$@" --ro-bind "\${0%/*}/empty" "$3"; fi
+    shift 3; left=$((left - 3))
+  else
+    set -- "$@" "$1"
+    shift; left=$((left - 1))
+  fi
 done
 exec bwrap "$@"
 `;

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   copyFileSync,
@@ -17,6 +17,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startProgram } from '../../src/agent-runtime/command/process.ts';
+import { createLauncher } from '../../src/agent-runtime/sandbox-launcher.ts';
 import { findPortFault } from '../../src/agent-runtime/sandbox-ports.ts';
 import { confineTo, findSandboxFault, withSandbox } from '../../src/agent-runtime/sandbox.ts';
 import { writeFiles } from '../support/git-world.ts';
@@ -215,6 +216,17 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
     const result = await run(script, { home, env: { PATH: `${home}/bin:${process.env['PATH']}` } });
 
     expect(result).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  it.runIf(process.platform === 'linux')('starts although a socket that it was to hide has gone', async () => {
+    const folder = createFolder();
+    writeFiles(folder, { token: 'plum' });
+    const { bwrapPath = '' } = await createLauncher(folder);
+    const covers = ['gone', 'token'].flatMap((name) => ['--ro-bind', '/dev/null', path.join(folder, name)]);
+
+    const printed = execFileSync(bwrapPath, ['--ro-bind', '/', '/', ...covers, 'cat', path.join(folder, 'token')]);
+
+    expect(printed.toString()).toBe('');
   });
 
   it('gets NODE_OPTIONS, which do not apply outside', async () => {
