@@ -3,7 +3,7 @@ import { copyFile, lstat, mkdir, mkdtemp, readdir, rename, rm, stat, symlink, wr
 import path from 'node:path';
 import { followLinks, isInFolders } from '../files/inside.ts';
 import { readOptionalText } from '../files/read-file.ts';
-import { MOVED_FOLDERS, SHARED_DOWNLOADS } from './sandbox-lists.ts';
+import { MOVED_FOLDERS, SCRIPT_FILE, SHARED_DOWNLOADS } from './sandbox-lists.ts';
 import { addMavenProxy, MAVEN_SETTINGS } from './sandbox-proxy.ts';
 import { listSecretPaths, type Confinement } from './sandbox-settings.ts';
 import { listTokenFiles, SETTINGS_FILES } from './sandbox-tokens.ts';
@@ -18,7 +18,6 @@ const TOOL_FOLDER = /^(?:\.(?:config|cache|local\/share|local\/state)\/|\.)[^/]+
 // These limits keep the start quick, whatever the home folder holds.
 const MAX_ENTRIES = 1_000;
 const MAX_FILE_BYTES = 256 * 1024;
-const SCRIPT_FILE = /\.(?:sh|bash|py|[cm]?[jt]s|rb)$/;
 const LOG_FILE = /log[^/]*\.(?:txt|jsonl?)$|\.log$/i;
 
 /**
@@ -36,7 +35,7 @@ export async function ensureHome(confinement: Confinement, real: string): Promis
   files.set(MAVEN_SETTINGS, Buffer.from(addMavenProxy(files.get(MAVEN_SETTINGS)?.toString() ?? usual)));
   // Some package managers fail at a file that is there but hidden.
   const replaced = [...files.keys(), ...tokens, ...MAVEN_CACHES];
-  await mirrorHome({ real, draft, replaced, secret: listSecretPaths(confinement, real) });
+  await mirrorHome({ real, resolved: followLinks(real), draft, replaced, secret: listSecretPaths(confinement, real) });
   for (const [name, content] of files) {
     await mkdir(path.dirname(path.join(draft, name)), { recursive: true });
     await writeFile(path.join(draft, name), content, { flag: 'wx', mode: 0o600 });
@@ -65,6 +64,8 @@ export function getSandboxHome(cache: string): string {
 
 interface Mirror {
   readonly real: string;
+  /** `real` without links. */
+  readonly resolved: string;
   readonly draft: string;
   /** The paths in the home folder that are left out. */
   readonly replaced: readonly string[];
@@ -106,11 +107,11 @@ async function listNames(folder: string, { real, replaced }: Mirror): Promise<st
 }
 
 /** Copies or links an entry. Returns its name instead if it is a folder of a tool. */
-async function mirrorEntry(name: string, { real, draft, secret }: Mirror): Promise<string[]> {
+async function mirrorEntry(name: string, { real, resolved, draft, secret }: Mirror): Promise<string[]> {
   const [from, to] = [path.join(real, name), path.join(draft, name)];
   // The sandbox also hides places outside the home folder, such as /run.
   const place = followLinks(from);
-  const isOpen = name.startsWith('.') && isInFolders(place, [followLinks(real)]) && !isInFolders(place, secret);
+  const isOpen = name.startsWith('.') && isInFolders(place, [resolved]) && !isInFolders(place, secret);
   const found = isOpen ? await lstat(from).catch(() => undefined) : undefined;
   const target = found?.isSymbolicLink() ? await stat(from).catch(() => undefined) : found;
   if (target?.isDirectory() && TOOL_FOLDER.test(name)) return [name];

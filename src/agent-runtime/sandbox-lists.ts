@@ -57,6 +57,9 @@ export const REGISTRIES = [
 export const SHARED_DOWNLOADS =
   /^(?:ms-playwright.*|puppeteer|Cypress|selenium|electron|prisma|mongodb-binaries|huggingface|torch|pre-commit)$/;
 
+/** Matches the name of a script, which may be one of the user's hooks. */
+export const SCRIPT_FILE = /\.(?:sh|bash|py|[cm]?[jt]s|rb)$/;
+
 const CACHES = [
   'npm_config_cache',
   'PNPM_HOME',

@@ -120,8 +120,8 @@ function formatToml(value: unknown): string {
 
 function filterValue(name: string, value: unknown, adapt: Adapt): unknown {
   // A name can be an address with a login, and `env` has variables of any name.
-  const isPlainName =
-    !mayBeSecret(name) && removeSecrets(['', name.replace(/^\/\//, 'x://')]) === name.replace(/^\/\//, 'x://');
+  const withScheme = name.replace(/^\/\//, 'https://');
+  const isPlainName = !mayBeSecret(name) && removeSecrets(['', withScheme]) === withScheme;
   if (!isPlainName || name === 'env' || value === null) return undefined;
   if (typeof value === 'string') return adapt([name, value]);
   if (value instanceof Date) return value.toISOString();

@@ -242,7 +242,7 @@ export async function listWarnings(folder: string, found: FoundBase, options: Gi
   ].filter((warning) => warning !== false);
 }
 
-export function nameSome(names: readonly string[]): string {
-  const named = names.slice(0, MAX_NAMED).join(', ');
-  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named;
+export function nameSome(names: readonly string[], most = MAX_NAMED): string {
+  const named = names.slice(0, most).join(', ');
+  return names.length > most ? `${named} and ${names.length - most} more` : named;
 }

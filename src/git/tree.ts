@@ -48,11 +48,12 @@ export async function restoreFiles(
 ): Promise<void> {
   if (from === to) return;
   const own = inGitFolder(gitFolder, options);
-  const variables = { ...own.variables, GIT_WORK_TREE: tree, GIT_INDEX_FILE: `${gitFolder}/index-restore` };
-  const call = { ...own, cwd: tree, variables };
-  await git(['read-tree', from], call);
-  await git(['update-index', '-q', '--ignore-submodules', '--refresh'], call);
-  await git(['read-tree', '--reset', '-u', to], call);
+  const variables = { ...own.variables, GIT_WORK_TREE: tree };
+  await withIndex({ ...own, cwd: tree, variables }, async (call) => {
+    await git(['read-tree', from], call);
+    await git(['update-index', '-q', '--ignore-submodules', '--refresh'], call);
+    await git(['read-tree', '--reset', '-u', to], call);
+  });
 }
 
 /** Returns the stored tree `after`, in which only the named files differ from `before`. */

@@ -10,6 +10,7 @@ import { readOptionalText } from '../../files/read-file.ts';
 import { nameSome } from '../../git/base.ts';
 import { askGit, splitEntries } from '../../git/git.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { SCRIPT_FILE } from '../sandbox-lists.ts';
 import { isSource, listNamedPaths, type UserCheckout } from './checkout.ts';
 
 /** What the user's own hooks of a client need in the sandbox. Clients run a call if its hook crashes. */
@@ -72,7 +73,7 @@ function listCommands(folder: string): string[] {
 /** Returns a script, and the tracked scripts of its language beside it, which it may load. Untracked ones may be secret. */
 async function listBeside(script: string, env: Env): Promise<string[]> {
   const { dir, ext } = path.parse(script);
-  if (!/^\.(?:sh|bash|py|[cm]?[jt]s|rb)$/.test(ext)) return [script];
+  if (!SCRIPT_FILE.test(ext)) return [script];
   const tracked = await askGit(['ls-files', '-z', '--', `:(glob)*${ext}`], { env, cwd: dir, asUser: true });
   return [script, ...splitEntries(tracked ?? '').map((name) => path.join(dir, name))];
 }

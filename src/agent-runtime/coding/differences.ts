@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { getHomeFolder } from '../../files/home.ts';
+import { nameSome } from '../../git/base.ts';
 import { askGit, splitEntries } from '../../git/git.ts';
 import { inGitFolder } from '../../git/repository.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
@@ -30,10 +31,10 @@ export async function describeDifferences(place: CheckPlace, spec: AgentRunInput
     .map((name) => `~/${name}`);
   const lines = [
     place.env['CI'] === 'true' && !agent.environment.includes('CI') && CI_DIFFERENCE,
-    variables.length > 0 && `Variables are left out: ${nameFirst(variables)}. To pass one, add: --env NAME`,
+    variables.length > 0 && `Variables are left out: ${nameSome(variables, MAX_NAMED)}. To pass one, add: --env NAME`,
     files.length > 0 &&
-      `Ignored files are left out: ${nameFirst(files)}. Create them with --setup, or add: --copy FILE`,
-    tokens.length > 0 && `Tokens are removed from ${nameFirst(tokens)}. To keep them, add: --copy FILE`,
+      `Ignored files are left out: ${nameSome(files, MAX_NAMED)}. Create them with --setup, or add: --copy FILE`,
+    tokens.length > 0 && `Tokens are removed from ${nameSome(tokens, MAX_NAMED)}. To keep them, add: --copy FILE`,
     isSandboxed(agent) &&
       'The sandbox hides credentials, and reaches only package registries. For another host, add: --allow-host HOST',
     /\s/.test(place.cwd) && `The path ${place.cwd} has a space. To avoid it, set MANDATE_DATA to another folder`,
@@ -65,9 +66,4 @@ async function listLackingFiles({ cwd }: CheckPlace, spec: AgentRunInput, deps: 
   return names
     .filter((name) => !existsSync(path.join(cwd, name)) && !/__pycache__|_cache\/|\.DS_Store|\.husky\//.test(name))
     .toSorted((one, other) => one.split('/').length - other.split('/').length);
-}
-
-function nameFirst(names: readonly string[]): string {
-  const named = names.slice(0, MAX_NAMED).join(', ');
-  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named;
 }
