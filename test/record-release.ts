@@ -1,7 +1,7 @@
-// Saves the current workflows as those of the last release: run `npm run record-release` after each release.
+// Saves the current workflows under the package's version: run `npm run record-release` for each release.
 // test/upgrade.long.test.ts then starts runs under them. Also adds today's exports, commands, routes and settings to
 // those that test/surface.all.test.ts requires.
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { transform } from 'esbuild';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
@@ -15,7 +15,10 @@ const small = await transform(script, { minifySyntax: true, minifyWhitespace: tr
 // Temporal's worker requires a source map; an empty one halves the file.
 const map = Buffer.from(JSON.stringify({ version: 3, sources: [], names: [], mappings: '' })).toString('base64');
 const whole = `${small.code}//# sourceMappingURL=data:application/json;charset=utf-8;base64,${map}`;
-const file = new URL('releases/last.js.gz', import.meta.url);
+const { version } = JSON.parse(await readFile(new URL('../package.json', import.meta.url), 'utf8')) as {
+  version: string;
+};
+const file = new URL(`releases/workflows-${version}.js.gz`, import.meta.url);
 await writeFile(file, gzipSync(whole, { level: 9 }));
 const surface = new Set([...readReleasedSurface(), ...(await listSurface())]);
 await writeFile(RELEASED_SURFACE, gzipSync([...surface].sort().join('\n'), { level: 9 }));

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -11,22 +12,23 @@ import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
 import { startTemplate, TEMPLATES, type TemplateRun } from './support/templates.ts';
 
+const RELEASES = new URL('releases/', import.meta.url);
+const VERSIONS = readdirSync(RELEASES).flatMap((file) => /^workflows-(.+)\.js\.gz$/.exec(file)?.[1] ?? []);
+
 let receiver: Receiver;
 let mandate: Mandate;
-let lastRelease: string;
 beforeAll(async () => {
   receiver = await startReceiver();
   mandate = await startMandate({ env: receiver.env, roles: [] });
-  lastRelease = await unpackBundle('last');
 });
 afterAll(async () => {
   await mandate.stop();
   await receiver.close();
 });
 
-async function unpackBundle(name: string): Promise<string> {
-  const file = path.join(mandate.folder, `${name}-release.js`);
-  const code = gunzipSync(await readFile(new URL(`releases/${name}.js.gz`, import.meta.url))).toString();
+async function unpackBundle(release: string): Promise<string> {
+  const file = path.join(mandate.folder, `workflows-${release}.js`);
+  const code = gunzipSync(await readFile(new URL(`workflows-${release}.js.gz`, RELEASES))).toString();
   // A worker refuses a bundle unless its first line names the worker's SDK. The old bundle keeps its own SDK's code.
   const [version] = (await readFile(inject('workflowBundle'), 'utf8')).split('\n', 1);
   await writeFile(file, `${version}\n${code}`);
@@ -34,30 +36,27 @@ async function unpackBundle(name: string): Promise<string> {
 }
 
 // If this fails, open runs would stop after an upgrade: see "Compatibility" in CONTRIBUTING.md.
-it.each(['early', 'last'])(
-  'runs that wait under the workflows in %s.js.gz complete under the current ones',
-  async (release) => {
-    await mandate.rest();
-    await mandate.work(undefined, await unpackBundle(release));
-    const runs: TemplateRun[] = [];
-    for (const name of TEMPLATES) runs.push(await startTemplate(name, { mandate, receiver }));
-    // This one has reached its gate.
-    const further = await startTemplate('repository-change', { mandate, receiver });
-    await further.approveNext();
-    await Promise.all([...runs, further].map((run) => run.waitsForPeople()));
-
-    await mandate.rest();
-    await mandate.work(undefined, inject('workflowBundle'));
-    const reports = await Promise.all([...runs, further].map((run) => run.finish()));
-
-    expect(reports).toHaveLength(TEMPLATES.length + 1);
-    expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
-  },
-);
-
-it('a signal that a run of the last release has ignored stays without effect, and the next one counts', async () => {
+it.each(VERSIONS)('runs that wait under workflows-%s.js.gz complete under the current ones', async (release) => {
   await mandate.rest();
-  await mandate.work(undefined, lastRelease);
+  await mandate.work(undefined, await unpackBundle(release));
+  const runs: TemplateRun[] = [];
+  for (const name of TEMPLATES) runs.push(await startTemplate(name, { mandate, receiver }));
+  // This one has reached its gate.
+  const further = await startTemplate('repository-change', { mandate, receiver });
+  await further.approveNext();
+  await Promise.all([...runs, further].map((run) => run.waitsForPeople()));
+
+  await mandate.rest();
+  await mandate.work(undefined, inject('workflowBundle'));
+  const reports = await Promise.all([...runs, further].map((run) => run.finish()));
+
+  expect(reports).toHaveLength(TEMPLATES.length + 1);
+  expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+});
+
+it('a signal that a run of 0.3.0 has ignored stays without effect, and the next one counts', async () => {
+  await mandate.rest();
+  await mandate.work(undefined, await unpackBundle('0.3.0'));
   const runs = await Promise.all([1, 2].map(() => PlainRun.start(mandate.client, aRunRequest([aGate()]))));
   for (const run of runs) {
     await run.waitForDetails('needs 1 more');
@@ -82,9 +81,9 @@ it('a signal that a run of the last release has ignored stays without effect, an
   expect(await Promise.all(runs.map((run) => run.listOpen()))).toEqual([[], []]);
 });
 
-it('a task that waits for its review under the last release gets another round, and is pushed', async () => {
+it('a task that waits for its review under 0.3.0 gets another round, and is pushed', async () => {
   await mandate.rest();
-  await mandate.work(undefined, lastRelease);
+  await mandate.work(undefined, await unpackBundle('0.3.0'));
   const task = await startScriptedTask(mandate, ['echo 2 > cart.js; say Round', 'echo 3 > cart.js; say Round']);
   const { requestId } = await task.nextRequest();
 
