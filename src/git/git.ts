@@ -42,7 +42,7 @@ export class GitError extends Error {
 }
 
 // Git knows this name on Windows too, where it cannot open Node's `os.devNull`.
-const NO_FILE = '/dev/null';
+export const NO_FILE = '/dev/null';
 const NO_PROGRAMS: readonly Setting[] = [
   ['core.hooksPath', NO_FILE],
   ['core.fsmonitor', 'false'],

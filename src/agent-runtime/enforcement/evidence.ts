@@ -1,5 +1,4 @@
 import { readdir, stat } from 'node:fs/promises';
-import { devNull } from 'node:os';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { AgentUser } from '../../contract/agent/user.ts';
@@ -7,7 +6,7 @@ import type { WorkClaim } from '../../policy/enforcement/claims.ts';
 import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 import { selectAgentEnvironment, getWorkspacePath } from '../agent-user.ts';
-import { askGit } from '../../git/git.ts';
+import { askGit, NO_FILE } from '../../git/git.ts';
 import { getBaseFolder } from '../../files/base-folder.ts';
 
 /** Dependencies for checking an agent's claims with the permissions of the agents' user. */
@@ -87,7 +86,7 @@ async function mayHavePushedLastCommit(spec: AgentRunInput, deps: EvidenceDeps):
 /** Asks the remote without the repository's settings, in which the agent can name programs that git would start. */
 async function listRefs(folder: string, deps: EvidenceDeps): Promise<string | undefined> {
   const url = await runGit(folder, ['ls-remote', '--get-url'], deps);
-  return url === undefined ? undefined : runGit(folder, [`--git-dir=${devNull}`, 'ls-remote', '--', url], deps);
+  return url === undefined ? undefined : runGit(folder, [`--git-dir=${NO_FILE}`, 'ls-remote', '--', url], deps);
 }
 
 // A slower remote counts as not answering.
