@@ -1,7 +1,7 @@
 import { isatty } from 'node:tty';
 import { InvalidArgumentError } from 'commander';
 import pc from 'picocolors';
-import { toEscapedJson, escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, formatTwoColumns, nameSome } from '../policy/plain-text.ts';
 import { alignRows, fitRows, fitsOnLines } from './table-layout.ts';
 import { measureText, readWidth } from './text-width.ts';
 import { fitText } from './wrap-text.ts';
@@ -72,8 +72,7 @@ export function formatFields(rows: Parameters<typeof formatTwoColumns>[0], width
 // Longer lists would hide the rest of the line.
 const MOST_NAMES = 20;
 
-/** Joins names with commas. Of a long list, names only the first ones. */
+/** Joins names for the output of a command, where more of them fit than in a message. */
 export function abbreviateNameList(names: readonly string[]): string {
-  const more = names.length - MOST_NAMES;
-  return `${names.slice(0, MOST_NAMES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return nameSome(names, MOST_NAMES);
 }

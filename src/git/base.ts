@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Base } from '../contract/agent/change.ts';
 import type { PushTarget } from '../contract/agent/delivery.ts';
-import { quoteBranch, quoteForShell } from '../policy/plain-text.ts';
+import { nameSome, quoteBranch, quoteForShell } from '../policy/plain-text.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
 import { askGit, git, GitError, readGitSetting, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
@@ -39,7 +39,6 @@ interface Remote extends Branches {
 
 // The first version that takes settings from the environment and can ignore the global ones.
 const OLDEST_GIT = { major: 2, minor: 32 };
-const MAX_NAMED = 3;
 // The name that GitHub's manual and command line give to the repository of which `origin` is a fork.
 const UPSTREAM = 'upstream';
 
@@ -240,9 +239,4 @@ export async function listWarnings(folder: string, found: FoundBase, options: Gi
     empty.length > 0 &&
       `The agent will not see the submodules that your checkout lacks (${nameSome(empty)}). To include them, run git submodule update --init --recursive.`,
   ].filter((warning) => warning !== false);
-}
-
-export function nameSome(names: readonly string[], most = MAX_NAMED): string {
-  const named = names.slice(0, most).join(', ');
-  return names.length > most ? `${named} and ${names.length - most} more` : named;
 }

@@ -71,3 +71,9 @@ function escapeAsJson(character: string): string {
 function escapeAsCodePoint(character: string): string {
   return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 }
+
+/** Joins names with commas. Of a longer list than `most`, names the first ones and counts the others. */
+export function nameSome(names: readonly string[], most = 3): string {
+  const named = names.slice(0, most).join(', ');
+  return names.length > most ? `${named} and ${names.length - most} more` : named;
+}

@@ -6,7 +6,7 @@ import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { startRound } from '../../policy/agent/rounds.ts';
 import { maskSecrets } from '../../policy/passed-secrets.ts';
 import { SigningError } from '../../git/author.ts';
-import { nameSome } from '../../git/base.ts';
+import { nameSome } from '../../policy/plain-text.ts';
 import { commitTree } from '../../git/commit.ts';
 import { readTemplate } from '../../git/conventions.ts';
 import { digestOfBytes } from '../../git/diff.ts';

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
+import { nameSome } from '../../policy/plain-text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { currentUser } from '../access/current-user.ts';
 import { createStoreForHooks, findMissingStorePath } from '../access/store.ts';
@@ -104,8 +105,7 @@ function describeLedger({ intact, entries, head }: Manifest['ledger']): string {
 }
 
 function describeKeptFiles(names: readonly string[]): string {
-  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
-  return names.length === 0 ? 'none' : `${names.slice(0, MAX_LISTED).join(', ')}${more}`;
+  return names.length === 0 ? 'none' : nameSome(names, MAX_LISTED);
 }
 
 function listNextSteps({ temporal, gap }: Restored): string[] {

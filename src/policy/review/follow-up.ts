@@ -1,6 +1,6 @@
 import type { Change } from '../../contract/agent/change.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
-import { ensureEndPunctuation } from '../plain-text.ts';
+import { ensureEndPunctuation, nameSome } from '../plain-text.ts';
 import { listGivenFiles } from '../pull-request/tasks.ts';
 
 const MAX_NAMED = 20;
@@ -17,7 +17,7 @@ export function describeFollowUpWork({ repository }: Pick<AgentStage, 'repositor
 /** Returns a sentence if the branch conflicts even with the new commit. */
 export function describeConflicts({ base, conflicts }: Change): string[] {
   if (conflicts === undefined) return [];
-  return [`The branch still conflicts with ${base.mergesInto?.branch} in ${nameFiles(conflicts)}.`];
+  return [`The branch still conflicts with ${base.mergesInto?.branch} in ${nameSome(conflicts, MAX_NAMED)}.`];
 }
 
 function describeMerge({ merge, files }: Change): string[] {
@@ -28,11 +28,6 @@ function describeMerge({ merge, files }: Change): string[] {
       ? "It equals git's own merge, so the diff is empty."
       : "The diff shows what differs from git's own merge.";
   // A conflict in a binary or deleted file has no markers, so the diff may not show it.
-  const resolved = conflicts.length === 0 ? '' : ` The agent resolved conflicts in ${nameFiles(conflicts)}.`;
+  const resolved = conflicts.length === 0 ? '' : ` The agent resolved conflicts in ${nameSome(conflicts, MAX_NAMED)}.`;
   return [`This commit merges ${branch} at ${commit.slice(0, 8)}. ${diff}${resolved}`];
-}
-
-function nameFiles(names: readonly string[]): string {
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
-  return names.slice(0, MAX_NAMED).join(', ') + more;
 }
