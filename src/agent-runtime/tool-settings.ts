@@ -49,8 +49,10 @@ export function listToolVariables(env: Env): string[] {
 /** Like `removeSecrets`, but also leaves out the user's folders, which are read-only, and other files of settings. */
 export function adaptSetting([name, value]: ToolSetting): string | undefined {
   const hasPath = /(?:^|[\s"',:=])~?\//.test(value.replaceAll(URLS, ''));
-  const isUsable = !hasPath || (isFile(value.replaceAll(/["']/g, '')) && !/(?:config|config.file|env)$/i.test(name));
-  return isUsable ? removeSecrets([name, value]) : undefined;
+  if (!hasPath) return removeSecrets([name, value]);
+  const isUsable = isFile(value.replaceAll(/["']/g, '')) && !/(?:config|config.file|env)$/i.test(name);
+  // The path of an existing file is no token, even if it has a hash, as a compiler of Nix does.
+  return isUsable && !mayBeSecret(name) && !PROXY.test(name) ? value : undefined;
 }
 
 /** Returns the value of a setting without the logins in its addresses, or undefined if it may be a secret or a proxy. */

@@ -33,6 +33,13 @@ it.each([
   expect(selectSettings({ [name]: value })).toEqual({ [name]: value });
 });
 
+it('keeps a program whose path has a hash, but no file under the name of a secret', () => {
+  const program = 'store/9bv7dcvmfcjnmg5mnqwqlq2wxfn8d7yi-gcc-wrapper/bin/gcc';
+  const file = path.join(createHome({ [program]: '' }), program);
+
+  expect(selectSettings({ CC: file, CARGO_SSH_KEY: file })).toEqual({ CC: file });
+});
+
 it.each([
   ['SHOP_DB', 'plum'],
   ['GOOGLE_API', 'plum'],
