@@ -9,8 +9,9 @@ export type ReplyType = 'text/plain' | 'text/html';
 // Must match the whole line, so that longer words and sentences are not decisions.
 const ANSWER = /^(approve|reject)(?:\s*:(.*))?$/is;
 
-// The answer comes first, and the library's time grows with the square of the length. Anyone can send such mail.
+// The answer comes first, and the library's time grows with the square of the open tags. Anyone can send such mail.
 const MAX_HTML = 200_000;
+const MAX_TAGS = 10_000;
 
 /**
  * Reads the decision in the decoded text of a reply. Only a first unquoted line that is exactly an answer counts as a
@@ -19,7 +20,7 @@ const MAX_HTML = 200_000;
 export function parseMailDecision(body: string, contentType: ReplyType = 'text/plain'): Reply {
   const isHtml = contentType === 'text/html';
   const [answer = '', ...wrapped] = readFirstUnquotedParagraph(
-    isHtml ? htmlToTextWithoutQuotations(body.slice(0, MAX_HTML)) : body,
+    isHtml ? htmlToTextWithoutQuotations(body.slice(0, MAX_HTML).split('<', MAX_TAGS).join('<')) : body,
   );
   const [, word, reasonStart] = ANSWER.exec(answer) ?? [];
   if (word === undefined) return { verdict: null };
