@@ -1,5 +1,5 @@
 // Executes the calls that people have approved, and tells each chat. Run it from a timer, from cron or on a webhook.
-import { runApproved } from 'mandate/tools';
+import { runApproved } from 'mandate-tools';
 import { toolsOf } from './tools.mjs';
 
 await runApproved({

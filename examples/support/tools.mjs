@@ -1,4 +1,4 @@
-import { govern } from 'mandate/tools';
+import { govern } from 'mandate-tools';
 import { cancel, findOrder, Refusal } from './shop.mjs';
 
 // A real application looks the customer up by the chat.

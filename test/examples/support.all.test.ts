@@ -1,4 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -11,15 +13,23 @@ const EXAMPLE = fileURLToPath(new URL('../../examples/support/', import.meta.url
 const RULES = readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8');
 const GUIDE = readFileSync(new URL('../../docs/guides/tools.md', import.meta.url), 'utf8');
 
+const LIBRARY = fileURLToPath(new URL('../../dist/mandate-tools', import.meta.url));
+
+const copy = mkdtempSync(path.join(tmpdir(), 'mandate-support-'));
 let world: CallWorld;
 beforeAll(async () => {
   await built();
+  cpSync(EXAMPLE, copy, { recursive: true });
+  await execa('npm', ['install', '--offline', '--no-audit', '--prefix', '.', '--install-links', LIBRARY], { cwd: copy });
   world = await CallWorld.start({ rules: RULES });
 });
-afterAll(() => world.stop());
+afterAll(async () => {
+  await world.stop();
+  rmSync(copy, { recursive: true });
+});
 
 const start = (program: string, ...args: string[]) =>
-  execa(process.execPath, [`${EXAMPLE}${program}`, ...args], {
+  execa(process.execPath, [path.join(copy, program), ...args], {
     env: { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key },
   });
 const listCancelled = (output: string): string[] | null => output.match(/(?<=the shop cancels )\S+/g);
