@@ -23,9 +23,17 @@ export async function listPauseWarnings({
     watched.length > 0 &&
       `the calls of ${abbreviateNameList(watched.map((each) => each.agent))} still run, because they are only watched. Stop the program, or remove "watch" from it.`,
     tool !== undefined && (await describeToolTypo(tool.replace(/^tool:/, ''))),
-    agent !== undefined && describeAgentTypo(agent, agents),
+    agent !== undefined && describeAgentTypo(agent, agents, 'pause --agent'),
   ];
   return warnings.filter((text) => typeof text === 'string');
+}
+
+/** Returns a warning if the name of an agent that was just revoked is probably misspelled. */
+export async function findRevocationWarning(name: string): Promise<string | undefined> {
+  const agents = await withReader((reader) => reader.agents({ limit: MAX_AGENTS }), { prefersStore: true });
+  // The revocation itself has added the name to the list.
+  const known = agents.filter(({ agent, activity }) => agent !== name || (activity?.sorts.length ?? 0) > 0);
+  return describeAgentTypo(name, known, 'agents revoke');
 }
 
 async function describeToolTypo(name: string): Promise<string | undefined> {
@@ -35,8 +43,12 @@ async function describeToolTypo(name: string): Promise<string | undefined> {
   return meant && `no recent call has used the tool ${name}. If you meant ${meant}, run: mandate pause --tool ${meant}`;
 }
 
-function describeAgentTypo(name: string, listed: readonly { readonly agent: string }[]): string | undefined {
+function describeAgentTypo(
+  name: string,
+  listed: readonly { readonly agent: string }[],
+  command: string,
+): string | undefined {
   const known = [...listed.map(({ agent }) => agent), ...CLIENT_IDS];
   const meant = known.includes(name) ? undefined : findClosestName(name, known);
-  return meant && `no agent is named ${name}. If you meant ${meant}, run: mandate pause --agent ${meant}`;
+  return meant && `no agent is named ${name}. If you meant ${meant}, run: mandate ${command} ${meant}`;
 }

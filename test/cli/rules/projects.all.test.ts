@@ -162,6 +162,15 @@ it('withdraws an open request when its file comes to deny it, although its agent
   await until('the withdrawal', async () => (await json('home', 'inbox')).length === 0);
 });
 
+it('warns of a mistyped revocation', async () => {
+  const revoke = (agent: string) => mandate('home', ['agents', 'revoke', agent, '--reason', 'astray']);
+
+  expect((await revoke('generus')).stderr).toContain('mandate agents revoke generous');
+  expect((await revoke('generous')).stderr).not.toContain('Warning');
+
+  await json('home', 'agents', 'reinstate', 'generous', '--reason', 'repaired');
+});
+
 it('warns of a mistyped pause, and of a rules file under another name', async () => {
   expect((await mandate('home', ['pause', '--tool', 'refnd'])).stderr).toContain('mandate pause --tool refund');
   expect((await mandate('home', ['pause', '--agent', 'strikt'])).stderr).toContain('mandate pause --agent strict');
