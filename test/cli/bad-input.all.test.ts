@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { HOOK_FOLDER, STARTING_FILE } from '../../src/cli/agent/hook-server.ts';
 import { startClosingServer, type ClosingServer } from '../support/closing-server.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 
@@ -428,6 +429,16 @@ describe('a data folder without any runs', () => {
     expect(stderr).toMatch(
       /^mandate: (No database found at|Nothing found: Mandate has never run with the data folder) /,
     );
+  });
+
+  it('asks for patience while a hook starts Mandate for the first time', async () => {
+    const data = join(cli.folder, 'first-start');
+    await mkdir(join(data, HOOK_FOLDER), { recursive: true });
+    await writeFile(join(data, HOOK_FOLDER, STARTING_FILE), String(process.pid));
+
+    const { exitCode, stderr } = await cli.run(['inbox'], { env: { MANDATE_DATA: data } });
+
+    expect({ exitCode, stderr }).toEqual({ exitCode: 1, stderr: expect.stringContaining('still starting') });
   });
 
   it.each([['approve'], ['reject', '--reason', 'no']])('lacks the request for %s', async (...args) => {

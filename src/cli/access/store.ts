@@ -32,6 +32,9 @@ export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<
   const missing = findMissingStorePath(config);
   if (missing !== undefined) {
     referToTeam(config);
+    const { findStartingServerPid } = await import('../agent/start-in-background.ts');
+    if (findStartingServerPid(join(config.dataFolder, HOOK_FOLDER)) !== undefined)
+      throw new CommandError('NothingHere', 'Mandate is still starting. Repeat the command in a few seconds.');
     const command = getStoreCreationCommand(process.env);
     throw new CommandError('NothingHere', `No database found at ${missing}. Create the database with: ${command}`, {
       hint: 'To use an existing database, set MANDATE_DATA or DATABASE_URL.',
