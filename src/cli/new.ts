@@ -81,7 +81,7 @@ async function createPlayground(folderPath: string): Promise<void> {
   await createEmptyFolder(folder);
   await fillPlayground(folder, ROOT);
   const shown = escapeControls(path.relative('', folder) || '.');
-  process.stdout.write(`Created ${shown}: a repository with a failing test, a local remote, rules and scripted agents
+  process.stdout.write(`Created ${shown}: a repository with a bug, a local remote, rules and scripted agents
 Try it: ${shown === '.' ? '' : `cd ${quotePath(shown)} && `}mandate do "fix the cart total" --check "npm test" --program scripted-agent.mjs --no-sandbox
 `);
 }

@@ -20,7 +20,9 @@ let world: CallWorld;
 beforeAll(async () => {
   await built();
   cpSync(EXAMPLE, copy, { recursive: true });
-  await execa('npm', ['install', '--offline', '--no-audit', '--prefix', '.', '--install-links', LIBRARY], { cwd: copy });
+  await execa('npm', ['install', '--offline', '--no-audit', '--prefix', '.', '--install-links', LIBRARY], {
+    cwd: copy,
+  });
   world = await CallWorld.start({ rules: RULES });
 });
 afterAll(async () => {
