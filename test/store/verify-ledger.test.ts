@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LEDGER_START, type LedgerEntry, type LedgerFact, computeLedgerHash } from '../../src/contract/ledger.ts';
 import { LedgerProofs } from '../../src/activities/approval/ledger-proofs.ts';
 import { proveDecision } from '../../src/client.ts';
+import { splitFact } from '../../src/policy/ledger-content.ts';
 import { parseLedgerLines, verifyLedger, type Verification } from '../../src/policy/verify-ledger.ts';
 import {
   ALLOW_TAMPERING,
@@ -150,6 +151,31 @@ describeOnSqlite('the proof of a decision', (fresh) => {
       { ok: false, broken: { reason: expect.stringMatching(/the proof of decision .* was not made by ana/) } },
       0,
     ]);
+  });
+
+  it("is verified in an export, which has a tool call's proof outside the body, until that is erased", async () => {
+    const store = await openFresh(fresh);
+    const token = await tokenFor(store, 'ana');
+    const request = await openOn(store, {}, { trustNamespace: false });
+    const { digest } = await request.item();
+    await request.decide(proveDecision(token, request.requestId, { verdict: 'approve', digest }));
+    const entries = await store.ledger.listEntries();
+    const verifyExport = async (by: string, isErased = false): Promise<[boolean, number]> => {
+      const facts = entries.map(({ entryId, run, agent, type, time, body }) => {
+        const about = type === 'approval.decision' && { kind: 'tool_call', by };
+        return splitFact({ entryId, run, agent, type, time, body: { ...body, ...about } }, () => '0'.repeat(32));
+      });
+      const exported = chained(facts).map(({ content, ...entry }) =>
+        content && !isErased ? { ...entry, content } : entry,
+      );
+      const proofs = new LedgerProofs();
+      const { ok } = await verifyLedger(exported, { check: (entry) => proofs.checkEntry(entry) });
+      return [ok, proofs.verified];
+    };
+
+    expect(await verifyExport('ana')).toEqual([true, 1]);
+    expect(await verifyExport('ben')).toEqual([false, 0]);
+    expect(await verifyExport('ana', true)).toEqual([true, 0]);
   });
 });
 

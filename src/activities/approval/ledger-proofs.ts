@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { ProvenDecision } from '../../contract/approval/proof.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
+import { toShownEntry } from '../../policy/ledger-content.ts';
 import { isValidProof } from './decision-proof.ts';
 
 const IssuedToken = z.object({ token: z.string(), publicKey: z.string(), principal: z.string() });
@@ -20,7 +21,9 @@ export class LedgerProofs {
   private readonly tokens = new Map<string, z.infer<typeof IssuedToken>>();
 
   /** Remembers the token or verifies the decision of an entry. Returns why a decision's proof is invalid, if it is. */
-  checkEntry({ type, body }: LedgerEntry): string | undefined {
+  checkEntry(entry: LedgerEntry): string | undefined {
+    // An export has the proof of a tool call's decision beside the body, with the other erasable content.
+    const { type, body } = toShownEntry(entry);
     if (type === 'token.issued') {
       const { data: token } = IssuedToken.safeParse(body);
       if (token !== undefined) this.tokens.set(token.token, token);
