@@ -114,7 +114,7 @@ function listNextSteps({ temporal, gap }: Restored): string[] {
   return [
     ...(temporal === isLocal ? [] : [`The backup was made with another Temporal server. ${other}`]),
     'Everything is stopped, because the backup lacks what happened after it. Next:',
-    `  1. Start Mandate: ${isLocal ? 'mandate dev' : 'mandate worker'}`,
+    `  1. Start Mandate: ${isLocal ? 'mandate dev' : 'mandate worker, and mandate serve'}`,
     '  2. Store the results that Temporal still knows: mandate restored --accept',
     '     It also says from which moment pauses, revocations and applied rules may be missing. Repeat those now.',
     '  3. Resume, in three steps: mandate start-again --reason restored',
