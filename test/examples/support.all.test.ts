@@ -12,17 +12,15 @@ import { until } from '../support/until.ts';
 const EXAMPLE = fileURLToPath(new URL('../../examples/support/', import.meta.url));
 const RULES = readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8');
 const GUIDE = readFileSync(new URL('../../docs/guides/tools.md', import.meta.url), 'utf8');
-
-const LIBRARY = fileURLToPath(new URL('../../dist/mandate-tools', import.meta.url));
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
 const copy = mkdtempSync(path.join(tmpdir(), 'mandate-support-'));
 let world: CallWorld;
 beforeAll(async () => {
   await built();
   cpSync(EXAMPLE, copy, { recursive: true });
-  await execa('npm', ['install', '--offline', '--no-audit', '--prefix', '.', '--install-links', LIBRARY], {
-    cwd: copy,
-  });
+  const [install = ''] = /^npm init .*$/m.exec(GUIDE) ?? [];
+  await execa('sh', ['-ec', install.replace('PATH_OF_MANDATE/', ROOT)], { cwd: copy });
   world = await CallWorld.start({ rules: RULES });
 });
 afterAll(async () => {
