@@ -12,7 +12,7 @@ import { EXIT } from '../errors.ts';
 import { parseExpiry } from '../standing-approval/grant-options.ts';
 import { parseApprovalOptions } from '../standing-approval/grant.ts';
 import { giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
-import { printAnswer, printToStderr, formatTable, formatFields, type Cell } from '../output.ts';
+import { printAnswer, formatTable, formatFields, type Cell } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { formatAge, formatMoment, formatLocalTime, keepLargestUnit } from '../times.ts';
 import { resolveAgentOrSession, shortenId } from '../ids.ts';
@@ -79,15 +79,8 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
       const wanted = { agent, order, reason: parseReason(reason) };
       const answer = await giveOrder(`agents ${order}`, as, (orders) => orders.orderAgent(wanted));
       printOrderAnswer(json, answer, { agent, ...answer });
-      if (order === 'revoke') await warnAboutTypo(agent);
+      if (order === 'revoke') await (await import('../run/pause-warnings.ts')).warnAboutRevocation(agent);
     });
-}
-
-async function warnAboutTypo(agent: string): Promise<void> {
-  const { findRevocationWarning } = await import('../run/pause-warnings.ts');
-  // The revocation holds even if the agents cannot be read.
-  const warning = await findRevocationWarning(agent).catch(() => undefined);
-  if (warning !== undefined) printToStderr(`Warning: ${escapeControls(warning)}`);
 }
 
 async function printAgents({ json = false }: { json?: boolean }): Promise<void> {

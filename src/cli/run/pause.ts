@@ -121,10 +121,8 @@ async function printLimitsOfPause(options: TargetOptions): Promise<void> {
 }
 
 async function printWarnings(options: ChoiceOptions): Promise<void> {
-  const { listPauseWarnings } = await import('./pause-warnings.ts');
-  // The pause holds even if the agents and tools cannot be read.
-  for (const text of await listPauseWarnings(options).catch(() => []))
-    printToStderr(`Warning: ${escapeControls(text)}`);
+  const { warnAboutPause } = await import('./pause-warnings.ts');
+  await warnAboutPause(options);
 }
 
 function parseTarget(change: Change, run: string | undefined, options: TargetOptions): PauseTarget {
