@@ -22,13 +22,13 @@ export class LedgerProofs {
 
   /** Remembers the token or verifies the decision of an entry. Returns why a decision's proof is invalid, if it is. */
   checkEntry(entry: LedgerEntry): string | undefined {
-    // An export has the proof of a tool call's decision beside the body, with the other erasable content.
-    const { type, body } = toShownEntry(entry);
-    if (type === 'token.issued') {
-      const { data: token } = IssuedToken.safeParse(body);
+    if (entry.type === 'token.issued') {
+      const { data: token } = IssuedToken.safeParse(entry.body);
       if (token !== undefined) this.tokens.set(token.token, token);
     }
-    const { data: decision } = type === 'approval.decision' ? SignedDecision.safeParse(body) : {};
+    if (entry.type !== 'approval.decision') return undefined;
+    // An export has the proof of a tool call's decision beside the body, with the other erasable content.
+    const { data: decision } = SignedDecision.safeParse(toShownEntry(entry).body);
     if (decision === undefined || JSON.stringify(decision).includes(REDACTED)) return undefined;
     const { by, proven } = decision;
     const proof = parseTokenProof(decision.proof);
