@@ -24,6 +24,9 @@ const PROGRAMS = ['cli/commands', 'cli/mandate', 'worker', 'worker/workflow-bund
 // `mandate new` copies these files into projects, where they must work alone.
 const STANDALONE = ['agent', 'tools'];
 const WORKFLOWS = ['workflows/index', 'workflows/shared/payload-converter'];
+// Installed launchers recognize a Mandate by `dist/cli/agent/launcher/launch.js`. If this path changed, hooks from earlier
+// releases would never find the new version.
+const HOOK_OUTPUT = 'cli/agent';
 
 // These dependencies are bundled, because few files load faster than many. The others are loaded as npm installed them.
 const BUNDLED = [
@@ -86,15 +89,17 @@ await compile([...PROGRAMS, ...LEFT_OUT, ...libraries], {
 });
 await compile(STANDALONE, { splitting: false });
 // `mandate init` copies these files to the data folder. A hook starts them for each call while Mandate is not running.
-await compile(['cli/agent/hook', 'cli/agent/launcher/launch'], { splitting: false, format: 'cjs', minify: true });
+await compileHookFile('hook');
+await compileHookFile('launcher/launch');
 // It runs as a script, which V8 can cache.
-const banner = { js: 'const require = process.getBuiltinModule;' };
-await compile(['cli/agent/hook-program'], { splitting: false, format: 'cjs', minify: true, banner });
+await compileHookFile('hook-program', { banner: { js: 'const require = process.getBuiltinModule;' } });
+copyFileSync(join(src, 'hook', 'script', 'post.bash'), join(dist, HOOK_OUTPUT, 'post.bash'));
 await buildQuickCommands();
 // Temporal's bundler reads these again and rejects files that require Node's modules.
 await compile([...WORKFLOWS, ...exported.filter(isWorkflow)], { packages: 'external' });
 
-const isAsset = (file) => !/(?:\.tsx?|__pycache__)$/.test(file) && file !== join(src, 'python');
+const isAsset = (file) =>
+  !/(?:\.tsx?|__pycache__)$/.test(file) && !['python', 'hook'].some((name) => file === join(src, name));
 cpSync(src, dist, { recursive: true, filter: isAsset });
 cpSync(python, join(dist, 'python'), { recursive: true, filter: isAsset });
 writeFileSync(join(dist, 'mandate_tools.py'), mergePythonPackage(join(python, 'mandate_tools')));
@@ -120,6 +125,11 @@ async function compile(entries, options) {
   });
   requireDeclaredImports(metafile.inputs);
   copyLicenses(Object.keys(metafile.inputs));
+}
+
+async function compileHookFile(entry, options) {
+  const entryPoints = { [`${HOOK_OUTPUT}/${entry}`]: join(src, 'hook', `${entry}.ts`) };
+  await compile([], { entryPoints, splitting: false, format: 'cjs', minify: true, ...options });
 }
 
 async function buildQuickCommands() {

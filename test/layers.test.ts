@@ -49,6 +49,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   server: [/^@temporalio\/(worker|workflow)$/],
   worker: [],
   dev: [],
+  // The program that coding agents run for each call.
+  hook: [],
   testing: [],
   cli: [],
   // Loaded by every agent, and copied into projects without Mandate.
@@ -123,7 +125,7 @@ it.each([
 });
 
 it('the hook loads no schemas, and the languages of rules and conditions only on demand', () => {
-  const loaded = new Set(['cli/agent/hook-program.ts']);
+  const loaded = new Set(['hook/hook-program.ts']);
   for (const file of loaded)
     for (const { from, to, typesOnly, isLater } of imports) if (from === file && !typesOnly && !isLater) loaded.add(to);
 

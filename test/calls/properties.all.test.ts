@@ -12,7 +12,7 @@ import { createServerToolEntrance } from '../../src/calls/entrances/mcp.ts';
 import { createCalls } from '../../src/calls/gate.ts';
 import { raiseRuling, type Ruling } from '../../src/calls/ruling.ts';
 import { withdrawOwnRequest } from '../../src/calls/withdraw.ts';
-import { answerTeamCall } from '../../src/cli/agent/team-hook.ts';
+import { answerTeamCall } from '../../src/hook/team/hook.ts';
 import { createMandate } from '../../src/client.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { ToolCall, type ToolCallInput } from '../../src/contract/call/call.ts';

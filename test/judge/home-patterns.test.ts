@@ -1,7 +1,7 @@
 import { symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { toRuleSet } from '../../src/cli/agent/team-copy.ts';
+import { toRuleSet } from '../../src/hook/team/copy.ts';
 import { LaptopRules } from '../../src/contract/agent/team-copy.ts';
 import type { Context } from '../../src/judge/context.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';

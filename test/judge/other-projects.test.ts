@@ -1,7 +1,7 @@
 import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { judgeHere } from '../../src/cli/agent/judge-here.ts';
+import { judgeHere } from '../../src/hook/judge-here.ts';
 import { placeCall } from '../../src/config/session-project.ts';
 import type { HookCall } from '../../src/judge/hook/message.ts';
 import { createFolder, git, writeFiles } from './project.ts';

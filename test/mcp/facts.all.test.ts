@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { findRunningHookServer, postToServer } from '../../src/cli/agent/hook-server.ts';
+import { findRunningHookServer, postToServer } from '../../src/hook/hook-server.ts';
 import { readAddress } from '../../src/config/mcp/files.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import { until } from '../support/until.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { findRunningHookServer, postToServer } from '../../src/cli/agent/hook-server.ts';
+import { findRunningHookServer, postToServer } from '../../src/hook/hook-server.ts';
 import { until } from '../support/until.ts';
 import { BANK, findRequestId, FOR_BANK, hasEnded, McpWorld } from './support/mcp-world.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadRulesThroughCache } from '../../src/cli/agent/cached-rules.ts';
+import { loadRulesThroughCache } from '../../src/hook/cached-rules.ts';
 import { listGone } from '../../src/cli/agent/check/gone.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import { omitPersonalFiles } from '../../src/git/personal-files.ts';

@@ -8,7 +8,7 @@ const GROUPS = [
   // These take minutes, and some only wait, which is free while others need the processor.
   /\/(?:install|tutorial|python|frameworks|timers|sleep)\.long\./,
   /\.long\./,
-  /\/test\/(?:agent-runtime|calls|cli|examples|mcp|operations|temporal-plugin)\/.*\.all\./,
+  /\/test\/(?:agent-runtime|calls|cli|examples|hook|mcp|operations|temporal-plugin)\/.*\.all\./,
 ];
 
 /** Orders the files so that no slow one runs alone at the end. */

@@ -32,7 +32,7 @@ export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<
   const missing = findMissingStorePath(config);
   if (missing !== undefined) {
     referToTeam(config);
-    const { findStartingServerPid } = await import('../agent/start-in-background.ts');
+    const { findStartingServerPid } = await import('../../hook/start-in-background.ts');
     if (findStartingServerPid(join(config.dataFolder, HOOK_FOLDER)) !== undefined)
       throw new CommandError('NothingHere', 'Mandate is still starting. Repeat the command in a few seconds.');
     const command = getStoreCreationCommand(process.env);

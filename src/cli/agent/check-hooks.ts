@@ -22,8 +22,8 @@ import { listGone } from './check/gone.ts';
 import { listCoverageGaps } from './check/coverage.ts';
 import { listClientHooks, type ClientHook } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
-import { HOOK_FOLDER } from './hook-server.ts';
-import { diagnoseLauncher } from './launcher/diagnose.ts';
+import { HOOK_FOLDER } from '../../hook/hook-server.ts';
+import { diagnoseLauncher } from './check/diagnose-launcher.ts';
 import {
   findClientProgram,
   hasTeamHook,
@@ -32,7 +32,7 @@ import {
   type SetupFolders,
 } from './setup/client-settings.ts';
 import { diagnoseTeam } from './setup/team.ts';
-import { listUnknownTools } from './unknown-tools.ts';
+import { listUnknownTools } from '../../hook/unknown-tools.ts';
 
 const HOOK_TIMEOUT_MS = 30_000;
 const REPAIR = 'run: mandate init';

@@ -2,8 +2,8 @@ import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import type { AllowedCalls, CodingAgentSessions } from '../../store/agent/agent-sessions.ts';
-import { BACKLOG_FILE, type LocalCall } from './local-calls.ts';
-import { hasOpenQuestions, settleQuestions } from './terminal/open-questions.ts';
+import { BACKLOG_FILE, type LocalCall } from '../../hook/local-calls.ts';
+import { hasOpenQuestions, settleQuestions } from '../../hook/terminal/open-questions.ts';
 
 const TAKEN_FILE = 'calls.taken.jsonl';
 const IMPORT_EVERY_MS = 1_000;

@@ -16,9 +16,9 @@ import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { listCoverageGaps } from './check/coverage.ts';
-import { QUIET_FILE } from './desktop-notice.ts';
-import { findRunningHookServer, HOOK_FOLDER } from './hook-server.ts';
-import { installHookFiles } from './launcher/install.ts';
+import { QUIET_FILE } from '../../hook/desktop-notice.ts';
+import { findRunningHookServer, HOOK_FOLDER } from '../../hook/hook-server.ts';
+import { installHookFiles } from '../../hook/launcher/install.ts';
 import { judgePastCalls } from './past-calls.ts';
 import { pastReportText } from './past-report.ts';
 import { hasTeamHook, listInstalledClients, type SetupFolders } from './setup/client-settings.ts';
@@ -32,7 +32,7 @@ import { describeQuestionPlace, saveQuestionPlace } from './setup/question-place
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
 import { removePersonalHook, undoInstallation } from './setup/undo.ts';
-import { findTeamServer } from './team-server.ts';
+import { findTeamServer } from '../../hook/team/server.ts';
 
 interface InitOptions {
   readonly yes?: boolean;

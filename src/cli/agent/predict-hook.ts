@@ -16,9 +16,9 @@ import type { ClientToolCall } from '../../judge/tools.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { decideInProjects, listSources, type ProjectsDecision } from '../../rules/decide-in-projects.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
-import { readTeamCopy } from './team-copy.ts';
-import { loadTeamRules } from './team-judge.ts';
-import { findTeamServer } from './team-server.ts';
+import { readTeamCopy } from '../../hook/team/copy.ts';
+import { loadTeamRules } from '../../hook/team/judge.ts';
+import { findTeamServer } from '../../hook/team/server.ts';
 
 export interface TrialOptions {
   /** Rules to try instead of those of this project. */

@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import type { McpEntry } from '../../adapters/shared/mcp.ts';
 import { saveWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
 import { readOptionalText } from '../../files/read-file.ts';
-import { getLauncherWords, installLauncher } from '../agent/launcher/install.ts';
+import { getLauncherWords, installLauncher } from '../../hook/launcher/install.ts';
 import { confirmChanges } from '../confirm.ts';
 import { CLIENT_FORMATS } from './clients.ts';
 import { attempt, print } from './report.ts';

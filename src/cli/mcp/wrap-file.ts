@@ -11,7 +11,7 @@ import {
 import { SERVER_NAME } from '../../contract/mcp.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
-import { getLauncherWords } from '../agent/launcher/install.ts';
+import { getLauncherWords } from '../../hook/launcher/install.ts';
 import { isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
 import {
   findLocalSettings,

@@ -8,9 +8,9 @@ import { identifyServer, listWrappedFiles, type WrappedFile, type WrappedServer 
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
-import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
+import { HOOK_FOLDER, STOPPED_FILE } from '../../hook/hook-server.ts';
 import { refuseWrapForTeam } from '../access/team-laptop.ts';
-import { installLauncher } from '../agent/launcher/install.ts';
+import { installLauncher } from '../../hook/launcher/install.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
 import { CLIENT_FORMATS } from './clients.ts';

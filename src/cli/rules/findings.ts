@@ -10,7 +10,7 @@ import { readSeenNames } from '../../rules/view.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
-import { findTeamServer } from '../agent/team-server.ts';
+import { findTeamServer } from '../../hook/team/server.ts';
 
 /** Returns a warning for each line of a file that is dead, overlaps, or probably has a typing error. */
 export type ListFindings = (file: string, loaded: LoadedRules) => string[];

@@ -16,7 +16,7 @@ import type { AgentRules } from '../../rules/agent-rules.ts';
 import { isInvitationAlive } from '../../policy/approval/default-approvers.ts';
 import type { ServedRequest } from '../../server/routes.ts';
 import type { Store } from '../../store/open.ts';
-import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
+import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../../hook/hook-server.ts';
 import { followLocalCalls } from '../agent/import-calls.ts';
 import { saveServerSettings } from '../agent/setup/save-settings.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -122,7 +122,7 @@ export async function startApproverPage(
     // The hooks of other machines come with a key.
     const hookSecret = sharedSecret ?? randomUUID();
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
-    const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
+    const { noteUnknownTool } = await import('../../hook/unknown-tools.ts');
     const metrics =
       config.metrics &&
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));

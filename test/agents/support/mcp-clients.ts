@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
+import { findRunningHookServer } from '../../../src/hook/hook-server.ts';
 import { CLIENT_FORMATS } from '../../../src/cli/mcp/clients.ts';
 import type { McpEntry } from '../../../src/adapters/shared/mcp.ts';
 import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { HookHome } from './hook-home.ts';
+import { HookHome } from '../../hook/hook-home.ts';
 
 const HOOK = 'home/.claude/settings.json';
 const RULES = 'shop/mandate.rules.yaml';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { CheckAdapter, Trial } from '../../../adapters/shared/check.ts';
 import type { AgentClient } from '../../../contract/coding-clients.ts';
-import { HOOK_FOLDER } from '../hook-server.ts';
+import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
 import { startCheckModel } from './check-model.ts';
 
 interface ClientToCheck extends Omit<Trial, 'url'> {

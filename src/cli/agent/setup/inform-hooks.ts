@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { getStoreLocation, isTrustedNamespace, type Config } from '../../../config/config.ts';
 import { findMissingStorePath } from '../../access/store.ts';
-import { HOOK_FOLDER } from '../hook-server.ts';
+import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
 import { mayReplaceSettings, saveServerSettings } from './save-settings.ts';
 import { fetchTeamCopy } from './team.ts';
 

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Addition } from '../../../adapters/shared/json-hooks.ts';
 import { listHookedProjects, PROJECTS_FILE } from '../../../judge/hook/initialized.ts';
 import { RULES_FILE } from '../../../rules/file.ts';
-import { HOOK_FOLDER } from '../hook-server.ts';
+import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
 import { readSettings } from './client-settings.ts';
 
 /** A file that `init` writes. `before` is undefined when it does not exist yet. */

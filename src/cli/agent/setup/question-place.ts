@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { ASK_IN_FILE, readQuestionPlace, type QuestionPlace } from '../../../judge/hook/ask-in.ts';
 import type { RuleSet } from '../../../judge/rule-set.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
-import { findTeamServer } from '../team-server.ts';
-import { findInboxCause } from '../terminal/inbox-cause.ts';
+import { findTeamServer } from '../../../hook/team/server.ts';
+import { findInboxCause } from '../../../hook/terminal/inbox-cause.ts';
 
 /** Saves where Claude Code asks. Without a choice, the earlier one stays. */
 export function saveQuestionPlace(hookFolder: string, chosen: QuestionPlace | undefined): void {

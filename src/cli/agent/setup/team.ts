@@ -17,12 +17,12 @@ import {
   type CheckOutcome,
   type Diagnosis,
 } from '../../setup/diagnosis.ts';
-import { HOOK_FOLDER } from '../hook-server.ts';
-import { countLateDenials, keepBacklogHere } from '../team-backlog.ts';
-import { readTeamCopy, type TeamCopy } from '../team-copy.ts';
-import { updateCopy } from '../team-exchange.ts';
-import { TEAM_FOLDER } from '../team-folder.ts';
-import { checkTeam, findTeamServer, formatTeamFile, type TeamServer } from '../team-server.ts';
+import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
+import { countLateDenials, keepBacklogHere } from '../../../hook/team/backlog.ts';
+import { readTeamCopy, type TeamCopy } from '../../../hook/team/copy.ts';
+import { updateCopy } from '../../../hook/team/exchange.ts';
+import { TEAM_FOLDER } from '../../../hook/team/folder.ts';
+import { checkTeam, findTeamServer, formatTeamFile, type TeamServer } from '../../../hook/team/server.ts';
 
 /** The connection of this machine's hooks to a team's server. It has either `agent` or `error`. */
 export interface TeamStatus {

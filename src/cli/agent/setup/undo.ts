@@ -10,7 +10,7 @@ import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
 import { SCHEMA_FILE } from '../../rules/schema-file.ts';
-import { releaseHookFiles } from '../launcher/install.ts';
+import { releaseHookFiles } from '../../../hook/launcher/install.ts';
 import {
   hasSharedHook,
   hasTeamHook,
