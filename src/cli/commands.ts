@@ -47,7 +47,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
   Policy: {
     rules: async () => (await import('./rules/rules.ts')).addRulesCommand,
     apply: async () => (await import('./rules/apply.ts')).addApplyCommand,
-    judge: async () => (await import('./agent/judge.ts')).addJudgeCommand,
+    judge: async () => (await import('./judge/judge.ts')).addJudgeCommand,
     standing: async () => (await import('./standing-approval/standing.ts')).addStandingCommands,
     grant: async () => (await import('./standing-approval/standing.ts')).createAlias('grant'),
     mandates: async () => (await import('./standing-approval/standing.ts')).createAlias('mandates'),

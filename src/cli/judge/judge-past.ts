@@ -22,11 +22,11 @@ import { readRulesInForce } from '../rules/agent-rules.ts';
 import { overruledText } from '../rules/overruled.ts';
 import { explainNoReplay, MS_PER_DAY, replayPastCalls, replayText } from '../rules/past.ts';
 import { wrapText } from '../wrap-text.ts';
-import { listOtherClients } from './check/coverage.ts';
+import { listOtherClients } from '../agent/check/coverage.ts';
 import { findOverruledHookCalls } from './past-answers.ts';
 import { isInsideProject, judgePastCalls } from './past-calls.ts';
 import { nextStepText, pastReportText, pastSourcesText } from './past-report.ts';
-import { listInstalledClients } from './setup/client-settings.ts';
+import { listInstalledClients } from '../agent/setup/client-settings.ts';
 
 interface PastOptions {
   /** The folder of `--project`. */

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import Database from 'libsql';
 import { afterAll, expect, it } from 'vitest';
-import { judgePastCalls, type PastReport } from '../../src/cli/agent/past-calls.ts';
-import { nextStepText, pastReportText, pastSourcesText } from '../../src/cli/agent/past-report.ts';
-import { toVersion2 } from '../../src/cli/rules/compare-versions.ts';
-import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
-import { parseCodingAgentRules } from '../../src/rules/file.ts';
+import { judgePastCalls, type PastReport } from '../../../src/cli/judge/past-calls.ts';
+import { nextStepText, pastReportText, pastSourcesText } from '../../../src/cli/judge/past-report.ts';
+import { toVersion2 } from '../../../src/cli/rules/compare-versions.ts';
+import { DEFAULT_RULES } from '../../../src/judge/rule-set.ts';
+import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'mandate-past-'));
 const project = join(home, 'shop');
