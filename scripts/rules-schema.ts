@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { DURATION_EXAMPLES } from '../src/contract/duration.ts';
+import { DURATION_EXAMPLES } from '../src/values/duration.ts';
 import { RULES } from '../src/judge/rules.ts';
 import { MAX_TESTS, TIME_FORM } from '../src/rules/tests.ts';
 

@@ -1,4 +1,4 @@
-import { formatTwoColumns } from '../src/policy/plain-text.ts';
+import { formatTwoColumns } from '../src/values/plain-text.ts';
 import { BUDGET } from './jobs.ts';
 import type { Report } from './report.ts';
 

@@ -23,7 +23,7 @@ import { Action } from './contract/action.ts';
 import { digestOf } from './contract/canonical.ts';
 import { DispatchInput, type DispatchOutcome, type DispatchRequest } from './contract/dispatch/dispatch.ts';
 import { actionWorkflowId, runWorkflowId, TASK_QUEUES } from './contract/ids.ts';
-import { omitUndefined } from './contract/omit-undefined.ts';
+import { omitUndefined } from './values/omit-undefined.ts';
 import type { RunRequest } from './contract/run/run.ts';
 import { isFinalStatus } from './policy/dispatch/draft-state.ts';
 import { validateRunRequest } from './policy/run/admission.ts';

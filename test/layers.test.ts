@@ -15,6 +15,7 @@ const BACKEND = ['store', 'kinds', 'pull-request', 'notifications', 'agent-runti
 /** From the lowest to the highest layer. Each may import from the layers before it, except what is listed after its name. */
 const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   'code-folder': [OUTSIDE, TEMPORAL],
+  values: [OUTSIDE, TEMPORAL, /^zod$/],
   contract: [OUTSIDE, TEMPORAL],
   policy: [OUTSIDE, TEMPORAL],
   files: [TEMPORAL, /^zod$/],

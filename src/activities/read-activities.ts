@@ -3,7 +3,7 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import { listKindNames } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import { agentWorkflowId } from '../contract/ids.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
 import { toInboxItem } from '../policy/approval/inbox-item.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';

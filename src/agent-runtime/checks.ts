@@ -1,6 +1,6 @@
 import type { AgentRunInput, CheckResult } from '../contract/agent/agent.ts';
 import type { AgentEvent, FindingEvent } from '../contract/agent/protocol.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Check } from '../contract/run/pipeline.ts';
 import { keepLastBytes, truncate } from '../contract/text.ts';
 import { maskSecrets } from '../policy/passed-secrets.ts';

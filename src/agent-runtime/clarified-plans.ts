@@ -1,5 +1,5 @@
 import type { ClarifiedPlan } from '../contract/agent/plan.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { AgentRecord } from '../policy/agent/record.ts';
 import type { Store } from '../store/open.ts';
 

@@ -11,7 +11,7 @@ import { readOptionalText } from '../files/read-file.ts';
 import { listWorkspaceFolders } from '../files/workspaces.ts';
 import { CODE_FOLDER } from '../code-folder.ts';
 import type { AgentSpec } from '../contract/run/pipeline.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { getHomeFolder } from '../files/home.ts';
 import { listDeclaredHosts, LOCAL_NAMES, opensAllPorts, parseHost } from '../policy/sandbox-access.ts';

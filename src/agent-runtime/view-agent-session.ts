@@ -2,11 +2,11 @@ import { AgentSessionCall, type AgentSessionView } from '../contract/agent/sessi
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun, toAnswerId } from '../contract/ids.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { truncate } from '../contract/text.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
 import { getArguments, getTool } from '../policy/call/call-request.ts';
-import { redactSecrets } from '../policy/secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 import type { Store } from '../store/open.ts';
 import { summarizeCall } from '../kinds/tool-call.ts';
 

@@ -1,5 +1,5 @@
 import type { CallAnswer } from '../contract/call/call.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { adviseOnRemarks } from '../policy/call/remarks.ts';
 import type { Store } from '../store/open.ts';
 import type { Call } from './call.ts';

@@ -1,5 +1,5 @@
 import type { CallAnswer } from '../contract/call/call.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { findChanges, getArguments } from '../policy/call/call-request.ts';
 import { isRejectedByPeople } from '../policy/call/choose-call.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';

@@ -6,7 +6,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { listApproverSets, type LineApprovers, type LineTerms } from '../judge/terms.ts';
 import { uniteSets } from '../policy/approval/sets.ts';
 import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';

@@ -6,7 +6,7 @@ import { prepareApprovers } from '../activities/approval/prepare-request.ts';
 import type { Principal } from '../contract/approval/principal.ts';
 import { ApproverList, type Approver, type ApproverSet } from '../contract/approval/terms.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { completeTerms } from '../judge/terms.ts';
 import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';

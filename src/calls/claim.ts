@@ -1,6 +1,6 @@
 import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';

@@ -5,7 +5,7 @@ import { getCallStatus, hasStarted } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
 import { canBeRepeated, isOvertaken, noteRepeat, warnOfRepeat } from '../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import type { Situation } from './next.ts';

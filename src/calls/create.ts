@@ -2,7 +2,7 @@ import { APPROVAL_TIMEOUT_SECONDS } from '../contract/approval/terms.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, codingAgentSessionLedgerRun } from '../contract/ids.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { deriveCallId, findChanges } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';

@@ -1,5 +1,5 @@
 import type { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from '../contract/call/due.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 import {
   findDueWork,

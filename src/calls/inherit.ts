@@ -1,5 +1,5 @@
 import { digestOf } from '../contract/canonical.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { digestAsRequested, isCall, type CallRequest } from '../policy/call/call-request.ts';
 import { keepsApproval } from '../policy/call/call-status.ts';

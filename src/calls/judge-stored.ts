@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { judgeExampleCalls } from '../judge/corpus.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';

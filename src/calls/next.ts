@@ -2,7 +2,7 @@ import { explainStop } from '../agent-runtime/calls/explain.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { permitsAnyEdit } from '../judge/terms.ts';
 import { describeConflict, describeWait, NOT_DUE } from '../policy/call/answer.ts';
 import {

@@ -1,7 +1,7 @@
 import type { Action } from '../contract/action.ts';
 import type { FactChange } from '../contract/approval/request.ts';
 import type { ServerTool } from '../contract/mcp.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { findBudgetProject } from '../judge/budget-project.ts';
 import type { BudgetUse, BudgetUses } from '../judge/budget.ts';
 import { describeLine, type FactPath } from '../judge/rule-line.ts';

@@ -1,6 +1,6 @@
 import { MandateError } from '../client/error.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import { toEscapedJson, escapeControls } from '../policy/plain-text.ts';
+import { toEscapedJson, escapeControls } from '../values/plain-text.ts';
 import { createUnknownNamespaceError } from '../temporal/namespace.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
 import { ENCRYPTED } from '../contract/encrypted.ts';

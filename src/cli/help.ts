@@ -1,5 +1,5 @@
 import { Help, type Command, type Option } from 'commander';
-import { formatTwoColumns } from '../policy/plain-text.ts';
+import { formatTwoColumns } from '../values/plain-text.ts';
 
 const WIDTH = 80;
 

@@ -3,7 +3,7 @@ import { readConfig } from '../config/config.ts';
 import { MAX_FOUND_IDS, type FoundId, type IdKind } from '../contract/found-id.ts';
 import { NoServer } from '../dev/environment.ts';
 import { formatShortSessionId } from '../policy/approval/agent-call-request.ts';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 import { withReader } from './access/reader.ts';
 import { connectToRunningServer, type ConnectedClient } from './access/connect.ts';
 import { hasAccessToWorkersStore } from './access/store.ts';

@@ -1,9 +1,9 @@
 import { readConfig } from '../config/config.ts';
 import { replaceConfiguredKindNames } from '../config/kind-names.ts';
-import { findClosestName } from '../contract/closest-name.ts';
+import { findClosestName } from '../values/closest-name.ts';
 import { isKnownKind, listKindNames, type Kind } from '../contract/dispatch/kinds.ts';
 import { isToolPattern, toToolSubject } from '../contract/dispatch/subject.ts';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 import { usageError } from './errors.ts';
 
 /** Reads an option with a built-in or configured kind, or one of `otherAllowed`. */

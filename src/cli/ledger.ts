@@ -5,7 +5,7 @@ import type { Reader } from '../client/reader.ts';
 import { describeReadError, RefusedFile, toStreamablePath } from '../files/read-file.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { toExportedEntry } from '../policy/ledger-content.ts';
-import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue, toEscapedJson } from '../values/plain-text.ts';
 import { parseLedgerLines, verifyLedger, type Verification } from '../policy/verify-ledger.ts';
 import { withReader } from './access/reader.ts';
 import { CommandError, EXIT, invalidInput, usageError } from './errors.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { CODE_FOLDER } from '../code-folder.ts';
-import { ownValue } from '../contract/own-value.ts';
+import { ownValue } from '../values/own-value.ts';
 import { renewLauncher } from '../hook/launcher/renew.ts';
 
 // Written by the build, because loading the commands is slow.

@@ -6,7 +6,7 @@ import { Option, type Command } from 'commander';
 import { stringify } from 'yaml';
 import { expandHome } from '../files/home.ts';
 import { Name } from '../contract/text.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../policy/plain-text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../values/plain-text.ts';
 import { CommandError, usageError } from './errors.ts';
 import { fillPlayground } from './playground.ts';
 

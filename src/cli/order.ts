@@ -4,7 +4,7 @@ import { createOrders, toSender, type Orders } from '../client/orders.ts';
 import { readConfig } from '../config/config.ts';
 import { isTaken } from '../contract/orders.ts';
 import { findEnvironment, hasTemporalDatabase } from '../dev/environment.ts';
-import { escapeControls } from '../policy/plain-text.ts';
+import { escapeControls } from '../values/plain-text.ts';
 import { currentUser, getTokenRejectingAsConflict } from './access/current-user.ts';
 import { readEffectiveAccessSettings, refuseCommand } from './access/operator.ts';
 import { withMandate } from './access/connect.ts';

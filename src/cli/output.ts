@@ -1,7 +1,7 @@
 import { isatty } from 'node:tty';
 import { InvalidArgumentError } from 'commander';
 import pc from 'picocolors';
-import { toEscapedJson, escapeControls, formatTwoColumns, nameSome } from '../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, formatTwoColumns, nameSome } from '../values/plain-text.ts';
 import { alignRows, fitRows, fitsOnLines } from './table-layout.ts';
 import { measureText, readWidth } from './text-width.ts';
 import { fitText } from './wrap-text.ts';

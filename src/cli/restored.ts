@@ -7,7 +7,7 @@ import { readConfig } from '../config/config.ts';
 import type { Gap } from '../contract/global-stop.ts';
 import { findEnvironment } from '../dev/environment.ts';
 import { CLOSE_GAP, describeGap } from '../policy/dispatch/gap.ts';
-import { escapeControls } from '../policy/plain-text.ts';
+import { escapeControls } from '../values/plain-text.ts';
 import { requireDirectDatabaseAccess } from './access/api.ts';
 import { requireOperator } from './access/operator.ts';
 import { withStore } from './access/store.ts';

@@ -6,7 +6,7 @@ import type { RunState } from '../contract/run/run.ts';
 import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { explainUnused, UNUSED_REMEDY } from '../policy/call/unused-approval.ts';
 import { describePausedScope } from '../policy/pause.ts';
-import { escapeControls } from '../policy/plain-text.ts';
+import { escapeControls } from '../values/plain-text.ts';
 import { countText } from '../policy/review/phrases.ts';
 import type { CoverageGap } from './agent/check/coverage.ts';
 import { listTeamRows, type TeamStatus } from './agent/setup/team.ts';

@@ -5,7 +5,7 @@ import { findRulesFile } from '../rules/file.ts';
 import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
 import type { Gap, GlobalStop } from '../contract/global-stop.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { SeenNames } from '../contract/rules.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';

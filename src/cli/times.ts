@@ -1,5 +1,5 @@
 import type { InboxItem } from '../client.ts';
-import { parseDurationToSeconds as parseSeconds } from '../contract/duration.ts';
+import { parseDurationToSeconds as parseSeconds } from '../values/duration.ts';
 import { requestText as textOf, type PlaceInRun } from '../policy/approval/request-text.ts';
 import { formatFields, type Cell } from './output.ts';
 

@@ -1,5 +1,5 @@
 import type { Command, CommanderError } from 'commander';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 import { usageError, type CommandError } from './errors.ts';
 import { suggestCommands } from './suggestions.ts';
 

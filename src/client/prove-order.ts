@@ -1,7 +1,7 @@
 import { createProof } from '../activities/approval/decision-proof.ts';
 import { newId } from '../lib/new-id.ts';
 import type { Reconciliation } from '../contract/dispatch/dispatch.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { provenFields, type Order, type OrderName } from '../contract/orders.ts';
 import { provenRunOrder, type IncomingOrder } from '../contract/run/order.ts';
 import { parsePersonalToken, TOKEN_FORM, type Proven } from '../policy/approval/token.ts';

@@ -16,7 +16,7 @@ import type { LimitsQuery, Read, RequestView } from '../contract/read-activities
 import type { PullRequestTasks } from '../contract/run/pull-request-tasks.ts';
 import type { RunReport, RunState, RunView } from '../contract/run/run.ts';
 import { createInvalidInputError, MandateError } from './error.ts';
-import { quoteIdForShell } from '../policy/plain-text.ts';
+import { quoteIdForShell } from '../values/plain-text.ts';
 
 /** Filters for open requests. All given filters must match. */
 export interface InboxFilters {

@@ -9,7 +9,7 @@ import { includesSubject } from '../contract/dispatch/subject.ts';
 import { actionWorkflowId, approvalWorkflowId } from '../contract/ids.ts';
 import type { GrantOutcome } from '../contract/standing-approval.ts';
 import { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { ORDERS, splitByPath, type OrderName, type OrderResult, type OrderSender } from '../contract/orders.ts';
 import type { RunEvent } from '../contract/run/event.ts';
 import { toStandingResult } from '../policy/standing-approval/admission.ts';

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 
 /** Thrown for invalid settings. The message names each variable and its allowed values. */
 export class BadConfiguration extends Error {

@@ -1,7 +1,7 @@
 import { types } from 'node:util';
 import { TASK_QUEUES } from '../contract/ids.ts';
-import { escapeControls } from '../policy/plain-text.ts';
-import { redactSecretsIn } from '../policy/secrets.ts';
+import { escapeControls } from '../values/plain-text.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
 
 const LOG_LEVELS = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { isLoopbackAddress, isCidrNetwork } from '../policy/addresses.ts';
-import { parseDurationToSeconds } from '../contract/duration.ts';
+import { parseDurationToSeconds } from '../values/duration.ts';
 import { Text, Title } from '../contract/text.ts';
 
 const Claim = Text.min(1).max(200);

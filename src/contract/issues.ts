@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import { findClosestName } from './closest-name.ts';
-import { replaceHiddenCharacters } from './joiner.ts';
-import { truncate } from './truncate.ts';
+import { findClosestName } from '../values/closest-name.ts';
+import { replaceHiddenCharacters } from '../values/joiner.ts';
+import { truncate } from '../values/truncate.ts';
 
 type Issue = z.core.$ZodIssue;
 

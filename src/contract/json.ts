@@ -1,7 +1,8 @@
 import { z } from 'zod';
+import type { Json } from '../values/json.ts';
 import { hasPlainPrototype, isWellFormedUnicode } from './canonical.ts';
 
-export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+export type { Json };
 export type JsonObject = { [name: string]: Json };
 
 // Deeper data could not be reviewed and would overflow recursive readers.

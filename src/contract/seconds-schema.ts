@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { DURATION_EXAMPLES, parseDurationToSeconds } from './duration.ts';
+import { DURATION_EXAMPLES, parseDurationToSeconds } from '../values/duration.ts';
 
 // Numbers without a unit are allowed, because the names of these settings end in `Seconds`.
 const WRITTEN = /^(?:\d{1,10}|(?:\d{1,9}(?:\.\d{1,3})? ?[a-z]+ ?)+)$/;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { isWellFormedUnicode } from './canonical.ts';
-import { replaceHiddenCharacters } from './joiner.ts';
-import { truncate } from './truncate.ts';
+import { replaceHiddenCharacters } from '../values/joiner.ts';
+import { truncate } from '../values/truncate.ts';
 
 export { truncate };
 

@@ -1,5 +1,5 @@
-import { cacheByText } from './cache-by-text.ts';
-import { compileGlob } from './glob.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
+import { compileGlob } from '../values/glob.ts';
 
 // The one grammar in which rules, approval rules, limits and pauses name tools.
 

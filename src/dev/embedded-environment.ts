@@ -3,7 +3,7 @@ import path from 'node:path';
 import { removePersonalToken, type Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import { requireChannelSettings, ROLES } from '../worker/required-settings.ts';
 import {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isTemporalConfigured, type Config } from '../config/config.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { TemporalConnection } from './connect.ts';
 import { isProcessAlive } from './is-alive.ts';
 import { loadExtensions, type Extensions } from '../temporal/extensions.ts';

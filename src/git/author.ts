@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { quoteForShell } from '../policy/plain-text.ts';
+import { quoteForShell } from '../values/plain-text.ts';
 import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions, type Setting } from './git.ts';
 import { withGitFolder } from './repository.ts';
 

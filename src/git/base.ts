@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Base } from '../contract/agent/change.ts';
 import type { PushTarget } from '../contract/agent/delivery.ts';
-import { nameSome, quoteBranch, quoteForShell } from '../policy/plain-text.ts';
+import { nameSome, quoteBranch, quoteForShell } from '../values/plain-text.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
 import { askGit, git, GitError, readGitSetting, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { Base, Merge } from '../contract/agent/change.ts';
 import { readOptionalText } from '../files/read-file.ts';
 import { readAuthor, signOff, writeCommit } from './author.ts';
-import { nameSome } from '../policy/plain-text.ts';
+import { nameSome } from '../values/plain-text.ts';
 import { createDiff, digestOfBytes, listChanges, SUBMODULE, type TreeEntry } from './diff.ts';
 import { git, gitBytes, GitError, type GitCall, type GitOptions } from './git.ts';
 import { findPlainLfsFile } from './lfs.ts';

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { redactSecrets } from '../policy/secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 
 export interface GitOptions {
   /** The user's environment, in which git finds credentials. */

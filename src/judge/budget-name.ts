@@ -1,4 +1,4 @@
-import { cacheByText } from '../contract/cache-by-text.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
 
 const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[^\s()]/gs;
 

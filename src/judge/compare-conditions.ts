@@ -1,5 +1,5 @@
 import { parse, type ASTNode } from '@marcbachmann/cel-js';
-import { cacheByText } from '../contract/cache-by-text.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
 import type { Implies } from './cover.ts';
 
 type Constant = string | number | boolean | null;

@@ -1,7 +1,7 @@
 import type { Json } from '../contract/json.ts';
-import { readDateValue } from '../policy/date-text.ts';
-import { toEscapedJson, quoteInvalidValue } from '../policy/plain-text.ts';
-import { refuseAmount } from '../policy/typed-money.ts';
+import { readDateValue } from '../values/date-text.ts';
+import { toEscapedJson, quoteInvalidValue } from '../values/plain-text.ts';
+import { refuseAmount } from '../values/typed-money.ts';
 import type { ShowField } from './rule-line.ts';
 import { findCurrency, readPath, type CallValues } from './show.ts';
 

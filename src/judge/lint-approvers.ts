@@ -1,5 +1,5 @@
 import type { KnownAccount } from '../contract/rules.ts';
-import { quoteForShell } from '../policy/plain-text.ts';
+import { quoteForShell } from '../values/plain-text.ts';
 import { findMeant } from './meant-name.ts';
 import type { RuleLine } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';

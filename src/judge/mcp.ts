@@ -1,4 +1,4 @@
-import { quoteForShell } from '../policy/plain-text.ts';
+import { quoteForShell } from '../values/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeHttpRequest } from './detect/http.ts';
 import { isHarmlessAddress } from './detect/request.ts';

@@ -1,4 +1,4 @@
-import { findClosestName } from '../contract/closest-name.ts';
+import { findClosestName } from '../values/closest-name.ts';
 
 /** Returns the known name of which an unknown one is probably a typing error. */
 export function findMeant(name: string, known: readonly string[]): string | undefined {

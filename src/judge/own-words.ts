@@ -1,5 +1,5 @@
 import { listToolGlobs, matchesTool, splitNames } from '../contract/tool-name.ts';
-import { quoteForShell } from '../policy/plain-text.ts';
+import { quoteForShell } from '../values/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeCommand, type JudgedCommand } from './judge.ts';
 import type { Part } from './line-match.ts';

@@ -1,6 +1,6 @@
 import { parseGitCommand } from './git/arguments.ts';
-import { cacheByText } from '../contract/cache-by-text.ts';
-import { compileGlob, type Glob } from '../contract/glob.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
+import { compileGlob, type Glob } from '../values/glob.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { hasPlaceholder } from './shell/marks.ts';
 

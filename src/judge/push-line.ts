@@ -1,4 +1,4 @@
-import { cacheByText } from '../contract/cache-by-text.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
 import type { Destination } from './git/destination.ts';
 import { ANY, type Push } from './git/push-state.ts';
 import { addOptionForms } from './option-forms.ts';

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { toGlobRegExpSource } from '../contract/glob.ts';
+import { toGlobRegExpSource } from '../values/glob.ts';
 import type { Context } from './context.ts';
 import type { FileRead, Search } from './detect/reads.ts';
 

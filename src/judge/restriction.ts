@@ -1,5 +1,5 @@
-import { cacheByText } from '../contract/cache-by-text.ts';
-import { matchesPieces, type Glob } from '../contract/glob.ts';
+import { cacheByText } from '../values/cache-by-text.ts';
+import { matchesPieces, type Glob } from '../values/glob.ts';
 import {
   cacheByWords,
   compileWord,

@@ -1,4 +1,4 @@
-import { exceedsGlobLimits } from '../contract/glob.ts';
+import { exceedsGlobLimits } from '../values/glob.ts';
 import { matchesName, matchesTool, matchesToolAsWritten, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
 import type { LineTerms } from './terms.ts';

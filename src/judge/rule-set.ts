@@ -1,4 +1,4 @@
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { describeUses, listBudgetExpressions, measureBudgets, type BudgetUses } from './budget.ts';
 import type { Context } from './context.ts';
 import { STRICTNESS } from './cover.ts';

@@ -2,7 +2,7 @@ import { resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { expandHome } from '../files/home.ts';
 import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';

@@ -1,7 +1,7 @@
 import type { Json, JsonObject } from '../contract/json.ts';
-import { ownValue } from '../contract/own-value.ts';
-import { formatDateValue } from '../policy/date-text.ts';
-import { formatMoney, isKnownCurrency, readCurrency } from '../policy/money.ts';
+import { ownValue } from '../values/own-value.ts';
+import { formatDateValue } from '../values/date-text.ts';
+import { formatMoney, isKnownCurrency, readCurrency } from '../values/money.ts';
 import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
 import type { ShowField } from './rule-line.ts';
 

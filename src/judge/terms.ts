@@ -1,5 +1,5 @@
 import type { ApproverGroup } from '../contract/approval/terms.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 
 /** People of whom a number must approve. */
 export interface LineApprovers {

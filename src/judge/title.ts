@@ -1,10 +1,10 @@
 import type { JsonObject } from '../contract/json.ts';
-import { labelTool } from '../policy/label.ts';
-import { completeDecimals, guessMoney } from '../policy/money.ts';
-import { toSafeText } from '../policy/plain-text.ts';
+import { labelTool } from '../values/label.ts';
+import { completeDecimals, guessMoney } from '../values/money.ts';
+import { toSafeText } from '../values/plain-text.ts';
 import { readValueByName } from '../policy/run/template-context.ts';
 import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
-import { redactSecretsIn } from '../policy/secrets.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
 import type { RuleLine, ShowField } from './rule-line.ts';
 import { findCurrency, formatField, readPath, type CallValues } from './show.ts';
 import type { ClientToolCall } from './tools.ts';

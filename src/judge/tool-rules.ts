@@ -1,4 +1,4 @@
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { splitNames } from '../contract/tool-name.ts';
 import { measureBudgets, type BudgetUses } from './budget.ts';
 import { withConditions } from './conditions.ts';

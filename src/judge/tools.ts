@@ -1,5 +1,5 @@
 import type { AgentClient } from '../contract/coding-clients.ts';
-import { quoteForShell } from '../policy/plain-text.ts';
+import { quoteForShell } from '../values/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles, type FileChange } from './detect/changes.ts';

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../contract/json.ts';
 import { capitalizeFirstLetter } from '../contract/text.ts';
-import { toLabel } from '../policy/label.ts';
-import { guessMoney } from '../policy/money.ts';
-import { ensureEndPunctuation } from '../policy/plain-text.ts';
+import { toLabel } from '../values/label.ts';
+import { guessMoney } from '../values/money.ts';
+import { ensureEndPunctuation } from '../values/plain-text.ts';
 import { describeBudget, OVER_BUDGET } from './budget.ts';
 import { listLimits, meetsLimit, negateLimit, type Limit, type Comparator } from './limits.ts';
 import { explainLine, type Budget, type RuleLine, type ShowField } from './rule-line.ts';

@@ -10,7 +10,7 @@ import {
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
 import { errorMessage } from '../contract/text.ts';
 import { listRestrictedClasses, type Restriction } from '../policy/classify/restriction.ts';
-import { redactSecrets } from '../policy/secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 import { offloadReceipt, normalizeResult, toRecordableReceipt } from './execution-result.ts';
 import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from './define-kind.ts';
 import { gitPush } from './git/git-push.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../contract/dispatch/kinds.ts';
 import { JsonObject, type Json } from '../contract/json.ts';
 import { truncate, toValidTitle } from '../contract/text.ts';
-import { redactSecretsIn } from '../policy/secrets.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
 import type { BuiltInDefinition } from './kind.ts';
 
 /** Calls of coding agents also name their folder, their client and their run. */

@@ -1,5 +1,5 @@
 import { truncate } from '../contract/text.ts';
-import { redactSecrets } from '../policy/secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 
 // The specification limits a provider's error text to 300 characters.
 const MAX_PROVIDER_TEXT = 300;

@@ -9,7 +9,7 @@ import {
   type Delivery,
   type Notification,
 } from '../contract/notification.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { hasDiff } from '../policy/approval/request-files.ts';
 import {
   operatorAlertMail,

@@ -7,7 +7,7 @@ import {
   type Delivery,
   type Notification,
 } from '../contract/notification.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Operators } from '../contract/run/order.ts';
 import { getApprovalId } from '../policy/call/call-request.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';

@@ -1,10 +1,10 @@
 import { readConfig, type Config } from '../config/config.ts';
 import { loadConfiguredKinds } from '../config/kinds.ts';
-import { findClosestName } from '../contract/closest-name.ts';
+import { findClosestName } from '../values/closest-name.ts';
 import { createFault, type Fault } from '../contract/issues.ts';
 import type { Pipeline } from '../contract/run/pipeline.ts';
 import { BUILT_IN } from '../policy/enforcement/handling.ts';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 import { validatePipelineWithoutInputs } from '../policy/run/admission.ts';
 import { describeFirstPipelineFaults, InvalidPipelineFile, parsePipeline, readPipelineFile } from './pipeline-file.ts';
 

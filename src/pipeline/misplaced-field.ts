@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { findClosestName } from '../contract/closest-name.ts';
+import { findClosestName } from '../values/closest-name.ts';
 import type { Fault } from '../contract/issues.ts';
 
 type Segments = Fault['segments'];

@@ -1,9 +1,9 @@
 // The names that people know, for pages and terminals. Ids, stored data and output for programs do not use them.
 import type { AgentSession } from '../contract/agent/session.ts';
-import { truncate } from '../contract/truncate.ts';
+import { truncate } from '../values/truncate.ts';
 import { sessionPlaceText } from './agent/activity-text.ts';
 import { displayNameOfAgent } from './approval/agent-call-request.ts';
-import { redactSecrets } from './secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 
 /** What people call a run. */
 export interface RunName {

@@ -1,4 +1,4 @@
-import { redactSecrets } from './secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 
 /** A value that a user has passed to a task. `name` is its variable or file. */
 export interface PassedSecret {

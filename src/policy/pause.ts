@@ -1,6 +1,6 @@
 import { namesSubject } from '../contract/dispatch/subject.ts';
 import type { PauseView } from '../contract/pause.ts';
-import { toSafeText, quoteIdForShell } from './plain-text.ts';
+import { toSafeText, quoteIdForShell } from '../values/plain-text.ts';
 
 /** The scope of a pause, except `everything`, which is resumed step by step. */
 export type PartTarget = { readonly scope: 'run'; readonly run: string } | CallsTarget;

@@ -2,13 +2,13 @@ import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import type { Edits } from '../contract/approval/terms.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
-import { ownValue } from '../contract/own-value.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
+import { ownValue } from '../values/own-value.ts';
 import type { RowDecision } from '../contract/request-table.ts';
 import type { RequestState } from './approval/request-state.ts';
 import { listValidVotes, TAKEN_BACK, type ApprovalState } from './approval/state.ts';
 import { findChanges } from './call/call-request.ts';
-import { redactSecrets, redactSecretsIn } from './secrets.ts';
+import { redactSecrets, redactSecretsIn } from '../values/secrets.ts';
 
 type Change = Pick<RowDecision, 'edits' | 'isForSession'>;
 

@@ -1,6 +1,6 @@
 import type { Json } from '../contract/json.ts';
 import type { RequestRow, RowDecision } from '../contract/request-table.ts';
-import { formatMoney } from './money.ts';
+import { formatMoney } from '../values/money.ts';
 import { REMOVED } from './retention.ts';
 
 const VERBS = { approve: 'approved', reject: 'rejected', take_back: 'took the approval back' } as const;

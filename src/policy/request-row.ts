@@ -5,14 +5,14 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import type { DraftStatus } from '../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RequestAnswer, RequestOutcome, RequestRow, RowDecision } from '../contract/request-table.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
 import { findChanges } from './call/call-request.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
 import { nameTool } from './display-names.ts';
 import { listDecisions } from './request-decisions.ts';
-import { redactSecrets } from './secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 
 const OUTCOMES: Readonly<Record<DraftStatus, RequestOutcome>> = {
   pending: 'waiting',

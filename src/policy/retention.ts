@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Action } from '../contract/action.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import { createSecondsSchema } from '../contract/seconds-schema.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { AgentRepository } from '../contract/run/pipeline.ts';
 import type { RunInput } from '../contract/run/run.ts';
 import type { ProposalAnswer } from './agent/proposal.ts';

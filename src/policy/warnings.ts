@@ -7,7 +7,7 @@ import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
 import { formatAmount } from './agent/amount.ts';
 import type { AgentRecord } from './agent/record.ts';
 import type { Fact } from './approval/request-state.ts';
-import { ensureEndPunctuation, quoteIdForShell } from './plain-text.ts';
+import { ensureEndPunctuation, quoteIdForShell } from '../values/plain-text.ts';
 
 /** Something that operators should hear about once. */
 export interface Warning {

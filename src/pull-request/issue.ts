@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { GitHubFiles } from '../contract/run/pipeline.ts';
 import { Repo } from '../kinds/github/settings.ts';
-import { quoteForShell } from '../policy/plain-text.ts';
+import { quoteForShell } from '../values/plain-text.ts';
 import { composeFeedback } from '../policy/pull-request/feedback.ts';
 import { toShortLine } from '../policy/pull-request/fit-text.ts';
 import { Authored, IssueKind, readPresentName } from './pull.ts';

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { sha256Hex } from '../contract/canonical.ts';
-import { nameSome } from '../policy/plain-text.ts';
+import { nameSome } from '../values/plain-text.ts';
 import { cleanComment } from '../policy/pull-request/clean-text.ts';
 import type { Discussion, DiscussionComment } from '../policy/pull-request/discussions.ts';
 import type { GitHubFacts } from '../policy/pull-request/feedback.ts';

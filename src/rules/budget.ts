@@ -1,4 +1,4 @@
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { MAX_BUDGET } from '../judge/budget.ts';
 import type { Budget } from '../judge/rule-line.ts';
 import { parseExpression } from './expression.ts';

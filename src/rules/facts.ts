@@ -1,5 +1,5 @@
-import { omitUndefined } from '../contract/omit-undefined.ts';
-import { ownValue } from '../contract/own-value.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
+import { ownValue } from '../values/own-value.ts';
 import { isReadingName } from '../contract/reading-name.ts';
 import { listToolGlobs, toServerName } from '../contract/tool-name.ts';
 import type { Arguments, FactSource, FactSources } from '../judge/facts/source.ts';

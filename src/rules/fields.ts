@@ -1,5 +1,5 @@
-import { findClosestName } from '../contract/closest-name.ts';
-import { DURATION_EXAMPLES, parseDurationToSeconds } from '../contract/duration.ts';
+import { findClosestName } from '../values/closest-name.ts';
+import { DURATION_EXAMPLES, parseDurationToSeconds } from '../values/duration.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
 import type { InboxItem } from '../contract/approval/request.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ShowField } from '../judge/rule-line.ts';
 import type { RuleSet } from '../judge/rule-set.ts';
 import { findShow, listToolLines } from '../judge/tool-rules.ts';

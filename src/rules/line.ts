@@ -1,13 +1,13 @@
-import { findClosestName } from '../contract/closest-name.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
-import { exceedsGlobLimits, GLOB_LIMITS } from '../contract/glob.ts';
+import { findClosestName } from '../values/closest-name.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
+import { exceedsGlobLimits, GLOB_LIMITS } from '../values/glob.ts';
 import { listBudgetExpressions } from '../judge/budget.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
 import { explainIdleException } from '../judge/overlap.ts';
 import { findPermissionKind } from '../judge/permission.ts';
 import type { FactPath, RuleLine } from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { ANYTHING } from '../policy/run/template-context.ts';
 import { listPlaceholders, validateTemplate } from '../policy/run/template.ts';

@@ -1,5 +1,5 @@
 import { isHookCall } from '../contract/dispatch/subject.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RequestAnswer } from '../contract/request-table.ts';
 import type { PastAnswer, PastToolCall } from '../contract/rules.ts';
 import { OVER_BUDGET } from '../judge/budget.ts';

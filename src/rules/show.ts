@@ -1,7 +1,7 @@
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RuleLine, ShowField } from '../judge/rule-line.ts';
 import { isValuePath, listFactsInFields, parseWebAddress } from '../judge/show.ts';
-import { readCurrency } from '../policy/money.ts';
+import { readCurrency } from '../values/money.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
 import { describeUnknownWord, isPlainObject, LineFault, type Fields } from './fields.ts';
 

@@ -1,4 +1,4 @@
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { toApprovers, type LineTerms } from '../judge/terms.ts';
 import { LineFault, parseNames, parseSeconds, type Fields } from './fields.ts';
 

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Permission } from '../judge/rules.ts';
 import { isClientTool } from '../judge/tools.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';

@@ -1,6 +1,6 @@
 import type { Principal } from '../contract/approval/principal.ts';
 import type { Json } from '../contract/json.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { KnownAccount, PastCallsPage, PastCallsQuery, SeenNames, RulesView } from '../contract/rules.ts';
 import type { Operators } from '../contract/run/order.ts';
 import { isAmong } from '../policy/roles.ts';

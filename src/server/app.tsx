@@ -6,7 +6,7 @@ import { routePath } from 'hono/route';
 import { secureHeaders } from 'hono/secure-headers';
 import { getCookie } from 'hono/cookie';
 import { explainMissingServer } from '../client/unavailable.ts';
-import { ownValue } from '../contract/own-value.ts';
+import { ownValue } from '../values/own-value.ts';
 import { missingPermissionText, operatorsText, roleOf, type RolePermission, type Role } from '../policy/roles.ts';
 import { AGENT_CALLS_PATH, type AgentCallHandler } from './agent-calls.ts';
 import { isAgentPath } from './api/agent-handlers.ts';

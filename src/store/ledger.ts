@@ -12,7 +12,7 @@ import {
   computeLedgerHash,
 } from '../contract/ledger.ts';
 import { splitFact, toShownEntry, type SplitFact } from '../policy/ledger-content.ts';
-import { redactSecretsIn } from '../policy/secrets.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
 import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack, type Database, type LedgerPlace } from './database/database.ts';
 import { send } from './database/pipeline.ts';

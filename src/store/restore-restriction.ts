@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Transaction } from 'kysely';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { newId } from '../lib/new-id.ts';
 import { NO_REASON } from '../policy/pause.ts';
 import { describeRestriction, type RecordedRestriction } from '../policy/restriction.ts';

@@ -1,5 +1,5 @@
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { quoteInvalidValue } from '../values/plain-text.ts';
 import { GRPC, getGrpcCode } from './status-codes.ts';
 
 export function createUnknownNamespaceError(namespace: string, cause: unknown): BadConfiguration {

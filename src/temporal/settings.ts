@@ -2,7 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { loadClientConfig, loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { readSecret } from '../config/secret-files.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 
 /** The default of Temporal's SDK. */
 export const DEFAULT_ADDRESS = 'localhost:7233';

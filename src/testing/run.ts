@@ -1,7 +1,7 @@
 import { WorkflowFailedError } from '@temporalio/client';
 import { MandateError } from '../client/error.ts';
 import { rejectUnknownRun } from '../client/run/read-run.ts';
-import { findClosestName } from '../contract/closest-name.ts';
+import { findClosestName } from '../values/closest-name.ts';
 import { runIdOf } from '../contract/ids.ts';
 import type { RunReport } from '../contract/run/run.ts';
 import { toInboxItem } from '../policy/approval/inbox-item.ts';

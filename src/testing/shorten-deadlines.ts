@@ -1,5 +1,5 @@
 import { MandateError } from '../client/error.ts';
-import { findClosestName } from '../contract/closest-name.ts';
+import { findClosestName } from '../values/closest-name.ts';
 import type { ActionRule, ApprovalSettings, Pipeline, Stage } from '../contract/run/pipeline.ts';
 import { advanceRequest, nextDueMs, nextReminderMs } from '../policy/approval/deadline.ts';
 import type { ApprovalState } from '../policy/approval/state.ts';

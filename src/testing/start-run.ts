@@ -6,7 +6,7 @@ import { createMandate } from '../client.ts';
 import { createInvalidInputError, MandateError, parseInput } from '../client/error.ts';
 import { signRequest } from '../client/sign-request.ts';
 import { runWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { newRunId } from '../lib/new-id.ts';
 import {
   describeFirstPipelineFaults,

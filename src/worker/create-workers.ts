@@ -61,7 +61,7 @@ import { createNotificationSweep, sendNotificationsWhenAdded } from './start-not
 import { loadWorkflowBundle, type WorkflowBundle } from './workflow-bundle.ts';
 import { loadExtensions, type Extensions } from '../temporal/extensions.ts';
 import { requirePayloadKeys } from './require-keys.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { pruneHourly } from './retention/hourly.ts';
 import { recordRules } from './record-rules.ts';
 import { watchWarnings } from './warning-watch.ts';

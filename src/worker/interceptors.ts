@@ -4,7 +4,7 @@ import { STATUS_SEARCH_ATTRIBUTE } from '../contract/ids.ts';
 import type { RunProgress } from '../contract/run/run-progress.ts';
 import { createFailure } from '../failures.ts';
 import type { RecordedBy } from '../activities/recovery/workflow-history.ts';
-import { redactSecrets } from '../policy/secrets.ts';
+import { redactSecrets } from '../values/secrets.ts';
 import type { Ledger } from '../store/ledger.ts';
 import { areAttributesUsable, type Services } from '../temporal/registration.ts';
 

@@ -2,7 +2,7 @@ import { asyncLocalStorage } from '@temporalio/activity';
 import type { Logger } from '@temporalio/common';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
-import { omitUndefined } from '../contract/omit-undefined.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Ledger } from '../store/ledger.ts';
 
 /** Logs one line at level INFO for each decision and for each outcome of an effect that this process records. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { toPeople } from '../../src/calls/call.ts';
 import type { ApproverSet } from '../../src/contract/approval/terms.ts';
-import { omitUndefined } from '../../src/contract/omit-undefined.ts';
+import { omitUndefined } from '../../src/values/omit-undefined.ts';
 import { combineTerms } from '../../src/judge/terms.ts';
 import { followApprovers, keepRequirements, type CallApprovers } from '../../src/policy/call/changed-approvers.ts';
 

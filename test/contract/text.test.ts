@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { Title, truncate, toValidTitle } from '../../src/contract/text.ts';
-import { escapeControls, toSafeText } from '../../src/policy/plain-text.ts';
+import { escapeControls, toSafeText } from '../../src/values/plain-text.ts';
 
 const CODER = '👩\u200D💻';
 

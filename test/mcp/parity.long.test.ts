@@ -5,7 +5,7 @@ import { Client, type JSONRPCMessage } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { GATEWAY_CHECK } from '../../src/contract/mcp.ts';
-import { quoteForShell } from '../../src/policy/plain-text.ts';
+import { quoteForShell } from '../../src/values/plain-text.ts';
 import { built } from '../cli/support/built.ts';
 import { until } from '../support/until.ts';
 import { listenForTest } from './support/conformant.ts';

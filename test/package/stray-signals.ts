@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { RunReport } from '../../src/contract/run/run.ts';
-import { quoteForShell } from '../../src/policy/plain-text.ts';
+import { quoteForShell } from '../../src/values/plain-text.ts';
 import type { OpenRequest } from '../../src/workflows/messages.ts';
 import { until } from '../support/until.ts';
 import type { Reader } from './tutorial.ts';

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { execa } from 'execa';
-import { quoteForShell } from '../../src/policy/plain-text.ts';
+import { quoteForShell } from '../../src/values/plain-text.ts';
 
 const LOADER = '/usr/bin/ld.so';
 

@@ -1,7 +1,7 @@
 import { open, readdir } from 'node:fs/promises';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { isAgentClosed, isAgentWorking, type AgentRecord } from '../../policy/agent/record.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { renderCommand, createCommandContext } from '../../policy/run/template.ts';
 import { listDeclaredHosts } from '../../policy/sandbox-access.ts';
 import type { AgentDeps } from '../../agent-runtime/agent-deps.ts';

@@ -3,7 +3,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';

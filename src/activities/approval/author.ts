@@ -1,6 +1,6 @@
 import { INVITATION_LABEL, type Principal } from '../../contract/approval/principal.ts';
 import type { ProvenBy } from '../../contract/approval/proof.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import {
   validateProofTime,
   PROOF_RULE,

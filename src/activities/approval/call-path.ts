@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { tightenTerms } from '../../policy/approval/call-terms.ts';
 import type { CallDraft } from '../../policy/call/call-request.ts';

@@ -3,7 +3,7 @@ import type { RequestMessage } from '../../contract/approval/request-progress.ts
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';
 import { resemblesRejection, type UnknownSignal } from '../../contract/approval/signal-names.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isRequester } from '../../policy/approval/quorum.ts';
 import { explainUnknownSignal } from '../../policy/approval/refused-signal.ts';
 import { isEnded } from '../../policy/approval/state.ts';

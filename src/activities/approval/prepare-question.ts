@@ -2,7 +2,7 @@ import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import { nameCommit } from '../../policy/github/subject.ts';

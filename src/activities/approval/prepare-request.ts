@@ -1,6 +1,6 @@
 import type { ApprovalRequest, PreparedRequest } from '../../contract/approval/request.ts';
 import { MAX_APPROVERS, type Approver, type ApproverList } from '../../contract/approval/terms.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { PossibleApproval } from '../../policy/run/approvals.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';

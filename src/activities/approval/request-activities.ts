@@ -2,7 +2,7 @@ import type { RequestProgress, JudgedMessages, JudgeInput } from '../../contract
 import { Reconciliation, type ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createFailure } from '../../failures.ts';
 import { draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { createRefusedOrderFact } from '../run/refused-order.ts';

@@ -1,5 +1,5 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { nextRequestStep } from '../../policy/approval/next.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';

@@ -1,7 +1,7 @@
 import { Context, log } from '@temporalio/activity';
 import { z } from 'zod';
 import type { JudgedMessages } from '../../contract/approval/request-progress.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';

@@ -1,6 +1,6 @@
 import { Context } from '@temporalio/activity';
 import type { JudgedMessages } from '../../contract/approval/request-progress.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { toWaitingMessage } from '../../policy/approval/waiting.ts';
 

@@ -1,7 +1,7 @@
 import { log } from '@temporalio/activity';
 import { MAIL_PROOF_PREFIX } from '../../contract/approval/decision.ts';
 import type { AuthorVerification, VerifyInput } from '../../contract/approval/proof.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { validateTokenProofFormat, toSignableDecision } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson, type Roles } from '../../policy/roles.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';

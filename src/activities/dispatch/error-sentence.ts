@@ -1,5 +1,5 @@
 import { errorMessage } from '../../contract/text.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 
 /**

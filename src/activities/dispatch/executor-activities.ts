@@ -5,7 +5,7 @@ import type { ActionCheck } from '../approval/request-deps.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { requestIdOf } from '../../contract/ids.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
 import { executeDraft } from './execute-draft.ts';

@@ -1,5 +1,5 @@
 import type { Delivery, EndedDelivery, PendingDelivery } from '../../contract/notification.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { cappedRetryDelayMs } from '../../policy/notification/retry.ts';
 import type { Store } from '../../store/open.ts';

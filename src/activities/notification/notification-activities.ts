@@ -9,7 +9,7 @@ import {
   type Notification,
   type PendingDelivery,
 } from '../../contract/notification.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { findReasonToStopRetrying } from '../../policy/notification/retry.ts';
 import type { StoredNotification } from '../../store/notification/notifications.ts';
 import type { Store } from '../../store/open.ts';

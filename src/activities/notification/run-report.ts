@@ -4,7 +4,7 @@ import type { Notification } from '../../contract/notification.ts';
 import { buildReport } from '../../policy/run/report.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import type { Store } from '../../store/open.ts';
-import { quoteIdForShell } from '../../policy/plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 // The command in the message shows the rest.
 const MAX_LINES = 50;

@@ -1,5 +1,5 @@
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import { shortenVersion } from '../../policy/rule-source.ts';

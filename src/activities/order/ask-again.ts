@@ -1,4 +1,4 @@
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
 import { newId } from '../../lib/new-id.ts';
 import { earlierRejectionText, listRejecters } from '../../policy/approval/earlier-rejection.ts';

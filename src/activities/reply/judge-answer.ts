@@ -1,6 +1,6 @@
 import { toAnswerDecisionId, type AnswerEvidence } from '../../contract/answer.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { ReplyRefusal } from '../../contract/reply.ts';
 import type { MailDecision } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';

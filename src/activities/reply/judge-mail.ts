@@ -1,5 +1,5 @@
 import { MAIL_ID_PREFIX } from '../../contract/approval/decision.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { MailEvidence, ReplyRefusal } from '../../contract/reply.ts';
 import { lowerCaseAsciiLetters, parseSenderAddress } from '../../policy/reply/headers.ts';
 import {

@@ -5,7 +5,7 @@ import { AnswerInput } from '../../contract/answer.ts';
 import { MAIL_PROOF_PREFIX } from '../../contract/approval/decision.ts';
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { AnswerToSender, JudgedReply, ReplyOutcome } from '../../contract/reply.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { answerLateDecision, isOpen } from '../../policy/approval/request-state.ts';

@@ -1,7 +1,7 @@
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { toAnswerDecisionId, type AnswerEvidence } from '../../contract/answer.ts';
 import { replyWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
 import type { Answer } from '../../notifications/channel.ts';

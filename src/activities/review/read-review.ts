@@ -6,7 +6,7 @@ import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { agentWorkflowId } from '../../contract/ids.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import {
   EndedRound,
   EvidenceCall,
@@ -18,11 +18,11 @@ import {
 } from '../../contract/run/evidence.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunState } from '../../contract/run/run.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
 import { findUnfinishedChange, type AgentRecord } from '../../policy/agent/record.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { describeFollowUpWork } from '../../policy/review/follow-up.ts';
 import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
 import { endsBeforeStart, findStageByPath } from '../../policy/run/stage-paths.ts';

@@ -29,7 +29,7 @@ import { newId } from '../../lib/new-id.ts';
 import { planStageSteps, type RunDeps } from './judge-run.ts';
 import { createRefusedOrderFact } from './refused-order.ts';
 import { requireOperatorAsRequester } from './requester-rights.ts';
-import { quoteIdForShell } from '../../policy/plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 // The latest requests, of which the open ones are shown.
 const MAX_REQUESTS = 200;

@@ -1,5 +1,5 @@
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 
 interface RefusedOrder {
   /** The same if the refusal is repeated after a lost answer. */

@@ -1,5 +1,5 @@
 import { provenRunOrder, type RunOrderAnswer, type IncomingOrder } from '../../contract/run/order.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Proven, Times } from '../../policy/approval/token.ts';
 import {
   missingPermissionText,

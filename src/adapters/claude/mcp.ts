@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import {
   COMMON_FIELDS,
   LOCAL_FIELDS,

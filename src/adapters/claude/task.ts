@@ -3,7 +3,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import { getClientFolder, type Env } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { BEDROCK, isSwitchedOn, VERTEX } from '../shared/clouds.ts';
 import { causeOfStatus, HOOK_SECONDS, type ClientEvent, type ClientTurn, type TaskAdapter } from '../shared/task.ts';
 import { readJsonSettings } from '../shared/user-files.ts';

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { findRepository } from '../../judge/project.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { HOOK_SECONDS, type ClientEvent, type ClientTurn, type Problem, type TaskAdapter } from '../shared/task.ts';
 import { listCodexHooks } from './list-hooks.ts';
 import { addCommand, disableOwnHooks, mirrorFolder, recreateFile } from '../shared/user-files.ts';

@@ -3,7 +3,7 @@ import { parseEnv } from 'node:util';
 import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { isSwitchedOn, VERTEX } from '../shared/clouds.ts';
 import { HOOK_SECONDS, type ClientEvent, type Problem, type TaskAdapter } from '../shared/task.ts';
 import {

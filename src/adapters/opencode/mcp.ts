@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { mapTexts, type Launch } from '../../contract/mcp.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import {
   COMMON_FIELDS,
   escapeReferences,

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { AgentClient } from '../../contract/coding-clients.ts';
 import { HOOK_FOLDER, PROJECT_MARK, USER_HOOK } from '../../judge/hook/folder.ts';
 import { formatRefusalAnswer } from '../../judge/hook/message.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 
 const NOT_SET_UP =
   'The rules of this repository need Mandate, which is not set up for this user. Tell the person who runs you to install Mandate and to run "mandate init".';

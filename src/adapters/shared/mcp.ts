@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { formatPath, summarizeIssues } from '../../contract/issues.ts';
 import { mapTexts, type Launch, type OAuthSettings } from '../../contract/mcp.ts';
 import { DOLLAR_SIGN } from '../../contract/mcp-settings.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 
 /** The settings of one server in a client. */
 export type McpEntry = Readonly<Record<string, unknown>>;

@@ -1,9 +1,9 @@
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import type { HookCall, HookSession } from '../../judge/hook/message.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
 
 const MAX_TITLE_LENGTH = 150;

@@ -9,7 +9,7 @@ import type { AgentDeps } from '../agent-deps.ts';
 import { runCheck, type CheckPlace } from '../checks.ts';
 import { removeStackTraces } from '../command/error-in-log.ts';
 import { withStoredLog } from '../stored-log.ts';
-import { quoteIdForShell } from '../../policy/plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 const LAST_LINES = 20;
 const LINE_CHARACTERS = 300;

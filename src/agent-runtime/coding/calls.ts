@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { HOOK_SECONDS } from '../../adapters/shared/task.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
 import type { Env } from '../../files/client-places.ts';
 import type { Authorship } from '../../judge/context.ts';

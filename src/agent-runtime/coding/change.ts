@@ -1,12 +1,12 @@
 import path from 'node:path';
 import { CHANGE_OUTPUTS, type Change } from '../../contract/agent/change.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { keepLastBytes, truncate } from '../../contract/text.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { startRound } from '../../policy/agent/rounds.ts';
 import { maskSecrets } from '../../policy/passed-secrets.ts';
 import { SigningError } from '../../git/author.ts';
-import { nameSome } from '../../policy/plain-text.ts';
+import { nameSome } from '../../values/plain-text.ts';
 import { commitTree } from '../../git/commit.ts';
 import { readTemplate } from '../../git/conventions.ts';
 import { digestOfBytes } from '../../git/diff.ts';

@@ -5,7 +5,7 @@ import type { Env } from '../../files/client-places.ts';
 import { followLinks } from '../../files/inside.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { git, splitEntries } from '../../git/git.ts';
-import { nameSome, quoteForShell } from '../../policy/plain-text.ts';
+import { nameSome, quoteForShell } from '../../values/plain-text.ts';
 import { isSandboxed } from '../sandbox.ts';
 import { isSource, listNamedPaths, type UserCheckout } from './checkout.ts';
 import { proposePythonSetup } from './propose.ts';

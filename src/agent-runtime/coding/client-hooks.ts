@@ -7,7 +7,7 @@ import { getHomeFolder } from '../../files/home.ts';
 import { followLinks, isInFolders } from '../../files/inside.ts';
 import { isFile } from '../../files/is-file.ts';
 import { readOptionalText } from '../../files/read-file.ts';
-import { nameSome } from '../../policy/plain-text.ts';
+import { nameSome } from '../../values/plain-text.ts';
 import { askGit, splitEntries } from '../../git/git.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { SCRIPT_FILE } from '../sandbox-lists.ts';

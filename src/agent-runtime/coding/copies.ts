@@ -1,7 +1,7 @@
 import { lstat, mkdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { getHomeFolder } from '../../files/home.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { askGit, git, type GitOptions } from '../../git/git.ts';
 
 /** Files by their names: a path in the repository, or one in the home folder that starts with `~/`. */

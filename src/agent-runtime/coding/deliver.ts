@@ -4,11 +4,11 @@ import type { AgentRunInput, StoredArtifact } from '../../contract/agent/agent.t
 import type { Change } from '../../contract/agent/change.ts';
 import { PushPayload } from '../../contract/agent/delivery.ts';
 import type { DecisionLine, ProposalEvent } from '../../contract/agent/protocol.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toValidTitle } from '../../contract/text.ts';
 import { branchOf, pushRemoteOf, toPullRequestAction } from '../../policy/agent/delivery.ts';
 import { describeConflicts } from '../../policy/review/follow-up.ts';
-import { ensureEndPunctuation, quoteBranch, quoteForShell } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation, quoteBranch, quoteForShell } from '../../values/plain-text.ts';
 import { describePullRequest } from './pull-request-text.ts';
 
 interface Work {

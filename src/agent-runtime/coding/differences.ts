@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { nameSome } from '../../policy/plain-text.ts';
+import { nameSome } from '../../values/plain-text.ts';
 import { askGit, splitEntries } from '../../git/git.ts';
 import { inGitFolder } from '../../git/repository.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';

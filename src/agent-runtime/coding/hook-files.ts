@@ -8,7 +8,7 @@ import { removeCredentials } from '../../git/address.ts';
 import { readAuthor } from '../../git/author.ts';
 import { askGit, splitEntries, type GitOptions, type Setting } from '../../git/git.ts';
 import type { Hooks } from '../../git/hooks.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { mayBeSecret } from '../tool-settings.ts';
 import { writeCopies } from './copies.ts';
 

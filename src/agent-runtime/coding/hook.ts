@@ -8,7 +8,7 @@ import { HOOK_SECONDS } from '../../adapters/shared/task.ts';
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../judge/hook/message.ts';
 import { createSocketFolder } from '../../lib/socket-folder.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { resolveExisting } from '../sandbox-settings.ts';
 
 /** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */

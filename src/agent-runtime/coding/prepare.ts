@@ -1,5 +1,5 @@
 import type { AgentRunInput, CheckResult } from '../../contract/agent/agent.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { nameFallback } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { CodingState } from '../../policy/agent/record.ts';

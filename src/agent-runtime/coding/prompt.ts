@@ -1,7 +1,7 @@
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { AgentPacket } from '../../contract/agent/protocol.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { createCommandContext, renderCommand, validateTemplate } from '../../policy/run/template.ts';
 import { askForCommitMessage, describeSubfolder } from './commit-message.ts';
 import { describeFollowUp } from './follow-up.ts';

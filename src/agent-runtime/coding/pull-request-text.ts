@@ -4,7 +4,7 @@ import { MAX_DESCRIPTION, type PullRequest } from '../../contract/agent/delivery
 import { truncate } from '../../contract/text.ts';
 import { pushRemoteOf } from '../../policy/agent/delivery.ts';
 import { findRestrictedBotCommands } from '../../policy/classify/comment.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { findForge } from '../../git/forge.ts';
 import { Repo } from '../../kinds/github/settings.ts';
 

@@ -7,7 +7,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { limitOf, usageOf } from '../../policy/agent/budget.ts';
 import type { AgentRecord, CodingState } from '../../policy/agent/record.ts';
-import { toSafeText } from '../../policy/plain-text.ts';
+import { toSafeText } from '../../values/plain-text.ts';
 import { createCommandContext, renderCommand } from '../../policy/run/template.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { waitForExit, type ProcessExit } from '../command/process.ts';

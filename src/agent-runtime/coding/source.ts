@@ -4,7 +4,7 @@ import { Base, type Conventions, type FollowUp } from '../../contract/agent/chan
 import { branchOf } from '../../policy/agent/delivery.ts';
 import { requireAuthor } from '../../git/author.ts';
 import { findBase } from '../../git/base.ts';
-import { nameSome } from '../../policy/plain-text.ts';
+import { nameSome } from '../../values/plain-text.ts';
 import { createClone } from '../../git/clone.ts';
 import { readConventions } from '../../git/conventions.ts';
 import { GitError, type GitOptions } from '../../git/git.ts';

@@ -3,7 +3,7 @@ import { truncate } from '../../contract/text.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../policy/agent/budget.ts';
 import { maskSecrets, type PassedSecret } from '../../policy/passed-secrets.ts';
-import { toSafeText } from '../../policy/plain-text.ts';
+import { toSafeText } from '../../values/plain-text.ts';
 import { excerptLog } from '../command/error-in-log.ts';
 import { createLineSplitter, type OutputLine } from '../command/line-splitter.ts';
 import { readChunks } from '../command/streams.ts';

@@ -1,5 +1,5 @@
 import { AgentPacket, type AgentAnswer } from '../../contract/agent/protocol.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { waitForExit } from './process.ts';
 import { diagnoseExit, type AgentTurnOutcome } from './turn-outcome.ts';
 import { runTurnProcess, type TurnProcessOptions } from './turn-process.ts';

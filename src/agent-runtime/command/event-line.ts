@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import { AgentEvent, FindingEvent } from '../../contract/agent/protocol.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
-import { toSafeText } from '../../policy/plain-text.ts';
+import { toSafeText } from '../../values/plain-text.ts';
 import type { OutputLine } from './line-splitter.ts';
 
 /** Longer lines are refused and never held in memory. */

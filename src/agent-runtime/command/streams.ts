@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepLastBytes } from '../../contract/text.ts';
 import { maskSecrets, type PassedSecret } from '../../policy/passed-secrets.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 
 // How often to check whether a pipe is still used after its program has exited.
 const SILENCE_MS = 500;

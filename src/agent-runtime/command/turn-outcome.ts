@@ -1,5 +1,5 @@
 import { truncate } from '../../contract/text.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { excerptLog } from './error-in-log.ts';
 import type { ProcessExit, StartFailure } from './process.ts';
 

@@ -1,5 +1,5 @@
 import type { AgentAnswer, AgentEvent, DecisionLine, DoneEvent, ProposalEvent } from '../../contract/agent/protocol.ts';
-import { toSafeText } from '../../policy/plain-text.ts';
+import { toSafeText } from '../../values/plain-text.ts';
 import { MAX_LINE_BYTES, readEventLine } from './event-line.ts';
 import { createLineSplitter, type OutputLine } from './line-splitter.ts';
 import type { Program } from './process.ts';

@@ -3,13 +3,13 @@ import { appliesToSession, readDecision } from '../../agent-runtime/calls/decisi
 import { createCallTitle, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toValidTitle } from '../../contract/text.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import type { Entrance } from '../call.ts';
 import { placeBudgets, type Ruling } from '../ruling.ts';
 

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../../contract/json.ts';
 import { REQUEST_APPROVAL, type ServerTool } from '../../contract/mcp.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Context } from '../../judge/context.ts';
 import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
 import { isPlainMcpCall } from '../../judge/mcp.ts';

@@ -11,7 +11,7 @@ import type { HookCall } from '../../judge/hook/message.ts';
 import { isMcpTool } from '../../judge/mcp.ts';
 import { isShellTool } from '../../judge/tools.ts';
 import { listTexts } from '../../policy/run/template.ts';
-import { hidesCommands, redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
+import { hidesCommands, redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import type { Store } from '../../store/open.ts';
 import type { CallerLink } from '../call.ts';
 import { createHookEntrance, toPlace, type HookDecision } from '../entrances/hook.ts';

@@ -6,7 +6,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { deriveCallId } from '../../policy/call/call-request.ts';
-import { redactSecretsIn } from '../../policy/secrets.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
 import type { Store } from '../../store/open.ts';
 
 // Earlier releases asked about the calls of hooks with requests of the kind `agent_call`, which have no action to claim.

@@ -6,7 +6,7 @@ import {
   hasTemporalDatabase,
   type TemporalEnvironment,
 } from '../../dev/environment.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
 import { referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';

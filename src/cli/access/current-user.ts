@@ -1,7 +1,7 @@
 import os from 'node:os';
 import { readConfig } from '../../config/config.ts';
 import { Founder } from '../../contract/dispatch/non-delegable.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 
 /** Returns the user in `--as`, or the login name. */

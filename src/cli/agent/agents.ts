@@ -1,10 +1,10 @@
 import { Argument, type Command } from 'commander';
 import type { AgentActivity, AgentTrust, AgentView } from '../../client.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
 import { WATCHED, watchText } from '../../policy/call/watch-text.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseReason } from '../dispatch/pause-text.ts';

@@ -11,7 +11,7 @@ import { QUESTION_PLACES, type QuestionPlace } from '../../judge/hook/ask-in.ts'
 import { PERSONAL_HOOK } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';

@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import type { Action } from '../../contract/action.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
-import { escapeControls, quoteInvalidValue, toEscapedJson } from '../../policy/plain-text.ts';
-import { explainCents } from '../../policy/typed-money.ts';
+import { escapeControls, quoteInvalidValue, toEscapedJson } from '../../values/plain-text.ts';
+import { explainCents } from '../../values/typed-money.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 

@@ -1,7 +1,7 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { shortenId } from '../ids.ts';
 import { formatTable, type Cell } from '../output.ts';
 import { formatAge, formatDuration, keepLargestUnit } from '../times.ts';

@@ -3,7 +3,7 @@ import { readConfig, type Config } from '../../config/config.ts';
 import { isSecureUrl } from '../../config/page.ts';
 import { EmailAddress, GroupName, INVITATION, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { readSharingState } from '../../dev/sharing.ts';
-import { escapeControls, quoteForShell } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { roleOf } from '../../policy/roles.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';

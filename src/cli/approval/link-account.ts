@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
 import { GITHUB_ISSUER, GithubLogin } from '../../contract/github-login.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';

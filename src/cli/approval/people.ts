@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { z } from 'zod';
 import { EmailAddress, GroupName, KnownId, type Principal } from '../../contract/approval/principal.ts';
-import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
+import { quoteInvalidValue, escapeControls } from '../../values/plain-text.ts';
 import { roleOf, type Roles } from '../../policy/roles.ts';
 import type { Changer, PrincipalChange, PrincipalChanged } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';

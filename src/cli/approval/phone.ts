@@ -11,7 +11,7 @@ import {
 import { readConfig } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';

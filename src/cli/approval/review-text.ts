@@ -4,7 +4,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import type { Evidence } from '../../contract/run/evidence.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { countRows, readInlineDiff, type DiffFile } from '../../policy/review/diff.ts';
 import { revealHidden } from '../../policy/review/file-flags.ts';
 import {

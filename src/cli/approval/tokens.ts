@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { createPersonalToken } from '../../activities/approval/decision-proof.ts';
-import { DURATION_EXAMPLES } from '../../contract/duration.ts';
+import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parsePersonalToken } from '../../policy/approval/token.ts';
-import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
+import { quoteInvalidValue, escapeControls } from '../../values/plain-text.ts';
 import type { TokenIssued } from '../../store/approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatTable, formatFields } from '../output.ts';

@@ -1,6 +1,6 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';
-import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { shortenId } from '../ids.ts';
 import { colors, formatFields } from '../output.ts';
 

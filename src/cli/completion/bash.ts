@@ -1,4 +1,4 @@
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import type { Offer } from './offers.ts';
 
 /** Returns a script that also works in bash 3.2, which macOS has. */

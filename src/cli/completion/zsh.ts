@@ -1,4 +1,4 @@
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import type { Offer } from './offers.ts';
 
 /** Returns a script that works with `eval`, and as the file `_mandate` in a folder of `fpath`. */

@@ -4,7 +4,7 @@ import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { adviseOnUnused, explainUnused } from '../../policy/call/unused-approval.ts';
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
 import { formatAge, formatMoment, localizeTimes } from '../times.ts';
 import { formatFields } from '../output.ts';

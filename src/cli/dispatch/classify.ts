@@ -11,7 +11,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { classifyCommand } from '../../judge/classify-command.ts';
 import { classifyFileWrite } from '../../policy/classify/file-write.ts';
 import type { Classification } from '../../policy/classify/restriction.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 

@@ -14,7 +14,7 @@ import { Digest } from '../../contract/canonical.ts';
 import { AttestationStatement, NonDelegable, type Attestation } from '../../contract/dispatch/non-delegable.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { CommandError, invalidInput, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
 import { requireValidFounderName } from '../access/current-user.ts';

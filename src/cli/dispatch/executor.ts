@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError, type Command } from 'commander';
-import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
+import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
 import { isTaken } from '../../contract/orders.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import type { ExecutorStatus } from '../../store/dispatch/executors.ts';
 import type { Store } from '../../store/open.ts';
 import { withReader } from '../access/reader.ts';

@@ -2,7 +2,7 @@ import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { usageError } from '../errors.ts';
 import { parseToolOption } from '../kind-option.ts';

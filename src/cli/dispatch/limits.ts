@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { parseLimitTarget, printLimits, type ChoiceOptions } from './limits-show.ts';

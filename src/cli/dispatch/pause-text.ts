@@ -1,4 +1,4 @@
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { NO_REASON, type Pause } from '../../policy/pause.ts';
 import { usageError } from '../errors.ts';
 import { formatLocalTime } from '../times.ts';

@@ -1,9 +1,9 @@
 import { Argument, Option, type Command } from 'commander';
 import type { Mandate } from '../../client.ts';
 import { proveSettlement } from '../../client/prove-order.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';

@@ -15,7 +15,7 @@ import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { isOwnSetting } from '../../contract/agent/agent.ts';
 import { expandHome, getHomeFolder } from '../../files/home.ts';
 import { getWorkspacesFolder } from '../../files/workspaces.ts';
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { ALL_PORTS_RISK, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';

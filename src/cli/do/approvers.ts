@@ -1,5 +1,5 @@
 import type { Config } from '../../config/config.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { hasAccessToWorkersStore, withOptionalStore } from '../access/store.ts';
 import { usageError } from '../errors.ts';
 

@@ -4,7 +4,7 @@ import type { FoundBase } from '../../git/base.ts';
 import { findForge } from '../../git/forge.ts';
 import { isGitHubHost, openGitHub } from '../../kinds/github/access.ts';
 import { Repo, type GitHubSettings } from '../../kinds/github/settings.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { GitHubReader, PullRequestError } from '../../pull-request/reader.ts';
 import type { TrustedTexts } from '../../pull-request/trusted-texts.ts';
 import { CommandError, usageError } from '../errors.ts';

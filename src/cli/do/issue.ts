@@ -1,7 +1,7 @@
 import { Branch } from '../../contract/agent/delivery.ts';
 import { findBase } from '../../git/base.ts';
 import type { GitHubSettings } from '../../kinds/github/settings.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { readIssue } from '../../pull-request/issue.ts';
 import { printToStderr } from '../output.ts';
 import {

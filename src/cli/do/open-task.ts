@@ -1,7 +1,7 @@
 import { MandateError } from '../../client/error.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import type { PullRequestTasks } from '../../contract/run/pull-request-tasks.ts';
-import { escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { describeOpenTask } from '../../policy/pull-request/tasks.ts';
 import { withOptionalStore } from '../access/store.ts';
 import { CommandError } from '../errors.ts';

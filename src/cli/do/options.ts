@@ -4,9 +4,9 @@ import type { z } from 'zod';
 import { TASK_CLIENTS } from '../../agent-runtime/coding/clients.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
-import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
+import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { toSlug, type Task, type TaskBudget } from './task-pipeline.ts';
 

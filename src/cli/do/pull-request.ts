@@ -10,7 +10,7 @@ import { canMerge, isAncestor, OLD_GIT_CANNOT_MERGE } from '../../git/merge.ts';
 import { readPushUrl, readRemoteUrl } from '../../git/remote.ts';
 import { Branch } from '../../contract/agent/delivery.ts';
 import { truncate } from '../../contract/text.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import {
   findGitHubRepo,

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { proposeCommands } from '../../agent-runtime/coding/propose.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { expandHome } from '../../files/home.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { opensAllPorts } from '../../policy/sandbox-access.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';

@@ -11,7 +11,7 @@ import { summarizeFaults } from '../../contract/issues.ts';
 import { AgentSpec } from '../../contract/run/pipeline.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { pushRemoteOf } from '../../policy/agent/delivery.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { createDecider } from '../approval/decider.ts';

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CodingAdapter, GitHubFiles, Pipeline, PullRequestFeedback } from '../../contract/run/pipeline.ts';
 import { truncate, toValidTitle } from '../../contract/text.ts';
 

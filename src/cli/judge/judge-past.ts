@@ -10,7 +10,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { expandHome, getHomeFolder } from '../../files/home.ts';
 import { findProjectFolder, toPosixPath } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, type LoadedRules } from '../../judge/rule-set.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { chooseSource, describeSource, findAppliedSource } from '../../policy/rule-source.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';

@@ -16,7 +16,7 @@ import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 import { isClientTool } from '../../judge/tools.ts';
 import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer, formatFields } from '../output.ts';

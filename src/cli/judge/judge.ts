@@ -11,7 +11,7 @@ import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { loadFile, type LoadedSource } from '../rules/agent-rules.ts';

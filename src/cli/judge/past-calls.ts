@@ -9,7 +9,7 @@ import { findRepository } from '../../judge/project.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { isWindowsPath } from '../../judge/windows/paths.ts';
-import { redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
+import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
 import { addComparedCall, NOT_COMPARED, toVersion2, type VersionComparison } from '../rules/compare-versions.ts';
 import { excerptCall } from './past-excerpt.ts';

@@ -2,7 +2,7 @@ import type { Context } from '../../judge/context.ts';
 import { citeLine } from '../../judge/rule-line.ts';
 import { weighParts, type RuleSet } from '../../judge/rule-set.ts';
 import type { ClientToolCall } from '../../judge/tools.ts';
-import { redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
+import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 
 // A shorter lead-in, such as `sudo` or `DB=prod`, helps to understand the command.
 const LONGEST_LEAD_IN = 20;

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
 import { CODING_CLIENTS, joinClientNames } from '../../contract/coding-clients.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import { RULES } from '../../judge/rules.ts';
-import { ensureEndPunctuation, escapeControls } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { colors } from '../output.ts';
 import { wrapText } from '../wrap-text.ts';

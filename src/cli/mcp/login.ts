@@ -10,7 +10,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { obtainLogin, SignInImpossible } from '../../mcp/oauth/flows.ts';
 import { explainNoSignIn, MCP_LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { HOOKS_INSTEAD, print } from './report.ts';
 import { findTarget, listWrappingClients } from './target.ts';

@@ -1,5 +1,5 @@
 import { errorMessage } from '../../contract/text.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { EXIT } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 

@@ -5,7 +5,7 @@ import { resolveServer, type WrappedServer } from '../../config/mcp/wrapped.ts';
 import { SERVER_NAME, type Launch, type McpServer } from '../../contract/mcp.ts';
 import { expandHome } from '../../files/home.ts';
 import { findProjectFolder, findRepository } from '../../judge/project.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 
 export interface TargetOptions {

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
-import { nameSome } from '../../policy/plain-text.ts';
+import { nameSome } from '../../values/plain-text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { currentUser } from '../access/current-user.ts';
 import { createStoreForHooks, findMissingStorePath } from '../access/store.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, type Config } from '../../config/config.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
 import { verifyLedger } from '../../policy/verify-ledger.ts';
 import type { Database } from '../../store/database/database.ts';

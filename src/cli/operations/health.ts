@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { formatAddress, parseAddress } from '../../config/address.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer, formatFields } from '../output.ts';
 import { fetchReadiness } from './fetch-readiness.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { Gap, GlobalStop } from '../../contract/global-stop.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { isDiskFull } from '../../files/disk-space.ts';
 import { CLOSE_GAP, describeGap } from '../../policy/dispatch/gap.ts';
 import { SET_BACK_BY } from '../../store/recovery.ts';

@@ -1,7 +1,7 @@
 import { readConfig } from '../../config/config.ts';
 import { isCalendarDay } from '../../contract/date.ts';
 import type { DecisionCounts, PeriodReport } from '../../contract/period-report.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { CSV_START, toCsvLine } from '../../server/record/csv.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withStore } from '../access/store.ts';

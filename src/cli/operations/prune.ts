@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { prune, type Pruned } from '../../worker/retention/prune.ts';
 import { requireOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';

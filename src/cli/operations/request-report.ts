@@ -1,6 +1,6 @@
 import { readConfig } from '../../config/config.ts';
 import type { RequestRow, RequestRowsQuery } from '../../contract/request-table.ts';
-import { toEscapedJson } from '../../policy/plain-text.ts';
+import { toEscapedJson } from '../../values/plain-text.ts';
 import { rowAmountText, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
 import { toCsvParts } from '../../server/record/csv.ts';
 import { REQUEST_CSV_HEAD, toRequestCsvRows } from '../../server/record/request-csv.ts';

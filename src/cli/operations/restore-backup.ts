@@ -5,7 +5,7 @@ import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import type { Gap } from '../../contract/global-stop.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import { withFileLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { ALL_AGENTS, type RulesView } from '../../contract/rules.ts';
 import { DEFAULT_RULES, type LoadedRules } from '../../judge/rule-set.ts';
 import { chooseSource, findSource, FALLBACK_SOURCE } from '../../policy/rule-source.ts';

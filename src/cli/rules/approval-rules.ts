@@ -9,7 +9,7 @@ import {
   requiredApproversText,
   type MinimumApprovalRule,
 } from '../../policy/approval/approval-rules.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { wrapList, wrapText } from '../wrap-text.ts';

@@ -12,7 +12,7 @@ import { toApprovers } from '../../judge/terms.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../judge/rule-set.ts';
 import { RULES, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { runRuleTests, summarizeTests, type TestReport } from '../../rules/run-tests.ts';
 import { abbreviateNameList, colors } from '../output.ts';

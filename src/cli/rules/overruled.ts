@@ -1,10 +1,10 @@
 import type { PastAnswer, PastToolCall } from '../../contract/rules.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import type { BudgetUses } from '../../judge/budget.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { isShellTool } from '../../judge/tools.ts';
 import { summarizeCall, summarizeValues } from '../../kinds/tool-call.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { colors } from '../output.ts';
 import { fitText } from '../wrap-text.ts';

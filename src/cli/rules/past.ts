@@ -1,10 +1,10 @@
 import { APPROVAL_TOOL } from '../../calls/entrances/mcp.ts';
 import type { Config } from '../../config/config.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { PastToolCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { createReplay, type Candidate, type ReplayReport } from './replay.ts';

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { listTeamRules } from '../agent/setup/team.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';

@@ -3,7 +3,7 @@ import { isatty } from 'node:tty';
 import type { Command } from 'commander';
 import { createArtifactStore } from '../../store/artifact-store.ts';
 import { readConfig } from '../../config/config.ts';
-import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
+import { quoteInvalidValue, escapeControls } from '../../values/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
 
 export function addArtifactCommand(program: Command): void {

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import type { ActionRule, ApprovalSettings, Pipeline, Stage } from '../../contract/run/pipeline.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { validatePipelineWithoutInputs } from '../../policy/run/admission.ts';
 import {
   listAllStages,

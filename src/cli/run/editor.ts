@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 
 /** Opens a text in the user's editor and returns the saved text. Returns undefined if the editor fails. */
 export async function editInEditor(text: string): Promise<string | undefined> {

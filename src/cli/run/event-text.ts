@@ -1,7 +1,7 @@
 import type { RunEvent } from '../../client.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { isDecidedByVotes } from '../../policy/approval/request-state.ts';
-import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls } from '../../values/plain-text.ts';
 import { shortenToLine, WorkEvent } from '../../policy/review/activity.ts';
 import { causeText } from '../../policy/review/phrases.ts';
 import { describeVote, repeatsDecision } from '../../policy/review/requested-changes.ts';

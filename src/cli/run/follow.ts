@@ -3,7 +3,7 @@ import type { RunReport } from '../../client.ts';
 import type { Config } from '../../config/config.ts';
 import { NoServer } from '../../dev/environment.ts';
 import { followedRuns } from '../../dev/followed-runs.ts';
-import { toEscapedJson, escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
 import { viewRequest } from '../approval/request-view.ts';

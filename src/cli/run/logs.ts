@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { resolveId } from '../ids.ts';

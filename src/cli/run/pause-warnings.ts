@@ -1,10 +1,10 @@
 import { readConfig } from '../../config/config.ts';
 import type { ListedAgent } from '../../contract/agent/roster.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { matchesTool } from '../../contract/tool-name.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { abbreviateNameList, printToStderr } from '../output.ts';
 import { readNames } from '../rules/findings.ts';

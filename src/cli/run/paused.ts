@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { PauseView } from '../../contract/pause.ts';
 import { describePausedScope } from '../../policy/pause.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { toTimeCell } from '../times.ts';

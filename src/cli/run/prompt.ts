@@ -4,7 +4,7 @@ import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';
 import { diffLines, fitsInto, requestViewText, reviewText, type Layout } from '../approval/review-text.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { NOTES } from './operate.ts';

@@ -1,6 +1,6 @@
 import type { RunReport } from '../../client.ts';
 import type { EffectRecord } from '../../contract/run/run.ts';
-import { toEscapedJson, escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { readChangesInError, repeatsDecision } from '../../policy/review/requested-changes.ts';
 import { createReportTables, type ReportTable } from '../../policy/run/report-tables.ts';

@@ -1,5 +1,5 @@
 import type { RunView } from '../../client.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { formatTable, formatFields } from '../output.ts';

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import type { Schedule, Schedules, ScheduleView, WhenBusy } from '../../client.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import { escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer, formatTable, formatFields } from '../output.ts';
 import { connectToRunningServer, withMandate, type ConnectedClient } from '../access/connect.ts';

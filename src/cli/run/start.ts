@@ -2,7 +2,7 @@ import type { Mandate, RunReport, RunState } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import type { RunContinuation, RunInput } from '../../contract/run/run.ts';
-import { toEscapedJson, escapeControls, quoteIdForShell } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import type { Decider } from '../approval/decider.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';

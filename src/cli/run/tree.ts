@@ -1,4 +1,4 @@
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { activityText } from './activity-text.ts';

@@ -1,6 +1,6 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { DecisionRequest } from '../../client.ts';
-import { toEscapedJson } from '../../policy/plain-text.ts';
+import { toEscapedJson } from '../../values/plain-text.ts';
 
 const PROMPT = '> ';
 

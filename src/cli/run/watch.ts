@@ -1,10 +1,10 @@
 import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate, RunEvent } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { formatUpToFiveNames } from '../../policy/approval/quorum.ts';
 import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
-import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
 import type { RequestDetails } from '../approval/request-view.ts';

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { colors } from '../output.ts';
 import { wrapList, fitText } from '../wrap-text.ts';
 import type { Diagnosis } from './diagnosis.ts';

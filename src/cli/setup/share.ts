@@ -13,7 +13,7 @@ import {
   saveSharingState,
   type Sharing,
 } from '../../dev/sharing.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import type { Listener, PageServer } from '../../server/server.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';

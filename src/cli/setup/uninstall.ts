@@ -10,7 +10,7 @@ import { saveSharing } from '../../dev/sharing.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { RULES_FILE } from '../../rules/file.ts';
 import { HOOK_FOLDER } from '../../hook/hook-server.ts';
 import { hasTeamHook, listAllHookFiles, readSettings, type SetupFolders } from '../agent/setup/client-settings.ts';

@@ -1,10 +1,10 @@
 import { isCalendarDay } from '../../contract/date.ts';
-import { ownValue } from '../../contract/own-value.ts';
-import { DURATION_EXAMPLES } from '../../contract/duration.ts';
+import { ownValue } from '../../values/own-value.ts';
+import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { ANY_REVERSIBLE_KIND, StandingApproval } from '../../contract/standing-approval.ts';
 import { listFaults } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { usageError, type CommandError } from '../errors.ts';
 import { parseKindOption } from '../kind-option.ts';
 import { parsePositiveDurationToMs } from '../times.ts';

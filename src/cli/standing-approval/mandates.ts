@@ -7,7 +7,7 @@ import type {
 import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
 import { readConfig } from '../../config/config.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';

@@ -6,7 +6,7 @@ import { ApprovalRequest, type ApprovalRequestInput, type ApprovalResult } from 
 import { digestOf } from '../../contract/canonical.ts';
 import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import type { ApprovalSettings } from '../../contract/run/pipeline.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';

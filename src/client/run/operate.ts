@@ -18,7 +18,7 @@ import {
 import { MandateError } from '../error.ts';
 import { findRunWorkflowId } from './find-workflow.ts';
 import { rejectUnknownRun, waitForRunView } from './read-run.ts';
-import { quoteIdForShell } from '../../policy/plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 // Short, because a person is waiting. After this time, the order is sent as a signal, which needs no worker.
 const ANSWER_WITHIN_MS = 5_000;

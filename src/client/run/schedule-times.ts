@@ -1,8 +1,8 @@
 import { DAYS_OF_WEEK, MONTHS, type CalendarSpec, type ScheduleSpec } from '@temporalio/client';
 import { Cron } from 'croner';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { createFault } from '../../contract/issues.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { createInvalidInputError } from '../error.ts';
 import { listClockChanges } from './clock-changes.ts';
 

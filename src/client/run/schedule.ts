@@ -9,7 +9,7 @@ import {
 } from '@temporalio/client';
 import { runIdOf, runWorkflowId, scheduleId, scheduleNameOf, TASK_QUEUES } from '../../contract/ids.ts';
 import { createFault } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunRequest } from '../../contract/run/run.ts';
 import {
   provenScheduleChange,

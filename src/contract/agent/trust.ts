@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Action } from '../action.ts';
 import { Instant } from '../dispatch/draft.ts';
-import { omitUndefined } from '../omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Tier } from '../run/pipeline.ts';
 import { PrincipalId } from '../text.ts';
 import { Revocation } from './agent.ts';

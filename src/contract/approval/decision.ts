@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { Digest } from '../canonical.ts';
 import { summarizeIssues } from '../issues.ts';
-import { omitUndefined } from '../omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Text } from '../text.ts';
 import { Edits, Verdict } from './terms.ts';
 

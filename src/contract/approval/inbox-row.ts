@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { AGENT_CALL_KIND } from '../agent/agent-call.ts';
 import { TOOL_CALL } from '../call/call.ts';
-import { omitUndefined } from '../omit-undefined.ts';
-import { truncate } from '../truncate.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { truncate } from '../../values/truncate.ts';
 import { InboxItem } from './request.ts';
 
 /** One open request in a list, without its large fields. Times are ISO 8601 in UTC. */

@@ -1,5 +1,5 @@
 import { TOOL_CALL } from '../call/call.ts';
-import { exceedsGlobLimits } from '../glob.ts';
+import { exceedsGlobLimits } from '../../values/glob.ts';
 import type { JsonObject } from '../json.ts';
 import { splitNames } from '../tool-name.ts';
 import { isKnownKind } from './kinds.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { KnownPersonOrGroup } from '../approval/terms.ts';
 import { KnownId } from '../approval/principal.ts';
 import { summarizeIssues } from '../issues.ts';
-import { omitUndefined } from '../omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Text, Title } from '../text.ts';
 import { RunStatus } from './run.ts';
 import { explainUndecodable } from '../undecodable.ts';

@@ -1,7 +1,7 @@
 import { appendFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JsonObject } from '../../contract/json.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
 import type { HookCall } from '../../judge/hook/message.ts';

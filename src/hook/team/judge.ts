@@ -1,14 +1,14 @@
 import { basename } from 'node:path';
 import type { HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { truncate } from '../../values/truncate.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import type { FurtherRules } from '../../judge/hook/further-rules.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { getLocalPlatform } from '../../judge/local-context.ts';
 import { hasExpressions } from '../../judge/rule-set.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { judgeHere } from '../judge-here.ts';
 import { toRuleSet, type TeamCopy } from './copy.ts';
 

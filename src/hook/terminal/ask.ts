@@ -2,8 +2,8 @@ import { formatQuestionAnswer, type CallDetails } from '../../adapters/claude/qu
 import { toRecordedCall } from '../../agent-runtime/calls/describe-call.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { escapeControls } from '../../values/plain-text.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { isBacklogFull } from '../local-calls.ts';
 import { findInboxCause, needsInbox } from './inbox-cause.ts';
 import { openQuestion } from './open-questions.ts';

@@ -5,7 +5,7 @@ import { readDatabaseCopy } from '../../judge/hook/database-copy.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { toQuestionKey } from '../../judge/hook/question-key.ts';
-import { redactSecretsIn } from '../../policy/secrets.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
 import { readServerSettings, restrictsTool } from '../server-settings.ts';
 
 // The terminal is enough for a question that only the person at it would get, and that Mandate has no decision about.

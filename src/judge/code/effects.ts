@@ -1,4 +1,4 @@
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import { findMassDeletion, judgeSqlText } from '../detect/sql.ts';
 import { classifyDatabase } from '../detect/target.ts';
 import { ruleMatch, type RuleMatch } from '../rules.ts';

@@ -1,4 +1,4 @@
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { namesTool, type FactPath, type RuleLine } from '../rule-line.ts';
 
 /** The arguments of a fetch. Each text is a CEL expression, and other values are constants. */

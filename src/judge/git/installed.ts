@@ -1,4 +1,4 @@
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import type { Context } from '../context.ts';
 import { listInstalledFiles, type InstalledFile } from '../detect/installed.ts';
 import { isBelow } from '../detect/place.ts';

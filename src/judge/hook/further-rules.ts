@@ -1,4 +1,4 @@
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { BudgetUse } from '../budget.ts';
 import type { Context } from '../context.ts';
 import type { JudgedCommand } from '../judge.ts';

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import type { Context } from '../context.ts';
 import type { FileChange } from '../detect/changes.ts';
 import { judgeCommand, type JudgedCommand } from '../judge.ts';

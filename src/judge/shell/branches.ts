@@ -1,5 +1,5 @@
 import { forEachChild, type Case, type Function as ShellFunction, type SyntaxNode, type Word } from 'unbash';
-import { toGlobRegExpSource } from '../../contract/glob.ts';
+import { toGlobRegExpSource } from '../../values/glob.ts';
 import { expandToText, type Substitution } from './expand.ts';
 import { hasPlaceholder, listRuntimePlaceholders } from './marks.ts';
 import type { Scope } from './scope.ts';

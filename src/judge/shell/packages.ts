@@ -1,5 +1,5 @@
-import { toGlobRegExpSource } from '../../contract/glob.ts';
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { toGlobRegExpSource } from '../../values/glob.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 import {
   countArgumentsBeforeOperands,
   getOptionValue,

@@ -1,5 +1,5 @@
 import type { ParameterExpansionPart, Word } from 'unbash';
-import { toGlobRegExpSource } from '../../contract/glob.ts';
+import { toGlobRegExpSource } from '../../values/glob.ts';
 import { hasPlaceholder, createPlaceholder } from './marks.ts';
 import type { Scope } from './scope.ts';
 

@@ -1,4 +1,4 @@
-import { quoteForShell } from '../../policy/plain-text.ts';
+import { quoteForShell } from '../../values/plain-text.ts';
 
 const ENVIRONMENT = new Map([
   ['HOMEPATH', '"$HOME"'],

@@ -3,7 +3,7 @@ import { Branch, PullRequest, PushPayload, PushTarget } from '../../contract/age
 import { digestOf } from '../../contract/canonical.ts';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { toPullRequestAction } from '../../policy/agent/delivery.ts';
 import { findRestrictedBotCommands } from '../../policy/classify/comment.ts';

@@ -4,7 +4,7 @@ import type { FindingEvent } from '../../contract/agent/protocol.ts';
 import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Fact } from '../approval/request-state.ts';
 import { formatAmount } from './amount.ts';
@@ -12,7 +12,7 @@ import { mergeConductOfStages, applyFactToConduct, type ConductFact, type Conduc
 import { approvalForFinding } from './next.ts';
 import { isAllowedTransition, type Phase } from './phase.ts';
 import { validatePlan, isSamePlan } from './plan.ts';
-import { ensureEndPunctuation, quoteIdForShell } from '../plain-text.ts';
+import { ensureEndPunctuation, quoteIdForShell } from '../../values/plain-text.ts';
 import { markTurnEndedByDeath, UNSTARTED_PROGRAM } from './program.ts';
 import { hasAgentEnded, isAgentClosed, isAgentWorking, type AgentRecord, type PendingQuestion } from './record.ts';
 import type { ViolationType } from './violation.ts';

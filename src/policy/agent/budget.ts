@@ -1,6 +1,6 @@
 import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { Usage } from '../../contract/agent/usage.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { warnOfStageBudgets } from '../warnings.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import type { AgentRecord, BudgetName, PendingQuestion } from './record.ts';

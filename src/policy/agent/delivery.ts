@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { Base } from '../../contract/agent/change.ts';
 import { BRANCH_PREFIX, type PullRequest, type PushTarget } from '../../contract/agent/delivery.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 
 /** Returns whether Mandate itself proposes an action, to deliver the work of a coding agent. Such agents propose nothing. */
 export function isDelivery({ stage }: AgentRunInput, { kind }: Action): boolean {

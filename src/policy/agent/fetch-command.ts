@@ -1,5 +1,5 @@
 import type { Change } from '../../contract/agent/change.ts';
-import { quoteBranch, quoteForShell } from '../plain-text.ts';
+import { quoteBranch, quoteForShell } from '../../values/plain-text.ts';
 
 /** Returns the shell command that checks out an agent's commit in the user's checkout, which may lack its base. */
 export function toFetchCommand(

@@ -1,7 +1,7 @@
 import type { AgentOutcome, AgentRunInput } from '../../contract/agent/agent.ts';
 import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { ApprovalSettings, ErrorBudget } from '../../contract/run/pipeline.ts';
 import { keepLastBytes, truncate, toValidTitle } from '../../contract/text.ts';
 import { formatAmount } from './amount.ts';

@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { Plan, PlannedAction } from '../../contract/agent/plan.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { matchesTarget } from '../standing-approval/target-pattern.ts';

@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { ProposalEvent } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { ActionRule } from '../../contract/run/pipeline.ts';
 import type { JudgedAction } from '../enforcement/handling.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';

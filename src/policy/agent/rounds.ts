@@ -1,6 +1,6 @@
 import type { CheckResult } from '../../contract/agent/agent.ts';
 import { readRequestedChanges } from '../../contract/agent/rounds.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listValidVotes, type ApprovalState } from '../approval/state.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { askAboutBudget, limitOf } from './budget.ts';

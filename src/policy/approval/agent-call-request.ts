@@ -3,7 +3,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { CODING_CLIENTS, isCodingClient } from '../../contract/coding-clients.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 
 export { isCodingClient };

@@ -1,7 +1,7 @@
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { STATUS_LABELS } from '../dispatch/status-text.ts';
-import { escapeControls, quoteForShell, toEscapedJson } from '../plain-text.ts';
+import { escapeControls, quoteForShell, toEscapedJson } from '../../values/plain-text.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { splitConcern, type CodingAgentCallRequest } from './agent-call-request.ts';

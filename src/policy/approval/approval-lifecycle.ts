@@ -5,7 +5,7 @@ import type { ApprovalResult, DecisionAnswer, EditAdmission, Supersession } from
 import type { Approver, Verdict } from '../../contract/approval/terms.ts';
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';

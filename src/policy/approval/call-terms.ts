@@ -1,5 +1,5 @@
 import { APPROVAL_TIMEOUT_SECONDS, type ApproverSet } from '../../contract/approval/terms.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { MinimumApprovalRule } from './approval-rules.ts';
 import { uniteSets } from './sets.ts';
 

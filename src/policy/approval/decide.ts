@@ -3,7 +3,7 @@ import { DERIVED_ID_PREFIX, type IncomingDecision } from '../../contract/approva
 import { Decision, type ApprovalStatus, type Edits } from '../../contract/approval/terms.ts';
 import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { advanceRequest } from './deadline.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';

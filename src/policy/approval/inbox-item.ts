@@ -1,5 +1,5 @@
 import type { ApprovalResult, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { timeoutOutcome } from './deadline.ts';
 import type { DecisionResult } from './decide.ts';

@@ -2,7 +2,7 @@ import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { ApprovalTerms, type Approver, type ApproverList } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { canReachQuorum, eligibleApprovers } from './quorum.ts';
 import { isInSet } from './sets.ts';
 import { mergeApprovers, type ApprovalState } from './state.ts';

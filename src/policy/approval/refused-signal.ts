@@ -1,6 +1,6 @@
 import { MAX_SHOWN_REFUSALS } from '../../contract/approval/request-progress.ts';
 import { truncate } from '../../contract/text.ts';
-import { escapeControls } from '../plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 
 /** A decision or an order that did not count, as far as it could be read. */
 export interface RefusedMessage {

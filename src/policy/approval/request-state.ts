@@ -8,7 +8,7 @@ import type { GrantedStandingApproval } from '../../contract/standing-approval.t
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NewNotification } from '../../contract/notification.ts';
-import { escapeControls } from '../plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { describeVote } from '../review/requested-changes.ts';
 
 /** The state of a request as plain JSON: the question to people and the action to execute. */

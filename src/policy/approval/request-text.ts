@@ -3,7 +3,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { formatReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Json } from '../../contract/json.ts';
 import { factRows } from '../call/fact-rows.ts';
-import { toEscapedJson, formatTwoColumns, escapeControls } from '../plain-text.ts';
+import { toEscapedJson, formatTwoColumns, escapeControls } from '../../values/plain-text.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { Needs } from './quorum.ts';

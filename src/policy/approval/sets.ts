@@ -1,5 +1,5 @@
 import type { Approver, ApproverSet } from '../../contract/approval/terms.ts';
-import { escapeControls } from '../plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 
 // If several lines of a rules file count for a call, its request has a set of approvers for each. One approval counts
 // in every set that its author belongs to, because each line only asks that its own people agree.

@@ -1,6 +1,6 @@
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { ProvenAccess, ProvenDecision, ProvenRequest } from '../../contract/approval/proof.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { ProvenSettlement } from '../../contract/dispatch/dispatch.ts';
 import type { ProvenFields } from '../../contract/orders.ts';

@@ -1,9 +1,9 @@
 import type { WaitingRequest } from '../../contract/approval/request-progress.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { truncate } from '../../contract/text.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
-import { escapeControls } from '../plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { nextDueMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
 import { remainingVotes } from './quorum.ts';
 import type { ApprovalQuestion, RequestState } from './request-state.ts';

@@ -1,6 +1,6 @@
 import type { CallAnswer } from '../../contract/call/call.ts';
 import type { Json } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { listRejecters } from '../approval/earlier-rejection.ts';
 import { isErased, REMOVED } from '../retention.ts';

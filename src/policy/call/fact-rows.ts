@@ -1,7 +1,7 @@
 import type { InboxItem, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
-import { escapeControls, toEscapedJson } from '../plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 
 type Facts = NonNullable<InboxItem['facts']>;
 type Row = readonly [string, string | undefined];

@@ -1,7 +1,7 @@
 import type { LaterOutcome } from '../../contract/call/due.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { isErased } from '../retention.ts';
 import { explainActionEnd } from './answer.ts';

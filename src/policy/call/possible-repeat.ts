@@ -1,7 +1,7 @@
 import { truncate } from '../../contract/text.ts';
-import { escapeControls, toEscapedJson } from '../plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { isErased } from '../retention.ts';
-import { redactSecretsIn } from '../secrets.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
 import { getArguments, type CallRequest } from './call-request.ts';
 import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 

@@ -1,5 +1,5 @@
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 
 /** A non-delegable effect and the text that shows it. */
 export interface Restriction {

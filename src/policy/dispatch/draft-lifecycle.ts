@@ -6,7 +6,7 @@ import type { AttestationStatement } from '../../contract/dispatch/non-delegable
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestChanges } from '../approval/request-state.ts';
 import { objectionSuffix } from '../approval/objection.ts';

@@ -9,7 +9,7 @@ import type {
 } from '../../contract/dispatch/dispatch.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CallState } from '../call/call-state.ts';
 
 /** An action that is approved and executed, as plain JSON. */

@@ -1,6 +1,6 @@
 import type { Unsupported } from '../../contract/enforcement.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 
 /** Marks a corrective result. Marked text is not a source for later actions. */
 const MARK = 'mandateBlocked';

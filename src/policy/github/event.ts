@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { SubjectState } from './subject.ts';
 
 // Objects are loose, because pipelines may use every field of an event.

@@ -1,8 +1,8 @@
 import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import type { NewNotification, Notification } from '../../contract/notification.ts';
-import { truncate } from '../../contract/truncate.ts';
-import { ensureEndPunctuation, quoteForShell } from '../plain-text.ts';
+import { truncate } from '../../values/truncate.ts';
+import { ensureEndPunctuation, quoteForShell } from '../../values/plain-text.ts';
 import { countText } from '../review/phrases.ts';
 
 // Most sessions never say that they have ended.

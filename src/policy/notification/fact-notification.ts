@@ -8,7 +8,7 @@ import {
 } from '../../contract/notification.ts';
 import { isViolationType } from '../agent/violation.ts';
 import { resumeCommand } from '../pause.ts';
-import { ensureEndPunctuation, quoteIdForShell } from '../plain-text.ts';
+import { ensureEndPunctuation, quoteIdForShell } from '../../values/plain-text.ts';
 import { combineDenials, createDenialNotification } from './denials.ts';
 
 const REFUSED_APPROVERS: ReadonlySet<string> = new Set<Refusal>(['NotAnApprover', 'SelfApproval']);

@@ -6,7 +6,7 @@ import type { MailEvidence, ReplyRefusal } from '../../contract/reply.ts';
 import { truncate } from '../../contract/text.ts';
 import { requestText } from '../approval/request-text.ts';
 import { requestStatusText, voteText } from '../approval/request-state.ts';
-import { formatTwoColumns, escapeControls } from '../plain-text.ts';
+import { formatTwoColumns, escapeControls } from '../../values/plain-text.ts';
 import { hiddenText, type Hidden } from './shown.ts';
 
 /** The subject and the plain text of a mail. */

@@ -9,9 +9,9 @@ import {
   type CodingAgentCallRequest,
 } from '../approval/agent-call-request.ts';
 import { timeoutEffectText, missingVotesText } from '../approval/request-text.ts';
-import { escapeControls, toEscapedJson } from '../plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { quoteLines } from '../review/values-text.ts';
-import { redactSecrets, redactSecretsIn } from '../secrets.ts';
+import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { hiddenText, type Hidden } from './shown.ts';
 
 export interface PhoneMessage {

@@ -1,5 +1,5 @@
-import { escapeControls } from '../plain-text.ts';
-import { redactSecrets } from '../secrets.ts';
+import { escapeControls } from '../../values/plain-text.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 
 /** Why a message does not show all that approvers decide about. Such a message can reject, but not approve. */
 export type Hidden = 'diff' | 'file' | 'length';

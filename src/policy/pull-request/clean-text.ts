@@ -1,5 +1,5 @@
 import { keepLastBytes } from '../../contract/text.ts';
-import { redactSecrets } from '../secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 
 // GitHub shows code as it is written, so a comment in code stays. An HTML comment without an end hides the rest.
 const CODE_OR_HIDDEN = /(^ {0,3}(`{3,}|~{3,})[^`\n]*\n[^]*?^ {0,3}\2|`[^`\n]+`)|<!--(?:[^]*?-->|[^]*)/gm;

@@ -1,5 +1,5 @@
 import type { AgentRepository, Pipeline } from '../../contract/run/pipeline.ts';
-import { quoteIdForShell } from '../plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 /** A file that Mandate has read on GitHub for an agent. */
 interface GivenFile {

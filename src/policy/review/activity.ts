@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { JsonObject } from '../../contract/json.ts';
 import { EndedRound, EvidenceCall, StageUsage, type StageActivity } from '../../contract/run/evidence.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 
 /** The bodies of the ledger entries `agent.event` that people see while an agent works. */
 export const WorkEvent = z.discriminatedUnion('event', [

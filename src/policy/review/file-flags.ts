@@ -1,4 +1,4 @@
-import { replaceHiddenCharacters } from '../../contract/joiner.ts';
+import { replaceHiddenCharacters } from '../../values/joiner.ts';
 
 export type FileFlag = 'test' | 'CI' | 'lock file' | 'hidden characters';
 

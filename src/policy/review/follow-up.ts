@@ -1,6 +1,6 @@
 import type { Change } from '../../contract/agent/change.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
-import { ensureEndPunctuation, nameSome } from '../plain-text.ts';
+import { ensureEndPunctuation, nameSome } from '../../values/plain-text.ts';
 import { listGivenFiles } from '../pull-request/tasks.ts';
 
 const MAX_NAMED = 20;

@@ -1,5 +1,5 @@
 import type { Json } from '../../contract/json.ts';
-import { escapeControls, toEscapedJson } from '../plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 
 /** Prefixes each line of untrusted text, so that it is not mistaken for text of Mandate. */
 export function quoteLines(text: string): string {

@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { ApproverList } from '../../contract/approval/terms.ts';
 import { isFullyReversible, getReversibility, type Kind } from '../../contract/dispatch/kinds.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { ApprovalSettings, Pipeline } from '../../contract/run/pipeline.ts';
 import { Title } from '../../contract/text.ts';
 import { minimumRuleFor, findRuleViolation, type MinimumApprovalRules } from '../approval/approval-rules.ts';

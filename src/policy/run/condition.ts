@@ -6,9 +6,9 @@ import {
   type ASTNode,
   type ObjectSchema,
 } from '@marcbachmann/cel-js';
-import { cacheByText } from '../../contract/cache-by-text.ts';
+import { cacheByText } from '../../values/cache-by-text.ts';
 import type { Json } from '../../contract/json.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 import { checkTimeValue, checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';

@@ -1,7 +1,7 @@
 import type { StoredArtifact } from '../../contract/agent/agent.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { findClosestName } from '../../values/closest-name.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunInput, RunStatus, StageResult } from '../../contract/run/run.ts';
 import type { Pause } from '../pause.ts';

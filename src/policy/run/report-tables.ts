@@ -1,7 +1,7 @@
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunReport } from '../../contract/run/run.ts';
 import { actionStatusText } from '../dispatch/status-text.ts';
-import { toEscapedJson } from '../plain-text.ts';
+import { toEscapedJson } from '../../values/plain-text.ts';
 import { usageText } from '../review/phrases.ts';
 import { describeVote, hasRequestedChanges, readChangesInError } from '../review/requested-changes.ts';
 

@@ -1,5 +1,5 @@
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunEvent } from '../../contract/run/event.ts';
 import { StageUsage } from '../../contract/run/evidence.ts';
 import type {

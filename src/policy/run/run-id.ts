@@ -1,6 +1,6 @@
 import { isOwnLedgerRun, isOwnWorkflowId, runIdOf } from '../../contract/ids.ts';
 import { Line } from '../../contract/text.ts';
-import { quoteInvalidValue } from '../plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 
 const RunId = Line.min(1).max(200);
 

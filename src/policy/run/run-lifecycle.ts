@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunOrderAnswer, Redirection } from '../../contract/run/order.ts';
@@ -20,7 +20,7 @@ import {
   type StageRecord,
 } from './record.ts';
 import { restartStageCommand } from './stage-end.ts';
-import { quoteIdForShell } from '../plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;
 

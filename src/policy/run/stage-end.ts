@@ -1,9 +1,9 @@
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { StepEnd } from '../../contract/run/run-progress.ts';
 import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
-import { quoteIdForShell } from '../plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 /** Starts the error of a stage whose request has expired. */
 export const STAGE_EXPIRED = 'No approver decided before the deadline.';

@@ -1,5 +1,5 @@
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { MAX_STEP_CHARACTERS } from '../../contract/run/bounds.ts';
 import type { Step } from '../../contract/run/run-progress.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';

@@ -1,6 +1,6 @@
 import type { StoredArtifact } from '../../contract/agent/agent.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import {
   listSurroundingForEachEntries,
   entryIndexSuffix,

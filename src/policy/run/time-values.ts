@@ -1,5 +1,5 @@
-import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
-import { readDateValue } from '../date-text.ts';
+import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../values/duration.ts';
+import { readDateValue } from '../../values/date-text.ts';
 import { checkTimeZone, toWallClock } from './time-functions.ts';
 
 // CEL reads only times with an offset, and durations up to hours. Tools also send plain dates and Unix times.

@@ -1,8 +1,8 @@
-import { findClosestName } from '../../contract/closest-name.ts';
+import { findClosestName } from '../../values/closest-name.ts';
 import { isKnownKind, listKindNames } from '../../contract/dispatch/kinds.ts';
 import { createFault, type Fault } from '../../contract/issues.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
-import { quoteInvalidValue } from '../plain-text.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
 
 /**

@@ -13,7 +13,7 @@ import {
 } from '../../contract/standing-approval.ts';
 import { standingApprovalLedgerRun } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { toValidTitle } from '../../contract/text.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';

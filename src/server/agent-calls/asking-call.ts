@@ -5,7 +5,7 @@ import { APPROVAL_ANSWER, NO_OBJECTION, formatRefusalAnswer, type HookCall } fro
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { listDefaultApprovers, type DefaultApprovers } from '../../policy/approval/default-approvers.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import type { Hook } from './hook.ts';
 import type { JudgedCall } from './judge-call.ts';

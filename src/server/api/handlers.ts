@@ -9,7 +9,7 @@ import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
 import type { AgentOperationName, AnswerOf, InputOf, OPERATIONS, OperationName, PathOf } from '../../contract/api.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { readPastCalls, readSeenNames, readRulesView } from '../../rules/view.ts';
 import { mapOrders, type Order, type OrderName } from '../../contract/orders.ts';
 import { toExportedEntries } from '../../policy/ledger-content.ts';

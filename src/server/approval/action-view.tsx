@@ -1,7 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
-import { toLabel } from '../../policy/label.ts';
+import { toLabel } from '../../values/label.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Diff } from './diff.tsx';

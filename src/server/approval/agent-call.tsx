@@ -11,7 +11,7 @@ import {
   type CodingAgentCallRequest,
 } from '../../policy/approval/agent-call-request.ts';
 import { nameAgent, nameSession } from '../../policy/display-names.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { readInlineDiff } from '../../policy/review/diff.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';

@@ -2,7 +2,7 @@ import type { FactChange, InboxItem } from '../../contract/approval/request.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { listOutdatedFacts } from '../../policy/call/fact-rows.ts';
-import { toLabel } from '../../policy/label.ts';
+import { toLabel } from '../../values/label.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';

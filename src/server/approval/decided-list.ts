@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { REQUEST_RESULTS } from '../../contract/request-table.ts';
 import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
 import type { Store } from '../../store/open.ts';

@@ -6,7 +6,7 @@ import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { normalizeLineBreaks, type Form, type FormEdits } from './form-edits.ts';
 
 /** Returns the decision in a form, or an error text. */

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { diffWordsWithSpace } from 'diff';
 import pLimit from 'p-limit';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import type { DiffLine } from '../../policy/review/diff.ts';
 import { isPlainAscii } from '../../policy/review/file-flags.ts';
 

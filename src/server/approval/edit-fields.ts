@@ -1,17 +1,17 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
-import { formatDateValue, readDateValue } from '../../policy/date-text.ts';
-import { toLabel } from '../../policy/label.ts';
-import { formatMoney, isAmountName, readCurrency } from '../../policy/money.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
-import { parseTypedDate, type TypingPlace } from '../../policy/typed-date.ts';
-import { explainCents, parseTypedMoney } from '../../policy/typed-money.ts';
-import { parseTypedDigits, parseTypedNumber, writeDigits, type Typed } from '../../policy/typed-number.ts';
+import { formatDateValue, readDateValue } from '../../values/date-text.ts';
+import { toLabel } from '../../values/label.ts';
+import { formatMoney, isAmountName, readCurrency } from '../../values/money.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
+import { parseTypedDate, type TypingPlace } from '../../values/typed-date.ts';
+import { explainCents, parseTypedMoney } from '../../values/typed-money.ts';
+import { parseTypedDigits, parseTypedNumber, writeDigits, type Typed } from '../../values/typed-number.ts';
 
 /** What the fields of a request depend on. */
 export interface EditSetting extends TypingPlace {

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import type { ArtifactStore } from '../../store/artifact-store.ts';
 import type { Action } from '../../contract/action.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';

@@ -1,9 +1,9 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
-import { countDecimals, isKnownCurrency } from '../../policy/money.ts';
+import { countDecimals, isKnownCurrency } from '../../values/money.ts';
 import { digestUnits, listEditFields, readValues, type EditField, type EditSetting } from './edit-fields.ts';
 
 export type Form = Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { getReversibility, type Reversibility } from '../../contract/dispatch/kinds.ts';
@@ -6,7 +6,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';

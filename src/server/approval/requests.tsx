@@ -1,6 +1,6 @@
 import { toInboxRow, type InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { DueTimes } from '../../policy/approval/due-time.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { mayStillDecide, isOpen, type RequestState } from '../../policy/approval/request-state.ts';

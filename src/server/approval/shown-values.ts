@@ -1,8 +1,8 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { findCurrency, findLink, formatField, readPath, type CallValues } from '../../judge/show.ts';
-import { toLabel } from '../../policy/label.ts';
-import { guessMoney } from '../../policy/money.ts';
+import { toLabel } from '../../values/label.ts';
+import { guessMoney } from '../../values/money.ts';
 
 /** An argument or a fact, as a row of a request shows it. */
 export interface ShownValue {

@@ -1,6 +1,6 @@
 import type { Action } from '../../contract/action.ts';
 import type { Json } from '../../contract/json.ts';
-import { formatMoney } from '../../policy/money.ts';
+import { formatMoney } from '../../values/money.ts';
 
 /** The amounts of several actions, as whole numbers of the smallest decimal unit. */
 export interface Amounts {

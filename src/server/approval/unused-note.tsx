@@ -3,7 +3,7 @@ import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { adviseOnUnused, explainUnused, isLongUnused } from '../../policy/call/unused-approval.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';

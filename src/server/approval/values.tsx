@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { CollapsibleText } from './long-text.tsx';

@@ -1,5 +1,5 @@
 import type { PropsWithChildren } from 'hono/jsx';
-import { JOINER } from '../../contract/joiner.ts';
+import { JOINER } from '../../values/joiner.ts';
 import type { Html } from './icon.tsx';
 
 // Control characters except line breaks and tabs, characters that reorder or hide text, unusual white space, and

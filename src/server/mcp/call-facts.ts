@@ -5,7 +5,7 @@ import type { GetFacts, ServerFacts } from '../../calls/entrances/mcp.ts';
 import type { Ruling } from '../../calls/ruling.ts';
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { FactFault } from '../../judge/facts/gather.ts';
 import { planFacts, type FactPlan } from '../../judge/facts/plan.ts';
 import { summarizeCall } from '../../kinds/tool-call.ts';

@@ -3,7 +3,7 @@ import { classifyInboundRequest } from '@modelcontextprotocol/server';
 import { loadRestrictingRules } from '../../calls/entrances/mcp.ts';
 import { resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient, type McpServer } from '../../contract/mcp.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { findHeaderMismatch } from '../../mcp/headers.ts';
 import {
   admitPacket,

@@ -1,5 +1,5 @@
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { REMOVED } from '../../policy/retention.ts';

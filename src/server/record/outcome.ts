@@ -1,7 +1,7 @@
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';

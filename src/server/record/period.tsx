@@ -1,6 +1,6 @@
 import { isCalendarDay } from '../../contract/date.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
-import { DAY_MS, findZoneOffset } from '../../policy/wall-time.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
+import { DAY_MS, findZoneOffset } from '../../values/wall-time.ts';
 import type { Period } from '../../store/agent/actions.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';

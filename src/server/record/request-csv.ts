@@ -1,5 +1,5 @@
 import type { RequestRow } from '../../contract/request-table.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { listVoters, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
 import type { CsvCell } from './csv.ts';
 

@@ -1,12 +1,12 @@
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RequestRow } from '../../contract/request-table.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { findCurrency, formatField } from '../../judge/show.ts';
 import { findShow } from '../../judge/tool-rules.ts';
 import { getArguments, getTool, isCall, type CallDraft } from '../../policy/call/call-request.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
 import type { Store } from '../../store/open.ts';

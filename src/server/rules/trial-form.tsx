@@ -1,5 +1,5 @@
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';

@@ -1,7 +1,7 @@
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunView } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';
-import { ensureEndPunctuation } from '../../policy/plain-text.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';

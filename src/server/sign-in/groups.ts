@@ -1,5 +1,5 @@
 import { GroupName } from '../../contract/approval/principal.ts';
-import { toEscapedJson } from '../../policy/plain-text.ts';
+import { toEscapedJson } from '../../values/plain-text.ts';
 import { MAX_GROUPS } from '../../store/approval/principals.ts';
 
 type IdentityClaims = Readonly<Record<string, unknown>>;

@@ -4,7 +4,7 @@ import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
 import { codingAgentSessionLedgerRun, toAnswerId } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { EVERYTHING, type SessionPause, type SessionStop } from '../../policy/call/stop-text.ts';
 import { findToolPauses, pauseKey } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';

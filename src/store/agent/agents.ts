@@ -4,7 +4,7 @@ import type { ProposalEvent } from '../../contract/agent/protocol.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { markWaitingForOutcome } from '../../policy/agent/program.ts';
 import type { JudgedProposal, ProposalAnswer } from '../../policy/agent/proposal.ts';

@@ -2,7 +2,7 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { IDLE_AFTER_MS, type AgentActivity, type AgentSort } from '../../contract/agent/roster.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isCodingClient } from '../../policy/approval/agent-call-request.ts';
 import { countWatched } from '../call/watched-calls.ts';
 import type { Database } from '../database/database.ts';

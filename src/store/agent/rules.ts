@@ -1,6 +1,6 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ALL_AGENTS, type SeenNames, type RuleSource } from '../../contract/rules.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { RecordedRestriction } from '../../policy/restriction.ts';

@@ -2,7 +2,7 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { AgentSession } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun, toAnswerId } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool, isCall } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';

@@ -1,6 +1,6 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { RequestResult, RequestRow } from '../../contract/request-table.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate } from '../../values/truncate.ts';
 import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { hasRow, toRequestRow } from '../../policy/request-row.ts';

@@ -1,6 +1,6 @@
 import { sql, type Kysely } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { OpenedRequest } from '../../policy/run/place-decision.ts';

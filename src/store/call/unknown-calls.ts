@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool } from '../../policy/call/call-request.ts';
 import { adviseOnUnknown, groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';

@@ -3,7 +3,7 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { UnusedApproval, UnusedApprovals } from '../../contract/call/unused-approval.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import { getCallStatus, keepsApproval } from '../../policy/call/call-status.ts';

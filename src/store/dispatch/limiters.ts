@@ -3,7 +3,7 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { LayerView, LimitView } from '../../contract/dispatch/limits.ts';
 import { includesSubject, namesSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { describeLimiter } from '../../policy/dispatch/limiter-view.ts';
 import { resetLimiter, secondsUntil } from '../../policy/dispatch/limits.ts';
 import { parsePauseKey } from '../../policy/pause.ts';

@@ -4,7 +4,7 @@ import type { Json } from '../../contract/json.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
-import { quoteIdForShell } from '../../policy/plain-text.ts';
+import { quoteIdForShell } from '../../values/plain-text.ts';
 
 export interface NewOutput {
   readonly run: string;

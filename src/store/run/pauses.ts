@@ -2,7 +2,7 @@ import { sql, type Kysely, type Transaction } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { LedgerEntryType, LedgerFact } from '../../contract/ledger.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import {
   appendNewReasonWithinLimit,

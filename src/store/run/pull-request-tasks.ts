@@ -1,5 +1,5 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { PullRequestTasks } from '../../contract/run/pull-request-tasks.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';

@@ -1,6 +1,6 @@
 import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { DraftStatus } from '../../contract/dispatch/dispatch.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
 import { StageResult, type RunState } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';

@@ -2,7 +2,7 @@ import type { Kysely, Selectable, Transaction } from 'kysely';
 import type { RunOrderAnswer } from '../../contract/run/order.ts';
 import type { PullRequestTasks } from '../../contract/run/pull-request-tasks.ts';
 import type { RunInput } from '../../contract/run/run.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Fact } from '../../policy/approval/request-state.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { pauseKey, type Pause } from '../../policy/pause.ts';

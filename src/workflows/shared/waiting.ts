@@ -14,7 +14,7 @@ import {
 } from '../../contract/approval/request-progress.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { waitingSignal } from '../messages.ts';
 import { createSearchAttributes } from './search-attributes.ts';
 

@@ -5,7 +5,7 @@ import { authenticateAuthor } from '../../../src/activities/approval/author.ts';
 import { createProof } from '../../../src/activities/approval/decision-proof.ts';
 import { OPERATIONS, type Operation } from '../../../src/contract/api.ts';
 import { parseAgentKey, type PersonalToken } from '../../../src/policy/approval/token.ts';
-import { redactSecrets } from '../../../src/policy/secrets.ts';
+import { redactSecrets } from '../../../src/values/secrets.ts';
 import { authenticateAgent } from '../../../src/server/api/agent-key.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
 import { PageWorld } from '../../support/page-world.ts';

@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { proposeCommands } from '../../../src/agent-runtime/coding/propose.ts';
 import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
-import { quoteForShell } from '../../../src/policy/plain-text.ts';
+import { quoteForShell } from '../../../src/values/plain-text.ts';
 import { createGitWorld, writeFiles, type Files } from '../../support/git-world.ts';
 import { built } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';

@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, it } from 'vitest';
 import { overruledText } from '../../../src/cli/rules/overruled.ts';
 import { replayText } from '../../../src/cli/rules/past.ts';
-import { omitUndefined } from '../../../src/contract/omit-undefined.ts';
+import { omitUndefined } from '../../../src/values/omit-undefined.ts';
 import type { PastToolCall } from '../../../src/contract/rules.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { quoteForShell } from '../../../src/policy/plain-text.ts';
+import { quoteForShell } from '../../../src/values/plain-text.ts';
 import { built } from './built.ts';
 
 // Only the `script` of util-linux has these options.

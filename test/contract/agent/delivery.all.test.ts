@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { Branch } from '../../../src/contract/agent/delivery.ts';
-import { quoteBranch } from '../../../src/policy/plain-text.ts';
+import { quoteBranch } from '../../../src/values/plain-text.ts';
 
 const VALID = "fix/#123-round #1 +x a/-b it's a(b)&$c; {{a}} a@b größe/🐛 a./b a.locks a]".split(' ');
 const INVALID = String.raw`-a HEAD /a a/ a. .a a/.b a.lock a.lock/b a..b a//b a@{b a~ a^ a:b a? a* a[ a\b`.split(' ');

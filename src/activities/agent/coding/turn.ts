@@ -4,7 +4,7 @@ import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget, limitOf, recordUsage, usageOf } from '../../../policy/agent/budget.ts';
 import { nextAttemptMs } from '../../../policy/agent/provider-wait.ts';
 import { isAgentWorking, type AgentRecord } from '../../../policy/agent/record.ts';
-import { redactSecrets } from '../../../policy/secrets.ts';
+import { redactSecrets } from '../../../values/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import { GitError } from '../../../git/git.ts';
 import { undoStaging } from '../../../git/staged.ts';

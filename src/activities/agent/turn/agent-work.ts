@@ -1,7 +1,7 @@
 import { Context } from '@temporalio/activity';
 import { createFailure } from '../../../failures.ts';
 import { MAX_INTERRUPTIONS } from '../../../policy/agent/program.ts';
-import { redactSecretsIn } from '../../../policy/secrets.ts';
+import { redactSecretsIn } from '../../../values/secrets.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
 import { runWithHeartbeats } from '../../heartbeats.ts';
 

@@ -5,7 +5,7 @@ import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { ProposalOutcome, type DecisionLine, type ProposalEvent } from '../../../contract/agent/protocol.ts';
 import type { DispatchOutcome } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../../../contract/ids.ts';
-import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { processProposal, createProposalRefusal, type ProposalAnswer } from '../../../policy/agent/proposal.ts';
 import { pickLowerTier, findScopeViolation } from '../../../policy/agent/tier.ts';

@@ -3,7 +3,7 @@ import type { Plan } from '../../../contract/agent/plan.ts';
 import type { DecisionLine, OutputEvent, ProposalEvent } from '../../../contract/agent/protocol.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { LedgerEntryType } from '../../../contract/ledger.ts';
-import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { omitUndefined } from '../../../values/omit-undefined.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { outputClass } from '../../../policy/agent/phase.ts';
 import { markOutcomeReceived } from '../../../policy/agent/program.ts';

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../../policy/plain-text.ts';
+import { escapeControls } from '../../../values/plain-text.ts';
 import { forgetRules, loadHookRules, readGoneText } from '../../../rules/hook-rules.ts';
 import type { PlannedFile } from './installation.ts';
 

@@ -7,7 +7,7 @@ import { errorMessage } from '../../../contract/text.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { nameFallback, type HookRules } from '../../../judge/hook/faults.ts';
 import { describeRulesOff } from '../../../judge/rule-set.ts';
-import { escapeControls } from '../../../policy/plain-text.ts';
+import { escapeControls } from '../../../values/plain-text.ts';
 import { confirmChanges } from '../../confirm.ts';
 import { printToStderr } from '../../output.ts';
 import { prepareFindings } from '../../rules/findings.ts';

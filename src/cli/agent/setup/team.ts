@@ -5,7 +5,7 @@ import { isSecureUrl } from '../../../config/page.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { describeLine } from '../../../judge/rule-line.ts';
 import { isWritten } from '../../../judge/special-case.ts';
-import { escapeControls } from '../../../policy/plain-text.ts';
+import { escapeControls } from '../../../values/plain-text.ts';
 import { parseAgentKey } from '../../../policy/approval/token.ts';
 import { countText } from '../../../policy/review/phrases.ts';
 import { shortenVersion } from '../../../policy/rule-source.ts';

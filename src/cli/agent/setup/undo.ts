@@ -6,7 +6,7 @@ import { forgetRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { containsMandateHook, PROJECT_MARK } from '../../../judge/hook/folder.ts';
-import { escapeControls } from '../../../policy/plain-text.ts';
+import { escapeControls } from '../../../values/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
 import { SCHEMA_FILE } from '../../rules/schema-file.ts';

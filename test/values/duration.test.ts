@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseDurationToSeconds } from '../../src/contract/duration.ts';
+import { parseDurationToSeconds } from '../../src/values/duration.ts';
 import { createSecondsSchema } from '../../src/contract/seconds-schema.ts';
 import { summarizeIssues } from '../../src/contract/issues.ts';
 

@@ -1,4 +1,4 @@
-import type { Json } from '../contract/json.ts';
+import type { Json } from './json.ts';
 import { countDecimals, countOwnDecimals, formatMoney, isKnownCurrency, type MoneyUnit } from './money.ts';
 import { quoteInvalidValue } from './plain-text.ts';
 import {

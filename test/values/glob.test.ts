@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { compileGlob, toGlobRegExpSource } from '../../src/contract/glob.ts';
+import { compileGlob, toGlobRegExpSource } from '../../src/values/glob.ts';
 
 const generateText = (signs: string): fc.Arbitrary<string> =>
   fc.string({ unit: fc.constantFrom(...signs.split('')), maxLength: 5 });

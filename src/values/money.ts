@@ -1,4 +1,4 @@
-import type { Json } from '../contract/json.ts';
+import type { Json } from './json.ts';
 
 /** How a tool writes an amount. */
 export interface MoneyUnit {

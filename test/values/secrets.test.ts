@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hidesCommands, redactSecrets, redactSecretsIn, SECRETS } from '../../src/policy/secrets.ts';
+import { hidesCommands, redactSecrets, redactSecretsIn, SECRETS } from '../../src/values/secrets.ts';
 
 const KEY = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj';
 

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { escapeControls, quoteForShell, toSafeText } from '../../src/policy/plain-text.ts';
+import { escapeControls, quoteForShell, toSafeText } from '../../src/values/plain-text.ts';
 
 describe('printable text', () => {
   it('escapes control characters and marks that reorder text', () => {

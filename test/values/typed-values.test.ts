@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../src/contract/json.ts';
-import { formatDateValue } from '../../src/policy/date-text.ts';
-import { parseTypedDate } from '../../src/policy/typed-date.ts';
-import { parseTypedMoney, refuseAmount } from '../../src/policy/typed-money.ts';
-import { parseTypedNumber } from '../../src/policy/typed-number.ts';
+import { formatDateValue } from '../../src/values/date-text.ts';
+import { parseTypedDate } from '../../src/values/typed-date.ts';
+import { parseTypedMoney, refuseAmount } from '../../src/values/typed-money.ts';
+import { parseTypedNumber } from '../../src/values/typed-number.ts';
 
 type Value = number | string;
 

@@ -1,5 +1,5 @@
-import { replaceHiddenCharacters } from '../contract/joiner.ts';
-import { truncate } from '../contract/truncate.ts';
+import { replaceHiddenCharacters } from './joiner.ts';
+import { truncate } from './truncate.ts';
 import { redactSecrets } from './secrets.ts';
 
 /**
