@@ -1,8 +1,9 @@
 import type { Tool } from '@modelcontextprotocol/server';
+import { isRecord } from '../values/own-value.ts';
 import { readKnownServer, saveKnownServer } from '../config/mcp/files.ts';
 import type { ServerProfile } from '../contract/mcp.ts';
 import type { NoAnswer } from './link.ts';
-import { copyEnvelope, isRpcObject, META, type Packet, type RpcFields } from './message.ts';
+import { copyEnvelope, META, type Packet, type RpcFields } from './message.ts';
 import type { Upstream } from './upstream.ts';
 
 const MAX_PAGES = 1_000;
@@ -26,7 +27,7 @@ export class ToolCatalog {
   }
 
   note({ rpc: { method, params } }: Packet, { rpc: { result } }: Packet): void {
-    if (!isRpcObject(result)) return;
+    if (!isRecord(result)) return;
     if (method === 'initialize' || method === 'server/discover') {
       const { capabilities, instructions, supportedVersions: versions, _meta: meta } = result;
       const serverInfo = result['serverInfo'] ?? (meta as RpcFields | undefined)?.[`${META}serverInfo`];
@@ -63,7 +64,7 @@ export class ToolCatalog {
       const page = await this.upstream.ask('tools/list', { ...params, cursor });
       if ('why' in page) return { ...page, isSent: false };
       const { result, error } = page.rpc;
-      if (!isRpcObject(result)) return { why: `does not list its tools: ${error?.message}`, isSent: false };
+      if (!isRecord(result)) return { why: `does not list its tools: ${error?.message}`, isSent: false };
       for (const tool of readTools(result)) tools.set(tool.name, tool);
       cursor = result['nextCursor'] || undefined;
     }

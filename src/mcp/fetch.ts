@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
+import { isRecord } from '../values/own-value.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
 import type { Served } from './catalog.ts';
 import type { FetchOutcome, FetchRequest } from './gate.ts';
 import { parseExactly, parseMarked } from './json.ts';
 import { isReadingTool, pickDefinition } from './judgement.ts';
-import { changePacket, copyEnvelope, createOwnRequest, isRpcObject, type Packet, type Rpc } from './message.ts';
+import { changePacket, copyEnvelope, createOwnRequest, type Packet, type Rpc } from './message.ts';
 import { needsInput, readError } from './outcome.ts';
 
 const MAX_RESULT_MB = 4;
@@ -32,7 +33,7 @@ export async function fetchFact(
     return answer.needsInput ? { failure: 'input' } : { failure: 'no answer', detail: upstream.explain(answer) };
   if (needsInput(answer)) return { failure: 'input' };
   const error = readError(answer.rpc);
-  if (error !== undefined || !isRpcObject(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
+  if (error !== undefined || !isRecord(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
   if (Buffer.byteLength(answer.text) > MAX_RESULT_MB * 1_024 * 1_024)
     return { failure: 'too large', detail: `at most ${MAX_RESULT_MB} MB are allowed` };
   const value = readValue((parseExactly(answer.text) as Rpc).result as CallToolResult);
@@ -43,7 +44,7 @@ export async function fetchFact(
 function restoreIntegers(input: JsonObject, { inputSchema }: Tool): object {
   const restore = (name: string, value: Json): unknown => {
     const schema: unknown = inputSchema?.properties?.[name];
-    const isNumber = isRpcObject(schema) && (schema['type'] === 'integer' || schema['type'] === 'number');
+    const isNumber = isRecord(schema) && (schema['type'] === 'integer' || schema['type'] === 'number');
     return isNumber && typeof value === 'string' && /^-?[1-9]\d{15,}$/.test(value) ? parseMarked(value) : value;
   };
   return Object.fromEntries(Object.entries(input).map(([name, value]) => [name, restore(name, value)]));
@@ -75,7 +76,7 @@ function readValue({ structuredContent, content }: CallToolResult): Json | undef
 
 /** Returns the text of a part of a result, or of the file that it embeds. */
 function readText(part: unknown): string | undefined {
-  if (!isRpcObject(part)) return undefined;
-  const text = isRpcObject(part['resource']) ? part['resource']['text'] : part['text'];
+  if (!isRecord(part)) return undefined;
+  const text = isRecord(part['resource']) ? part['resource']['text'] : part['text'];
   return typeof text === 'string' ? text : undefined;
 }

@@ -1,4 +1,5 @@
-import { getStatedVersion, isRpcObject, type Packet } from './message.ts';
+import { isRecord } from '../values/own-value.ts';
+import { getStatedVersion, type Packet } from './message.ts';
 
 const NAMED_BY: ReadonlyMap<unknown, string> = new Map([
   ['tools/call', 'name'],
@@ -33,9 +34,9 @@ export function findHeaderMismatch(packet: Packet, headers: Headers, schema?: un
 }
 
 function listMirrored(schema: unknown, value: unknown): [string, string][] {
-  if (!isRpcObject(schema)) return [];
+  if (!isRecord(schema)) return [];
   const { 'x-mcp-header': name, properties } = schema;
-  if (isRpcObject(properties) && isRpcObject(value))
+  if (isRecord(properties) && isRecord(value))
     return Object.entries(properties).flatMap(([field, each]) => listMirrored(each, value[field]));
   const isPlain = typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
   return isPlain && typeof name === 'string' && /^[\w!#$%&'*+.^`|~-]+$/.test(name)

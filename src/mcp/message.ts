@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { isRecord } from '../values/own-value.ts';
 import { MAX_MESSAGE_BYTES } from '../contract/mcp.ts';
 import { findDuplicateKey, rewriteJson } from './json.ts';
 
@@ -39,7 +40,7 @@ export const RPC_CODES = { parse: -32_700, request: -32_600, method: -32_601, pa
 export function parsePacket(text: string): Packet | undefined {
   try {
     const rpc: unknown = JSON.parse(text);
-    if (!isRpcObject(rpc)) return undefined;
+    if (!isRecord(rpc)) return undefined;
     // Some servers write this beside a result.
     if (rpc['error'] === null) Object.assign(rpc, { error: undefined });
     // Line breaks between tokens would end the message early on standard input.
@@ -82,16 +83,12 @@ function findVariant(object: object, names: readonly string[]): string | undefin
 
 /** Returns an argument that a server could take for a declared one, while rules do not. */
 export function findMisspelledArgument(value: unknown, schema: unknown): string | undefined {
-  if (!isRpcObject(schema)) return undefined;
+  if (!isRecord(schema)) return undefined;
   const { properties, items } = schema;
   if (Array.isArray(value)) return value.map((each) => findMisspelledArgument(each, items)).find(Boolean);
-  if (!isRpcObject(value) || !isRpcObject(properties)) return undefined;
+  if (!isRecord(value) || !isRecord(properties)) return undefined;
   const nested = Object.entries(properties).map(([name, each]) => findMisspelledArgument(value[name], each));
   return findVariant(value, Object.keys(properties)) ?? nested.find(Boolean);
-}
-
-export function isRpcObject(value: unknown): value is RpcFields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function isRequest({ rpc }: Packet): boolean {

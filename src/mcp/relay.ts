@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isRecord } from '../values/own-value.ts';
 import { readKnownServer } from '../config/mcp/files.ts';
 import { GATEWAY_CHECK, identifyClient, OWN_PROFILE, type McpServer } from '../contract/mcp.ts';
 import { readTools, ToolCatalog, type Served } from './catalog.ts';
@@ -9,7 +10,6 @@ import {
   changePacket,
   failWith,
   isRequest,
-  isRpcObject,
   META,
   PROGRESS,
   RPC_CODES,
@@ -206,7 +206,7 @@ export class Relay {
   /** Leaves out the tools that the rules deny, and adds Mandate's own to the last page. */
   private async offerTools(answer: Packet, client: string | undefined): Promise<Packet> {
     const { result } = answer.rpc;
-    if (!isRpcObject(result) || !Array.isArray(result['tools'])) return answer;
+    if (!isRecord(result) || !Array.isArray(result['tools'])) return answer;
     const names = readTools(result).map(({ name }) => name);
     const hidden: unknown[] = [GATEWAY_CHECK.name, ...(await this.options.gate.listDenied({ client, names }))];
     const added = result['nextCursor'] ? [] : [GATEWAY_CHECK];
@@ -261,7 +261,7 @@ export class Relay {
 
   private identify({ rpc: { params } }: Packet): string | undefined {
     const info = params?.['clientInfo'] ?? params?._meta?.[`${META}clientInfo`];
-    if (isRpcObject(info) && typeof info['name'] === 'string') this.client = info['name'];
+    if (isRecord(info) && typeof info['name'] === 'string') this.client = info['name'];
     return this.client;
   }
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isRecord } from '../values/own-value.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import { Digest, digestOf } from '../contract/canonical.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
@@ -119,5 +120,5 @@ function omit(object: JsonObject, names: readonly string[]): JsonObject {
 }
 
 function toObject(value: Json | undefined): JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? value : {};
+  return isRecord(value) ? value : {};
 }

@@ -1,3 +1,4 @@
+import { asText } from '../values/own-value.ts';
 import type { Action } from '../contract/action.ts';
 import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import { parsePromotion } from '../contract/agent/trust.ts';
@@ -134,8 +135,4 @@ function findOutcome(draft: DraftState | undefined): RequestOutcome {
   if (draft.status === 'approved' && draft.restoredFrom !== undefined) return 'unknown';
   if (draft.status === 'completed' && isHookCall(draft.request.action)) return 'allowed';
   return OUTCOMES[draft.status];
-}
-
-function asText(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined;
 }

@@ -1,8 +1,9 @@
+import { isRecord } from '../values/own-value.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { MAX_BUDGET } from '../judge/budget.ts';
 import type { Budget } from '../judge/rule-line.ts';
 import { parseExpression } from './expression.ts';
-import { describeUnknownWord, isPlainObject, LineFault, parseSeconds } from './fields.ts';
+import { describeUnknownWord, LineFault, parseSeconds } from './fields.ts';
 
 const BUDGET_FIELDS = ['sum', 'max', 'per', 'by'];
 const MAX_BUDGETS = 10;
@@ -16,7 +17,7 @@ export function parseBudgets(value: unknown): Budget | Budget[] {
 }
 
 function parseOne(value: unknown, path: LineFault['path']): Budget {
-  if (!isPlainObject(value))
+  if (!isRecord(value))
     throw new LineFault('"budget" must have the form { sum: input.amount, max: 500, per: 24h }', ...path);
   const unknown = Object.keys(value).find((name) => !BUDGET_FIELDS.includes(name));
   if (unknown !== undefined) throw new LineFault(describeUnknownWord(unknown, BUDGET_FIELDS), ...path, unknown);

@@ -1,5 +1,5 @@
 import { omitUndefined } from '../values/omit-undefined.ts';
-import { ownValue } from '../values/own-value.ts';
+import { isRecord, ownValue } from '../values/own-value.ts';
 import { isReadingName } from '../contract/reading-name.ts';
 import { listToolGlobs, toServerName } from '../contract/tool-name.ts';
 import type { Arguments, FactSource, FactSources } from '../judge/facts/source.ts';
@@ -7,7 +7,7 @@ import type { FactPath, RuleLine } from '../judge/rule-line.ts';
 import { listFactsInFields } from '../judge/show.ts';
 import { inferExpressionType, listPaths } from '../policy/run/condition.ts';
 import { ANYTHING } from '../policy/run/template-context.ts';
-import { describeUnknownWord, isPlainObject, LineFault } from './fields.ts';
+import { describeUnknownWord, LineFault } from './fields.ts';
 
 export const FACT_FIELDS = ['fetch', 'with', 'each'];
 
@@ -16,7 +16,7 @@ const MAX_DEPTH = 5;
 
 /** Parses the section `facts`. `locate` returns the number of a fact's line. Throws {@link LineFault}. */
 export function parseFactSources(value: unknown, locate: (name: string) => number): FactSources {
-  if (!isPlainObject(value)) throw new LineFault(`"facts" must map names to fetches, such as order: ${EXAMPLE}`);
+  if (!isRecord(value)) throw new LineFault(`"facts" must map names to fetches, such as order: ${EXAMPLE}`);
   const parsed = Object.fromEntries(
     Object.entries(value).map(([name, entry]) => [name, { ...parseSource(name, entry), line: locate(name) }]),
   );
@@ -55,7 +55,7 @@ function requireFact([name]: FactPath, sources: FactSources, reader: string): st
 function parseSource(name: string, entry: unknown): Omit<FactSource, 'line'> {
   if (!/^[A-Za-z]\w*$/.test(name))
     throw new LineFault('the name of a fact must start with a letter, and have only letters, digits and _', name);
-  if (!isPlainObject(entry)) throw new LineFault(`a fact must have the form ${EXAMPLE}`, name);
+  if (!isRecord(entry)) throw new LineFault(`a fact must have the form ${EXAMPLE}`, name);
   const unknown = Object.keys(entry).find((field) => !FACT_FIELDS.includes(field));
   if (unknown !== undefined) throw new LineFault(describeUnknownWord(unknown, FACT_FIELDS), name, unknown);
 
@@ -76,7 +76,7 @@ function parseSource(name: string, entry: unknown): Omit<FactSource, 'line'> {
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, parseArguments(item, [...path, key])]));
   };
   const given = entry['with'] ?? {};
-  if (!isPlainObject(given))
+  if (!isRecord(given))
     throw new LineFault('"with" must map arguments to expressions, such as { id: input.order }', name, 'with');
   const template = parseArguments(given, [name, 'with']) as FactSource['with'];
   return { ...fetched, with: template, ...omitUndefined({ each }), reads };

@@ -35,10 +35,6 @@ export function parseNames(value: unknown): string[] | undefined {
     : undefined;
 }
 
-export function isPlainObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 export function describeUnknownWord(unknownWord: string, allowedWords: readonly string[]): string {
   const closest = findClosestName(unknownWord, allowedWords);
   const hint = closest === undefined ? `valid are ${allowedWords.join(', ')}` : `did you mean ${closest}?`;

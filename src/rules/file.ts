@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isRecord } from '../values/own-value.ts';
 import { describeReadError, readRegularFile, RefusedFile } from '../files/read-file.ts';
 import { withConditions } from '../judge/conditions.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
@@ -7,7 +8,7 @@ import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { DEFAULT_RULES, hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
 import { decodeTextFile } from '../files/decode-text.ts';
-import { describeUnknownWord, isPlainObject, LineFault, parseNames } from './fields.ts';
+import { describeUnknownWord, LineFault, parseNames } from './fields.ts';
 import { checkFactsOfLine, parseFactSources } from './facts.ts';
 import { parseRuleLine } from './line.ts';
 import { MAX_TESTS, parseRuleTest, type RuleTest } from './tests.ts';
@@ -44,7 +45,7 @@ export function parseRulesFile(file: string, text: string): RulesFile {
   };
   const { value } = yaml;
   if (value === null || value === undefined) return { rules: DEFAULT_RULES, tests: [] };
-  if (!isPlainObject(value))
+  if (!isRecord(value))
     throw new Error(`${file}:1:1: the file must consist of named settings, such as the lists ${LISTS.join(', ')}`);
 
   for (const name of Object.keys(value)) {

@@ -1,3 +1,4 @@
+import { isRecord } from '../values/own-value.ts';
 import { findClosestName } from '../values/closest-name.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../values/glob.ts';
@@ -13,7 +14,7 @@ import { ANYTHING } from '../policy/run/template-context.ts';
 import { listPlaceholders, validateTemplate } from '../policy/run/template.ts';
 import { parseBudgets } from './budget.ts';
 import { parseExpression } from './expression.ts';
-import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';
+import { describeUnknownWord, LineFault, parseNames, type Fields } from './fields.ts';
 import { parseShow } from './show.ts';
 import { parseTerms, TERMS } from './terms.ts';
 
@@ -23,7 +24,7 @@ const LINE_FIELDS = [...KINDS, 'except', 'because', 'irreversible', 'title', 'sh
 /** Parses one entry of allow, deny or ask. `approvers` are those of the file. Throws {@link LineFault}. */
 export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, approvers?: readonly string[]): RuleLine {
   if (typeof entry === 'string') return parseShortLine(verdict, entry);
-  if (!isPlainObject(entry)) {
+  if (!isRecord(entry)) {
     throw new LineFault(
       'a line in allow, deny or ask must be a command, the name of a rule, or a field run, tool, write or read, such as run: git push',
     );

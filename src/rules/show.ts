@@ -1,9 +1,10 @@
+import { isRecord } from '../values/own-value.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RuleLine, ShowField } from '../judge/rule-line.ts';
 import { isValuePath, listFactsInFields, parseWebAddress } from '../judge/show.ts';
 import { readCurrency } from '../values/money.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
-import { describeUnknownWord, isPlainObject, LineFault, type Fields } from './fields.ts';
+import { describeUnknownWord, LineFault, type Fields } from './fields.ts';
 
 const FORMATS = ['text', 'money', 'date'] as const;
 const SHOW_FIELDS = [...FORMATS, 'link', 'currency', 'cents'];
@@ -14,7 +15,7 @@ const A_PATH = 'an argument or a fact, such as input.order or context.customer.n
 
 /** Parses the field `show`, which maps labels to arguments and facts. */
 export function parseShow(value: unknown, kind: RuleLine['kind']): ShowField[] {
-  const entries = isPlainObject(value) ? Object.entries(value) : [];
+  const entries = isRecord(value) ? Object.entries(value) : [];
   if (entries.length === 0 || entries.length > MAX_LABELS)
     throw new LineFault(`"show" must have 1 to ${MAX_LABELS} labels with values, such as Order: input.order`, 'show');
   return entries.map(([label, entry]) => {
@@ -29,7 +30,7 @@ export function parseShow(value: unknown, kind: RuleLine['kind']): ShowField[] {
 
 function parseField(label: string, entry: unknown): ShowField {
   if (isValuePath(entry)) return { label, format: 'text', path: entry };
-  if (!isPlainObject(entry)) throw createFault(label, `the value must be ${A_PATH}`);
+  if (!isRecord(entry)) throw createFault(label, `the value must be ${A_PATH}`);
   const unknown = Object.keys(entry).find((name) => !SHOW_FIELDS.includes(name));
   if (unknown !== undefined) throw createFault(label, describeUnknownWord(unknown, SHOW_FIELDS), unknown);
   const [format, second] = FORMATS.filter((name) => name in entry);

@@ -1,8 +1,9 @@
+import { isRecord } from '../values/own-value.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Permission } from '../judge/rules.ts';
 import { isClientTool } from '../judge/tools.ts';
-import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';
+import { describeUnknownWord, LineFault, parseNames, type Fields } from './fields.ts';
 
 /** One entry of `tests`: a call, and the verdict that the author of the file expects for it. */
 export interface RuleTest {
@@ -35,7 +36,7 @@ const EXAMPLE = '{ run: git push, expect: ask }';
 
 /** Parses one entry of `tests`. Throws {@link LineFault}. */
 export function parseRuleTest(entry: unknown, line: number): RuleTest {
-  if (!isPlainObject(entry)) throw new LineFault(`a test must have the form ${EXAMPLE}`);
+  if (!isRecord(entry)) throw new LineFault(`a test must have the form ${EXAMPLE}`);
   const unknown = Object.keys(entry).find((name) => !TEST_FIELDS.includes(name));
   if (unknown !== undefined) throw new LineFault(describeUnknownWord(unknown, TEST_FIELDS), unknown);
   const [kind, second] = KINDS.filter((each) => each in entry);
@@ -80,7 +81,7 @@ function parseValues(entry: Fields, field: 'input' | 'context', kind: RuleTest['
   if (!(field in entry)) return {};
   if (kind !== 'tool') throw new LineFault(`"${field}" belongs to a test with tool`, field);
   const value = entry[field] ?? {};
-  if (!isPlainObject(value))
+  if (!isRecord(value))
     throw new LineFault(`"${field}" must map names to values, such as { order: A-1, amount: 40 }`, field);
   // YAML reads { amount:40 } as a name without a value, and { amount: 1,000 } as two entries.
   const broken = Object.keys(value).find((name) => value[name] === null && /:|^\d+(?:\.\d+)?$/.test(name));

@@ -3,14 +3,24 @@
 export const MINUTE_MS = 60_000;
 export const DAY_MS = 86_400_000;
 
-// Creating a formatter is slow, and the overview needs two offsets for each day. Most readers share one zone.
-let offsets: { readonly timeZone: string | undefined; readonly format: Intl.DateTimeFormat } | undefined;
+// Creating a formatter is slow.
+const FORMATS = new Map<string | undefined, Intl.DateTimeFormat>();
+const MAX_FORMATS = 100;
 
 /** Returns how many milliseconds the clocks of a zone are ahead of UTC at a moment. */
 export function findZoneOffset(ms: number, timeZone: string | undefined): number {
-  if (offsets === undefined || offsets.timeZone !== timeZone)
-    offsets = { timeZone, format: new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }) };
-  return parseOffset(formatZone(offsets.format, ms)) ?? 0;
+  const format = FORMATS.get(timeZone) ?? new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
+  if (FORMATS.size < MAX_FORMATS) FORMATS.set(timeZone, format);
+  return parseOffset(formatZone(format, ms)) ?? 0;
+}
+
+export function isZone(name: string): boolean {
+  try {
+    findZoneOffset(0, name);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Reads `Z`, `UTC`, `+02:00`, `-0430` or `GMT+2`. */

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
+import { asText } from '../../values/own-value.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import {
   asEntries,
   asEntry,
-  asString,
   readSessionFiles,
   type SessionLine,
   type PastCall,
@@ -17,11 +17,11 @@ function readCalls({ message, cwd, gitBranch, sessionId }: SessionLine): readonl
   return asEntries(asEntry(message)['content'])
     .filter(({ type }) => type === 'tool_use')
     .map(({ id, name, input }) => ({
-      id: asString(id) ?? '',
-      tool: asString(name) ?? '',
+      id: asText(id) ?? '',
+      tool: asText(name) ?? '',
       input: asEntry(input),
-      session: asString(sessionId),
-      folder: asString(cwd),
-      branch: asString(gitBranch),
+      session: asText(sessionId),
+      folder: asText(cwd),
+      branch: asText(gitBranch),
     }));
 }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { asText } from '../../values/own-value.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import {
   asEntry,
-  asString,
   parseEntry,
   readSessionFiles,
   type SessionLine,
@@ -15,9 +15,9 @@ export const sessions: ReadSessions = ({ home, env, sinceMs }) =>
 
 function readCalls({ payload }: SessionLine, session: SessionLine): readonly PastCall[] {
   const { type, name, call_id: id, arguments: given, input } = asEntry(payload);
-  const folder = asString(session['cwd']);
-  const branch = asString(asEntry(session['git'])['branch']);
-  const call = { id: asString(id) ?? '', tool: asString(name) ?? '', folder, branch };
-  if (type === 'custom_tool_call') return [{ ...call, input: { command: asString(input) ?? '' } }];
+  const folder = asText(session['cwd']);
+  const branch = asText(asEntry(session['git'])['branch']);
+  const call = { id: asText(id) ?? '', tool: asText(name) ?? '', folder, branch };
+  if (type === 'custom_tool_call') return [{ ...call, input: { command: asText(input) ?? '' } }];
   return type === 'function_call' ? [{ ...call, input: parseEntry(given) }] : [];
 }

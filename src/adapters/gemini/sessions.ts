@@ -1,11 +1,11 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { asText } from '../../values/own-value.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import {
   asEntries,
   asEntry,
-  asString,
   readSessionFiles,
   type SessionLine,
   type PastCall,
@@ -24,8 +24,8 @@ export const sessions: ReadSessions = function* ({ project, home, env, sinceMs }
 
 function readCalls({ toolCalls }: SessionLine, folder: string): readonly PastCall[] {
   return asEntries(toolCalls).map(({ id, name, args }) => ({
-    id: asString(id) ?? '',
-    tool: asString(name) ?? '',
+    id: asText(id) ?? '',
+    tool: asText(name) ?? '',
     input: asEntry(args),
     folder,
   }));

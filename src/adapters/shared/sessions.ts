@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
 import { join } from 'node:path';
+import { asText } from '../../values/own-value.ts';
 import type { Env } from '../../files/client-places.ts';
 import { readLines } from '../../files/read-file.ts';
 import type { ClientToolCall } from '../../judge/tools.ts';
@@ -58,7 +59,7 @@ function readSessionFile(file: string, sinceMs: number, readLine: ReadLine): Pas
     for (const text of readLines(file)) {
       const line = parseEntry(text);
       if (line['type'] === 'session_meta') session = asEntry(line['payload']);
-      const timeMs = Date.parse(asString(line['timestamp']) ?? '') || undefined;
+      const timeMs = Date.parse(asText(line['timestamp']) ?? '') || undefined;
       for (const call of readLine(line, session)) {
         // Claude Code repeats a call in the records of later requests, without its time, folder and branch.
         if (timeMs !== undefined || calls.get(call.id)?.timeMs === undefined) calls.set(call.id, { ...call, timeMs });
@@ -81,10 +82,6 @@ export function parseEntry(text: unknown): SessionLine {
 
 export function asEntry(value: unknown): SessionLine {
   return typeof value === 'object' && value !== null ? (value as SessionLine) : {};
-}
-
-export function asString(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined;
 }
 
 export function asEntries(value: unknown): readonly SessionLine[] {

@@ -1,5 +1,6 @@
 import { applyEdits, findNodeAtLocation, format, getNodeValue } from 'jsonc-parser';
 import { getStaticTOMLValue, parseTOML, type AST } from 'toml-eslint-parser';
+import { isRecord } from '../../values/own-value.ts';
 import { parseSettings, setValue, splitByteOrderMark } from '../../adapters/shared/json-hooks.ts';
 import type { McpEntry } from '../../adapters/shared/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -20,7 +21,7 @@ export function readEntries({ file, field, parents = [] }: ServersPlace, text: s
     ? (getStaticTOMLValue(parseToml(settings)) as McpEntry)[field]
     : readJsonField(settings, [...parents, field]);
   const tables = (value: unknown): [string, McpEntry][] =>
-    Object.entries(isTable(value) ? value : {}).filter((each): each is [string, McpEntry] => isTable(each[1]));
+    Object.entries(isRecord(value) ? value : {}).filter((each): each is [string, McpEntry] => isRecord(each[1]));
   if (!hasNestedServers(field, servers)) return new Map(tables(servers));
   const { servers: nested, timeout: _, ...others } = servers;
   return new Map([...tables(others), ...tables(nested)]);
@@ -28,7 +29,9 @@ export function readEntries({ file, field, parents = [] }: ServersPlace, text: s
 
 /** opencode 2 has its servers in `mcp.servers`, beside `mcp.timeout`. It also reads those of version 1, in `mcp`. */
 function hasNestedServers(field: string, value: unknown): value is McpEntry & { readonly servers: McpEntry } {
-  return field === 'mcp' && isTable(value) && isTable(value['servers']) && typeof value['servers']['type'] !== 'string';
+  return (
+    field === 'mcp' && isRecord(value) && isRecord(value['servers']) && typeof value['servers']['type'] !== 'string'
+  );
 }
 
 function findJsonPath(text: string, field: string, name: string): string[] {
@@ -58,10 +61,6 @@ function spread(text: string): string {
   return text.trim().includes('\n')
     ? text
     : applyEdits(text, format(text, undefined, { insertSpaces: true, tabSize: 2 }));
-}
-
-function isTable(value: unknown): value is McpEntry {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function readJsonField(text: string, path: string[]): unknown {
@@ -112,5 +111,5 @@ function formatKey(key: string): string {
 
 function formatValue(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(formatValue).join(', ')}]`;
-  return isTable(value) ? `{ ${Object.entries(value).map(formatField).join(', ')} }` : JSON.stringify(value);
+  return isRecord(value) ? `{ ${Object.entries(value).map(formatField).join(', ')} }` : JSON.stringify(value);
 }

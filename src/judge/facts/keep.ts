@@ -1,5 +1,5 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { isRecord } from '../../policy/call/remarks.ts';
 import type { FactPath } from '../rule-line.ts';
 
 /** A part of the facts that the rules need. */

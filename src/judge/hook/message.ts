@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import { CODING_CLIENTS, type AgentClient } from '../../contract/coding-clients.ts';
 import { isKnownTool, type ClientToolCall } from '../tools.ts';
 import { readTruncatedInput, unwrapMcpCall } from './grok-call.ts';
@@ -145,10 +146,6 @@ function findText(...values: readonly unknown[]): string | undefined {
 
 function listTexts(values: unknown): readonly string[] {
   return Array.isArray(values) ? values.filter((each): each is string => typeof each === 'string' && each !== '') : [];
-}
-
-function isRecord(value: unknown): value is Message {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Returns the answer that makes a client refuse a call. The model reads the reason. */

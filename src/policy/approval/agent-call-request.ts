@@ -1,3 +1,4 @@
+import { asText } from '../../values/own-value.ts';
 import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
@@ -128,8 +129,4 @@ export function createAllowForSessionEdit(
   return session !== undefined && isOffered && item.editable.includes(ALLOWED_FOR)
     ? { [ALLOWED_FOR]: session }
     : undefined;
-}
-
-function asText(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined;
 }

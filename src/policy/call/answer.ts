@@ -1,3 +1,4 @@
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { CallAnswer } from '../../contract/call/call.ts';
 import type { Json } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -105,7 +106,7 @@ export function describeWait(
   cause: string,
 ): CallAnswer {
   const advice = isLater === true ? LATER[waitsFor] : AGAIN;
-  const message = joinSentences(`Not executed yet: ${endSentence(cause)}`, note, advice);
+  const message = joinSentences(`Not executed yet: ${ensureEndPunctuation(cause)}`, note, advice);
   const details = omitUndefined({ edits: findEdits(draft), warning: draft.call.warning });
   return { status: 'waiting', id, ...details, waitsFor, message };
 }
@@ -113,7 +114,7 @@ export function describeWait(
 /** Returns why an action has ended without a result, as whole sentences. */
 export function explainActionEnd(request: CallRequest): string {
   const { error = '' } = request.draft;
-  return endSentence(error === REMOVED ? explainErasedError(request) : error);
+  return ensureEndPunctuation(error === REMOVED ? explainErasedError(request) : error);
 }
 
 function joinSentences(...sentences: readonly (string | undefined)[]): string {
@@ -138,9 +139,5 @@ function explainMissingResult({ draft: { receipt = {}, call } }: CallRequest): s
   if (isErased(call)) return 'This call took effect earlier, and was not repeated. Retention has removed its result.';
   const { settledBy, reason } = receipt;
   if (typeof settledBy !== 'string') return 'This call took effect. Its result was not stored.';
-  return `A person (${settledBy}) has confirmed that this call took effect${typeof reason === 'string' ? `: ${endSentence(reason)}` : '.'}`;
-}
-
-function endSentence(text: string): string {
-  return /[.!?]$/.test(text) ? text : `${text}.`;
+  return `A person (${settledBy}) has confirmed that this call took effect${typeof reason === 'string' ? `: ${ensureEndPunctuation(reason)}` : '.'}`;
 }

@@ -2,10 +2,9 @@ import type { FactChange } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { ownValue } from '../../values/own-value.ts';
+import { isRecord, ownValue } from '../../values/own-value.ts';
 import { truncate } from '../../contract/text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { isRecord } from './remarks.ts';
 
 // An approval is for what the approver saw. `cancel_flight()` takes its flight from the state of the chat, so only its
 // facts say which flight was approved.

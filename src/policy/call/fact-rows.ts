@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { InboxItem, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
@@ -33,7 +34,7 @@ export function factRows(facts: Facts): readonly Row[] {
 function formatFacts({ context, read }: Pick<Facts, 'context' | 'read'>): Record<'lines' | 'others', string[]> {
   const [shown, others] = [new Map<string, Json>(), [] as string[]];
   const visit = (value: Json, path: string): void => {
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
+    const isObject = isRecord(value);
     if (read.includes(path)) shown.set(path, value);
     else if (!isObject || !read.some((each) => each.startsWith(`${path}.`))) others.push(formatFact(path, value));
     else for (const [name, member] of Object.entries(value)) visit(member, `${path}.${name}`);

@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
@@ -58,10 +59,6 @@ function createUsualTest(input: JsonObject): (name: string, value: Json) => bool
 
 function splitWords(name: string): string[] {
   return name.split(/[\s_-]+|(?<=[a-z\d])(?=[A-Z])/).map((word) => word.toLowerCase());
-}
-
-export function isRecord(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Returns the remarks in which a call may differ from a possible repeat, or undefined if it is not compared. */

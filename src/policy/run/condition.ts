@@ -6,6 +6,7 @@ import {
   type ASTNode,
   type ObjectSchema,
 } from '@marcbachmann/cel-js';
+import { isRecord } from '../../values/own-value.ts';
 import { cacheByText } from '../../values/cache-by-text.ts';
 import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
@@ -330,7 +331,7 @@ function listChildNodes(args: unknown): ASTNode[] {
 function inferCelSchema(members: readonly (readonly [string, Json])[]): ObjectSchema {
   return Object.fromEntries(
     members.map(([name, value]) => {
-      const inside = typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.entries(value) : [];
+      const inside = isRecord(value) ? Object.entries(value) : [];
       return [name, inside.length === 0 ? getCelType(value) : inferCelSchema(inside)];
     }),
   );

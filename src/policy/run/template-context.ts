@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { StoredArtifact } from '../../contract/agent/agent.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
@@ -121,7 +122,7 @@ function findLongestName(names: readonly string[]): string | undefined {
 }
 
 function memberNames(value: Json): string[] {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.keys(value) : [];
+  return isRecord(value) ? Object.keys(value) : [];
 }
 
 function readMember(value: Json, name: string): Json {

@@ -1,3 +1,5 @@
+import { findZoneOffset, isZone } from '../../values/wall-time.ts';
+
 export const TIME_TYPE = 'google.protobuf.Timestamp';
 
 /** The parts of a time that a condition can read, each with an optional time zone. */
@@ -23,23 +25,10 @@ export function checkTimeValue(name: string, value: number): string | undefined 
   return value >= beyond ? `${name} is never ${value}; ${meaning}` : undefined;
 }
 
-const FORMATS = new Map<string, Intl.DateTimeFormat>();
-const MAX_FORMATS = 100;
-
-function findFormat(timeZone: string): Intl.DateTimeFormat | undefined {
-  try {
-    const format = FORMATS.get(timeZone) ?? new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
-    if (FORMATS.size < MAX_FORMATS) FORMATS.set(timeZone, format);
-    return format;
-  } catch {
-    return undefined;
-  }
-}
-
 export function checkTimeZone(zone: string): string | undefined {
-  return findFormat(zone) === undefined
-    ? `the time zone ${JSON.stringify(zone)} is unknown; write a name such as Europe/Berlin or UTC`
-    : undefined;
+  return isZone(zone)
+    ? undefined
+    : `the time zone ${JSON.stringify(zone)} is unknown; write a name such as Europe/Berlin or UTC`;
 }
 
 /**
@@ -47,8 +36,6 @@ export function checkTimeZone(zone: string): string | undefined {
  * zone, and is an hour off when that one changes to summer time.
  */
 export function toWallClock(time: Date, zone: string): Date {
-  const text = findFormat(zone)?.format(time);
-  if (text === undefined) throw new Error(checkTimeZone(zone));
-  const [, sign, hours = 0, minutes = 0] = /GMT([-+−])(\d+):(\d+)/.exec(text) ?? [];
-  return new Date(time.getTime() + (sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)) * 60_000);
+  if (!isZone(zone)) throw new Error(checkTimeZone(zone));
+  return new Date(time.getTime() + findZoneOffset(time.getTime(), zone));
 }

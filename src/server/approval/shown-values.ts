@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { findCurrency, findLink, formatField, readPath, type CallValues } from '../../judge/show.ts';
@@ -90,7 +91,7 @@ function omitPaths(object: JsonObject, at: string, paths: readonly string[]): Js
     // No path leads to a name with a dot, although it reads like one.
     if (name.includes('.')) return [[name, value]];
     if (paths.includes(path)) return [];
-    if (!isObject(value) || Object.keys(value).length === 0 || !paths.some((each) => each.startsWith(`${path}.`)))
+    if (!isRecord(value) || Object.keys(value).length === 0 || !paths.some((each) => each.startsWith(`${path}.`)))
       return [[name, value]];
     const rest = omitPaths(value, path, paths);
     return Object.keys(rest).length === 0 ? [] : [[name, rest]];
@@ -103,7 +104,7 @@ const MAX_NAMES = 4;
 /** Returns paths such as `customer.name` and `customerName`. */
 function listNamePaths(context: JsonObject): string[] {
   const members = Object.entries(context).flatMap(([name, value]): (readonly [string, Json])[] =>
-    isObject(value) ? Object.entries(value).map(([inner, member]) => [`${name}.${inner}`, member]) : [[name, value]],
+    isRecord(value) ? Object.entries(value).map(([inner, member]) => [`${name}.${inner}`, member]) : [[name, value]],
   );
   return members
     .flatMap(([path, value]) => (/name$/i.test(path) && typeof value === 'string' ? path : []))
@@ -112,8 +113,4 @@ function listNamePaths(context: JsonObject): string[] {
 
 function isId(value: Json | undefined): boolean {
   return typeof value === 'string' && /^[a-z]+[_-]\w*\d\w*$/i.test(value);
-}
-
-function isObject(value: Json): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { isRecord } from '../../values/own-value.ts';
 import type { Entrance } from '../../calls/call.ts';
 import type { GetFacts, ServerFacts } from '../../calls/entrances/mcp.ts';
 import type { Ruling } from '../../calls/ruling.ts';
@@ -10,7 +11,6 @@ import { FactFault } from '../../judge/facts/gather.ts';
 import { planFacts, type FactPlan } from '../../judge/facts/plan.ts';
 import { summarizeCall } from '../../kinds/tool-call.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
-import { isRecord } from '../../policy/call/remarks.ts';
 import { fetchFacts, SubjectHeld, type CalledTool } from './fetch-facts.ts';
 import { NotRead } from './reading.ts';
 import type { Exchange } from './session.ts';

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isRecord } from '../../values/own-value.ts';
 import type { McpServer } from '../../contract/mcp.ts';
 import type { RelayGate } from '../../mcp/gate.ts';
 import {
@@ -8,7 +9,6 @@ import {
   createPacket,
   getStatedVersion,
   isRequest,
-  isRpcObject,
   META,
   type Packet,
   type Rpc,
@@ -128,7 +128,7 @@ export class HttpSession {
 function omitRoots(packet: Packet): Packet {
   const listRoots = ({ result, params }: Rpc): { answer: object; key: string }[] =>
     [result, ...Object.values(params?.['inputResponses'] ?? {})]
-      .filter(isRpcObject)
+      .filter(isRecord)
       .flatMap((answer) => Object.keys(answer).flatMap((key) => (/^roots$/iu.test(key) ? [{ answer, key }] : [])));
   if (listRoots(packet.rpc).length === 0) return packet;
   return changePacket(packet, (rpc) => {
@@ -147,7 +147,7 @@ function toUnique(rpc: Rpc, id: unknown): Rpc {
 /** Puts the client's own id and progress token back into a message about its request. */
 function toOriginal(rpc: Rpc, unique: unknown, { id, params }: Rpc): Rpc {
   const restore = (fields: unknown, name: string, value: unknown): void => {
-    if (isRpcObject(fields) && fields[name] === unique) Object.assign(fields, { [name]: value });
+    if (isRecord(fields) && fields[name] === unique) Object.assign(fields, { [name]: value });
   };
   restore(rpc, 'id', id);
   restore(rpc.params, 'progressToken', params?._meta?.['progressToken']);

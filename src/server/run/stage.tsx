@@ -1,3 +1,4 @@
+import { isRecord } from '../../values/own-value.ts';
 import type { Json } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RunState, StageResult } from '../../contract/run/run.ts';
@@ -81,7 +82,7 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
 }
 
 function OutputDetails({ output: { name, phase, content, validated } }: { output: Output }): Html {
-  const its = typeof content === 'object' && content !== null && !Array.isArray(content) ? content : { content };
+  const its = isRecord(content) ? content : { content };
   const { digest, size, content: data } = its as Readonly<Record<string, Json | undefined>>;
   const isFile = typeof digest === 'string';
   return (

@@ -1,4 +1,5 @@
 import type { Kysely } from 'kysely';
+import { isRecord } from '../../values/own-value.ts';
 import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
 import type { Database } from '../database/database.ts';
@@ -211,5 +212,5 @@ function computeChecksum(text: string): string {
 }
 
 function getDigestProperty(content: Json): Json | undefined {
-  return typeof content === 'object' && content !== null && !Array.isArray(content) ? content['digest'] : undefined;
+  return isRecord(content) ? content['digest'] : undefined;
 }
