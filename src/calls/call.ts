@@ -48,8 +48,8 @@ export interface Description {
 export interface CallerLink {
   /** Ends the wait. A caller that has gone claims nothing. */
   readonly signal?: AbortSignal | undefined;
-  /** Rejects if the caller's agent key is no longer valid. Missing for callers on this machine. */
-  readonly checkKey?: (() => Promise<void>) | undefined;
+  /** Rejects if the caller may no longer act, because its agent key is invalid or its run has ended. */
+  readonly checkCaller?: (() => Promise<void>) | undefined;
   /** Called before each wait, whether for people, a limit or an equal call. */
   readonly beforeWait?: (() => void) | undefined;
   /** Called when the call starts to wait for people. */

@@ -34,8 +34,8 @@ export async function claimCall(
   ruling: Ruling,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
-  // The agent's API key may have been revoked while the call waited.
-  await call.connection.checkKey?.();
+  // While the call waited, the agent's key may have been revoked, or its run may have ended.
+  await call.connection.checkCaller?.();
   if (call.connection.signal?.aborted === true) return 'changed';
   const charges = await deps.store.budgets.toCharges(findBudget(approved.state, ruling) ?? []);
   const saved = await saveClaim(call, approved, { ruling, charges }, deps);
@@ -132,7 +132,7 @@ async function handOverClaim(
 
 /** Hands a claim again to the attempt that holds it, because the first answer was lost. */
 export async function repeatClaim(call: Call, stored: StoredCall, deps: CallDeps): Promise<CallAnswer | 'changed'> {
-  await call.connection.checkKey?.();
+  await call.connection.checkCaller?.();
   const { repeats = 0 } = stored.state.draft.call;
   const claimed = await changeCall(stored, deps.store, () => ({ repeats: repeats + 1 }));
   if (claimed === 'changed') return claimed;

@@ -33,7 +33,7 @@ export async function reportOutcome(
   const stored = await findCall(agent, id, deps.store);
   const isHolder = attempt !== undefined && stored?.state.draft.call.holder === digestOf(attempt);
   // The outcome of a claim must not be lost because its key was revoked in the meantime.
-  if (!isHolder) await connection.checkKey?.();
+  if (!isHolder) await connection.checkCaller?.();
   if (stored === undefined) return { status: 'refused', message: `Agent ${agent} has no call with the id ${id}.` };
   const { state } = stored;
   const { status, call } = state.draft;

@@ -16,6 +16,9 @@ export interface DescribedWorkflow extends WorkflowInfo {
   readonly isIdle: boolean;
   /** The attempt of its pending workflow task, or 0. */
   readonly taskAttempt: number;
+  /** The run id of its first execution, which a reset or a continue-as-new keeps. */
+  readonly firstRunId: string | undefined;
+  readonly isCancelRequested: boolean;
 }
 
 type RawInfo = WorkflowExecutionInfo['raw'];
@@ -63,7 +66,15 @@ export async function describeWorkflow(
     const described = await workflows.workflowService.describeWorkflowExecution(request);
     const isIdle = !described.pendingWorkflowTask && described.pendingActivities.length === 0;
     const taskAttempt = described.pendingWorkflowTask?.attempt ?? 0;
-    return { ...toWorkflowInfo(described.workflowExecutionInfo ?? {}), isIdle, taskAttempt };
+    const info = described.workflowExecutionInfo ?? {};
+    const isCancelRequested = described.workflowExtendedInfo?.cancelRequested === true;
+    return {
+      ...toWorkflowInfo(info),
+      isIdle,
+      taskAttempt,
+      firstRunId: info.firstRunId || undefined,
+      isCancelRequested,
+    };
   } catch (cause) {
     const code: number | undefined = isGrpcServiceError(cause) ? cause.code : undefined;
     // A missing namespace has the same code, and says nothing about the workflow.

@@ -30,7 +30,7 @@ export interface RelayCaller {
   /** Fires when the client no longer waits. */
   readonly signal: AbortSignal;
   /** Rejects if the agent key of a request over HTTP is no longer valid. */
-  readonly checkKey?: (() => Promise<void>) | undefined;
+  readonly checkCaller?: (() => Promise<void>) | undefined;
   /** Calls a reading tool of the same server for the rules. Missing for the pipe of an earlier version. */
   readonly fetch?: ((request: FetchRequest) => Promise<FetchOutcome>) | undefined;
 }

@@ -91,7 +91,7 @@ export class Relay {
   }
 
   /** Takes a message of the client that `admitPacket` has accepted. */
-  receive(packet: Packet, http: Pick<ClientRequest, 'checkKey' | 'headers'> = {}): void {
+  receive(packet: Packet, http: Pick<ClientRequest, 'checkCaller' | 'headers'> = {}): void {
     const { id, method, params } = packet.rpc;
     if (!isRequest(packet)) {
       const open = method === CANCELLED ? this.open.get(params?.['requestId']) : undefined;

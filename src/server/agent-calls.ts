@@ -71,7 +71,7 @@ interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<Server
 }
 
 /** The request of an agent with a key. */
-export type KeyConnection = Required<Pick<Hook, 'signal' | 'checkKey'>>;
+export type KeyConnection = Required<Pick<Hook, 'signal' | 'checkCaller'>>;
 
 export interface AgentCallHandler {
   answerHookRequest(context: Context): Promise<Response>;

@@ -3,7 +3,8 @@ import path from 'node:path';
 import { Client } from '@temporalio/client';
 import { Runtime, Worker, type NativeConnection, type WorkerOptions } from '@temporalio/worker';
 import { createCalls } from '../calls/gate.ts';
-import { createTaskGate } from '../calls/hook/ask-people.ts';
+import { hasRunEnded } from '../activities/ended-run.ts';
+import { createTaskGate } from '../calls/hook/create-task-gate.ts';
 import { attendCalls } from '../calls/report.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { omitFacts } from '../activities/omit-facts.ts';
@@ -183,6 +184,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
     artifacts: createArtifactStore(path.join(config.dataFolder, 'artifacts')),
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
     trustNamespace: config.trustNamespace ?? false,
+    hasRunEnded: (runId: string) => hasRunEnded(runId, { workflows: client.workflow, store }),
   };
   const executorDeps = (): ExecutorDeps => ({
     ...shared,
@@ -324,7 +326,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               privateFiles: host.privateFiles,
               startFolder: host.startFolder,
               loadRules: (project) => loadHookRules(project, config.dataFolder),
-              gate: createTaskGate({ calls: createCalls({ ...shared, client }), store: shared.store }),
+              gate: createTaskGate({ ...shared, calls: createCalls({ ...shared, client }) }),
               // The agents' user cannot use the home folder of this user.
               hostEnv: config.agentUser === undefined ? host.env : { ...host.env, HOME: undefined },
             }),

@@ -11,7 +11,7 @@ import type { AgentDeps } from '../../src/agent-runtime/agent-deps.ts';
 import { getWorkspacePath } from '../../src/agent-runtime/agent-user.ts';
 import { TurnCalls } from '../../src/agent-runtime/coding/calls.ts';
 import { viewCodingAgentSession } from '../../src/agent-runtime/view-agent-session.ts';
-import { createTaskGate } from '../../src/calls/hook/ask-people.ts';
+import { createTaskGate } from '../../src/calls/hook/create-task-gate.ts';
 import { exportLedger } from '../../src/client/api-client.ts';
 import { createApiAccessProof } from '../../src/client/prove-order.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
@@ -275,7 +275,7 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
       events: { updateAgent: (change) => store.agents.update(id, change) },
       deps: {
         store,
-        gate: createTaskGate({ calls: world.calls, store }),
+        gate: createTaskGate({ calls: world.calls, store, hasRunEnded: async () => false }),
         dataFolder,
         workspaces,
         startFolder: process.cwd(),

@@ -91,6 +91,8 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
     keys: () => Promise.resolve(DESK_KEYS),
     founderKeys: config.founderKeys === undefined ? [] : parseFounderKeys(config.founderKeys),
     settings: config,
+    // Runs on a desk have no workflow.
+    hasRunEnded: async () => false,
   };
   const callOf = (
     draftId: string,

@@ -21,7 +21,13 @@ import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change
 import { GitError } from '../../git/git.ts';
 import type { ReadyAction } from '../../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { judgeDraft, explainRevocation, type ExecutableDraft, type DraftRefusal } from './judge-draft.ts';
+import {
+  checkProposingRun,
+  judgeDraft,
+  explainRevocation,
+  type ExecutableDraft,
+  type DraftRefusal,
+} from './judge-draft.ts';
 import { lookUpHeldDraft } from './held-draft.ts';
 import type { WrittenClaim } from './settle-outcome.ts';
 
@@ -79,6 +85,8 @@ export async function claimDraft(
       if (!judged.ok) return await recordRefusal(existing, judged.refusal, call, deps);
       // Reported first, because a claim is never removed, and cannot be used without the Temporal server.
       await report(existing.version);
+      const runEnded = await checkProposingRun(id, deps);
+      if (runEnded !== undefined) return await recordRefusal(existing, runEnded, call, deps);
       const claimed = await tryClaim(existing, signed, judged, draft, call, deps);
       if (claimed !== 'changed') {
         return 'next' in claimed ? claimed : { ...claimed, draft: signed.draft, action: judged.action };
@@ -167,6 +175,7 @@ function applyRefusal(draft: DraftLifecycle, { result, error }: DraftRefusal): v
     case 'expired':
       return draft.expireDraft();
     case 'revoked':
+    case 'run_ended':
       return draft.endWithoutExecution('cancelled', error);
     case 'rejected':
       return draft.endWithoutExecution('rejected', error);

@@ -20,4 +20,6 @@ export interface ExecutorDeps extends ApprovalRulesDeps {
   readonly limits: LimitTerms;
   /** The permissions of each trust tier. */
   readonly tierRules: TierRules;
+  /** Asks Temporal whether a governed run has ended. Rejects if Temporal is unreachable. */
+  readonly hasRunEnded: (runId: string) => Promise<boolean>;
 }

@@ -29,7 +29,8 @@ export interface ExecutableDraft {
 
 /** The reason why a draft cannot be executed as approved. Nothing was used up. */
 export interface DraftRefusal {
-  readonly result: 'verify_failed' | 'expired' | 'refused_non_delegable' | 'revoked' | 'not_covered' | 'rejected';
+  readonly result:
+    'verify_failed' | 'expired' | 'refused_non_delegable' | 'revoked' | 'run_ended' | 'not_covered' | 'rejected';
   readonly error: string;
 }
 
@@ -63,6 +64,18 @@ export async function judgeDraft(
   if (rejected !== undefined) return createRefusal('rejected', earlierRejectionText(rejected));
   if (obstacle !== undefined) return refuseObstacle(obstacle, draft, deps);
   return { ok: true, action, attestations: lifted.attestations };
+}
+
+/** Refuses an action whose governed run has ended. A standalone action may name any run, so it isn't checked. */
+export async function checkProposingRun(draftId: string, deps: ExecutorDeps): Promise<DraftRefusal | undefined> {
+  const proposer = await deps.store.agents.findProposingAgent(draftId);
+  if (proposer === undefined) return undefined;
+  const { runId } = proposer.spec;
+  if (!(await deps.hasRunEnded(runId))) return undefined;
+  return {
+    result: 'run_ended',
+    error: `The action was not executed, because run ${runId} has ended. Start a new run.`,
+  };
 }
 
 export function explainRevocation({ agent, run }: Pick<Draft, 'agent' | 'run'>): string {

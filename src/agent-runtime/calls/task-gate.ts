@@ -7,9 +7,16 @@ import type { LoadedRules } from '../../judge/rule-set.ts';
 export interface TaskGate {
   /** Returns whether a call must pass the gate. */
   isNeeded(call: HookCall, decision: RuleDecision): boolean;
+  /** Returns the refusal of all further calls, if the task's run has ended. Waits while Temporal is unreachable. */
+  checkRun(runId: string, signal: AbortSignal): Promise<string | undefined>;
   /** Asks people about a call that `rules` have decided. Returns `waiting` if they take too long. */
   ask(
-    asked: { readonly call: HookCall; readonly decision: RuleDecision; readonly rules: LoadedRules },
+    asked: {
+      readonly runId: string;
+      readonly call: HookCall;
+      readonly decision: RuleDecision;
+      readonly rules: LoadedRules;
+    },
     terms: QuestionTerms,
     signal: AbortSignal,
   ): Promise<AskedCallAnswer>;

@@ -82,6 +82,8 @@ export class TurnCalls {
     if (refusal !== undefined) return refusal;
     if (!isAgentWorking(after)) return STOPPED;
     const { agent, deps } = this.options;
+    const runEnded = await deps.gate.checkRun(agent.spec.runId, gone);
+    if (runEnded !== undefined) return runEnded;
     const called = { agent: agent.spec.stage.agent.id, tool: call.tool };
     const { pause } = await deps.store.agentSessions.getStatus(toSessionId(call), called);
     if (pause !== undefined) return explainPause(pause);
@@ -136,7 +138,7 @@ export class TurnCalls {
     if ((this.waiting += 1) === 1) this.onWaiting(true);
     try {
       const rules = { rules: this.rules, ...omitUndefined({ version: this.version }) };
-      const answer = await deps.gate.ask({ call, decision, rules }, terms, gone);
+      const answer = await deps.gate.ask({ runId: run, call, decision, rules }, terms, gone);
       if (answer.verdict !== 'allow') return answer.reason;
       // The agent may have been revoked while the call waited.
       return isAgentWorking(await events.updateAgent(() => undefined)) ? undefined : STOPPED;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { readDecision } from '../../agent-runtime/calls/decision-validity.ts';
 import { selectInputCoveredByApproval, toRecordedCall, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { explainEnd, explainPause, explainStop } from '../../agent-runtime/calls/explain.ts';
-import type { AskedCallAnswer, QuestionTerms, TaskGate } from '../../agent-runtime/calls/task-gate.ts';
+import type { AskedCallAnswer, QuestionTerms } from '../../agent-runtime/calls/task-gate.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
@@ -18,7 +18,7 @@ import { createHookEntrance, toPlace, type HookDecision } from '../entrances/hoo
 import type { Calls } from '../gate.ts';
 import { findEarlierRequest } from './earlier-requests.ts';
 
-export interface AskingTerms extends QuestionTerms, Pick<CallerLink, 'checkKey'> {
+export interface AskingTerms extends QuestionTerms, Pick<CallerLink, 'checkCaller'> {
   /** How long a hook on another machine will go on asking. */
   readonly totalWaitSeconds?: number | undefined;
   /** Called if the call may run because people have approved it. */
@@ -30,15 +30,6 @@ export interface AskingTerms extends QuestionTerms, Pick<CallerLink, 'checkKey'>
 export interface AskingDeps {
   readonly calls: Calls;
   readonly store: Pick<Store, 'agentSessions' | 'gaps' | 'requests' | 'toolCalls' | 'usedApprovals'>;
-}
-
-export function createTaskGate(deps: AskingDeps): TaskGate {
-  return {
-    isNeeded: (call, decision) => needsGate(call, decision, deps.calls),
-    // The version of the rules was stored when the run began, so their source needs no folder.
-    ask: ({ call, decision, rules }, terms, signal) =>
-      askAboutCall(call, { ...decision, source: { loaded: rules, folder: '' } }, terms, deps, signal),
-  };
 }
 
 /** Returns whether a call must pass the gate. The allowed calls of a client's own tools never do. */
@@ -67,7 +58,7 @@ export async function askAboutCall(
   }
   const sessionId = toSessionId(call);
   const agent = terms.request?.actingAgent ?? call.agent ?? call.client;
-  const { approvers, request, checkKey, onWaiting } = terms;
+  const { approvers, request, checkCaller, onWaiting } = terms;
   const question = { ...request, ...(approvers.length > 0 && { approvers }) };
   const place = toPlace(call, question);
   const given = {
@@ -76,7 +67,7 @@ export async function askAboutCall(
     totalWaitSeconds: terms.totalWaitSeconds,
   };
   const entrance = createHookEntrance(call, decision, question, terms.judgeAgain);
-  const connection = { signal, checkKey, onWaiting };
+  const connection = { signal, checkCaller, onWaiting };
   const earlier = {
     sessionId,
     target: { tool: call.tool, ...place },
@@ -90,7 +81,7 @@ export async function askAboutCall(
   if (status === 'waiting' || status === 'ready') return leaveWaiting(answer, call, decision, deps);
   await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
   if (status === 'covered') {
-    await checkKey?.();
+    await checkCaller?.();
     const covered = await allowCovered({ requestId, agent }, call, decision, deps);
     if (covered.verdict === 'allow') terms.onApproved?.();
     return covered;

@@ -53,7 +53,7 @@ export async function answerAskingCall(
     onWaiting,
     onApproved: () => void (isApproved = true),
     judgeAgain,
-    checkKey: hook.checkKey,
+    checkCaller: hook.checkCaller,
   };
   const answer = await askAboutCall(call, decision, terms, { calls, store }, hook.signal);
   if (answer.verdict === 'allow') return isApproved && hook.takesApproval === true ? APPROVAL_ANSWER : NO_OBJECTION;

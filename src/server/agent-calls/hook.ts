@@ -26,7 +26,7 @@ export interface Hook {
   readonly pageUrl: string;
   readonly signal: AbortSignal;
   /** Rejects if the agent key of a hook on another machine is no longer valid. */
-  readonly checkKey?: () => Promise<void>;
+  readonly checkCaller?: () => Promise<void>;
   /** The id under which a hook on another machine wants a denial recorded. */
   readonly denialId?: string | undefined;
   /** Tells the hook that its call waits for a person. */

@@ -51,7 +51,7 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
     api.post(toRoute(operation), ...guardAgentBody(name, operation.agents.maxBytes), async (context) => {
       const { id: agent, keyId } = await findKeyHolder(context, name);
       const input = (await readInput(context, operation)) as never;
-      const connection = { signal: context.req.raw.signal, checkKey: () => checkAgentKey(keyId, options.store) };
+      const connection = { signal: context.req.raw.signal, checkCaller: () => checkAgentKey(keyId, options.store) };
       const request = { agent, path: context.req.param() as never, input, connection };
       return context.json((await agentAnswers[name]?.(request)) as object);
     });

@@ -16,13 +16,13 @@ export function createRelayGate(session: McpSession): RelayGate {
   const { shared, target } = session;
   const findAgent = (client: string | undefined): string => session.agent ?? identifyClient(client).agent;
   return {
-    async ask(call, { signal, checkKey, fetch }) {
+    async ask(call, { signal, checkCaller, fetch }) {
       const { client, attempt, name } = call;
       // The model should read that its call waits before the client gives it up.
       const patienceSeconds = Math.min(identifyClient(client).patienceSeconds, 0.8 * (call.callSeconds ?? Infinity));
       try {
         const agent = findAgent(client);
-        return await decide(call, { session, agent, attempt, patienceSeconds, signal, checkKey, fetch });
+        return await decide(call, { session, agent, attempt, patienceSeconds, signal, checkCaller, fetch });
       } catch (error) {
         if (error instanceof NotRead) return { do: 'answer', result: refuse(error.message) };
         shared.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });

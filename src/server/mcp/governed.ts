@@ -106,7 +106,7 @@ function toOutcome(report: PermitReport): CallOutcome {
 }
 
 async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<RelayStep | Reply> {
-  const { session, agent, attempt, signal, checkKey } = exchange;
+  const { session, agent, attempt, signal, checkCaller } = exchange;
   const { shared } = session;
   const { calls, openCalls, running } = shared;
   const { key, digest, sent } = open;
@@ -119,7 +119,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const entrance = open.concern === undefined ? withEarlierError(call) : withConcern(call.entrance, open.concern);
   const given = { session: open.session, tool, input, key, callId: key, attempt };
   // After a wait, the gate demands new facts, so other calls may have their turn meanwhile.
-  const link = { signal, checkKey, beforeWait: () => shared.subjects.release(attempt) };
+  const link = { signal, checkCaller, beforeWait: () => shared.subjects.release(attempt) };
   const govern = (fields: GateFields): Promise<CallAnswer> =>
     calls.govern(
       agent,

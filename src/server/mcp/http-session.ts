@@ -50,7 +50,7 @@ export class HttpSession {
     return this.streams.size + this.permits.size > 0 || this.listening !== undefined;
   }
 
-  async post(given: Packet, { headers, signal }: Request, checkKey: () => Promise<void>): Promise<Response> {
+  async post(given: Packet, { headers, signal }: Request, checkCaller: () => Promise<void>): Promise<Response> {
     const packet = this.isLocal ? omitRoots(given) : given;
     const { method, params } = packet.rpc;
     if (!isRequest(packet)) {
@@ -70,7 +70,7 @@ export class HttpSession {
     });
     this.streams.set(id, stream);
     this.relay.receive(this.isShared ? changePacket(packet, (rpc) => toUnique(rpc, id)) : packet, {
-      checkKey,
+      checkCaller,
       headers,
     });
     if (signal.aborted) stream.end();

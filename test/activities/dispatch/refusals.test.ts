@@ -322,3 +322,15 @@ describe('an approved draft waits', () => {
     await expectNothingConsumed(request);
   });
 });
+
+it('keeps a proposal waiting while Temporal cannot say whether its run has ended', async () => {
+  const request = toReceiver();
+  await recordAsProposal(request);
+  await desk.propose(request);
+
+  const attempt = desk.carryOut(request.draftId, { deps: { hasRunEnded: () => Promise.reject(new Error('down')) } });
+
+  await expect(attempt).rejects.toMatchObject({ type: 'NothingStarted' });
+  await expectNothingConsumed(request);
+  expect(await desk.goOn(request.draftId)).toMatchObject({ status: 'completed' });
+});

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { AgentDeps } from '../../../../src/agent-runtime/agent-deps.ts';
 import { ensureAgentRecord, requireAgentRecord } from '../../../../src/agent-runtime/agent-record.ts';
 import { TurnCalls } from '../../../../src/agent-runtime/coding/calls.ts';
-import { createTaskGate } from '../../../../src/calls/hook/ask-people.ts';
+import { createTaskGate } from '../../../../src/calls/hook/create-task-gate.ts';
 import { finishStage } from '../../../../src/activities/agent/finish.ts';
 import { runPreflight } from '../../../../src/activities/agent/preflight.ts';
 import { takeTurn } from '../../../../src/activities/agent/turn/turn.ts';
@@ -77,7 +77,7 @@ async function prepareStage(script: string, settings: object = {}): Promise<Stag
     hostEnv: options.env,
     dataFolder: mandate.folder,
     loadRules: loadCodingAgentRules,
-    gate: createTaskGate({ calls: createCallsOn(mandate), store: mandate.store }),
+    gate: createTaskGate({ calls: createCallsOn(mandate), store: mandate.store, hasRunEnded: async () => false }),
   };
   const id = agentWorkflowId(runId, 'work');
   const run = (step: () => Promise<AgentRecord>): Promise<AgentRecord> =>
