@@ -2,6 +2,7 @@ import { copyArguments, toArguments } from './arguments.ts';
 import { invalid } from './errors.ts';
 import { toJson } from './json.ts';
 import { findHints, type Hints } from './later/hints.ts';
+import type { ContextMembers } from './later/run-context.ts';
 import type { GovernOptions } from './options.ts';
 import { findReturnedError } from './returned-error.ts';
 import { evaluate, field, isObject, typeOf, type Fields } from './values.ts';
@@ -21,6 +22,10 @@ export interface Call {
   readonly isFromProgram?: boolean;
   /** Finds an error that a tool returns in a form of its framework. */
   readonly findError?: ((result: unknown) => Error | undefined) | undefined;
+  /** With `later`: returns what the application has put into the run's context. */
+  readonly listContext?: () => ContextMembers | undefined;
+  /** False if the tool is known to take no parameter for the run's context. */
+  readonly takesContext?: boolean;
   /** Set if `runApproved` makes the call. */
   readonly due?: { readonly id: string; readonly hints: Hints };
   readonly onNote?: (note: string | undefined) => void;
@@ -65,8 +70,9 @@ export async function describe(options: GovernOptions, call: Call): Promise<Fiel
   }
   const described = { session: String(session), ...copy };
   if (copy['later'] !== true) return described;
-  const hints = call.due?.hints ?? (await findHints(call, copy['input'] as Fields, copy['alias']));
-  return { ...described, hints, dueId: call.due?.id };
+  if (call.due !== undefined) return { ...described, hints: call.due.hints, dueId: call.due.id };
+  const hints = await findHints(call, copy['input'] as Fields, copy['alias']);
+  return { ...described, hints: { ...hints, contextMembers: call.listContext?.() } };
 }
 
 function chooseRemarks(options: GovernOptions, call: Call, key: string | undefined): unknown {

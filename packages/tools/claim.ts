@@ -6,6 +6,7 @@ import { describe, findKey, isAborted, type Call } from './call.ts';
 import { readAccess, reportOutcome } from './connection.ts';
 import { CallError, hadNoEffect, LaterError, NothingHappened } from './errors.ts';
 import { stringify } from './json.ts';
+import { warnAboutContext } from './later/run-context.ts';
 import type { GovernOptions } from './options.ts';
 import { OutageError } from './outage.ts';
 import { field, toText, tryTo, type Fields } from './values.ts';
@@ -53,6 +54,7 @@ export async function begin(options: GovernOptions, given: Call): Promise<Claim 
   if (answer.status === 'waiting') {
     await withdrawIfAborted(asking);
     const runsLater = options.later === true && answer.waitsFor !== 'call';
+    if (runsLater && call.takesContext !== false && call.listContext?.() !== undefined) warnAboutContext(call.tool);
     if (runsLater) throwForActivity(new LaterError(answer.message, answer.id));
     throw new CallError('waiting', answer.message, answer.id);
   }

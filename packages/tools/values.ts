@@ -58,6 +58,10 @@ export function copyWith(tool: Fields, changes: Fields): unknown {
   return Object.assign(Object.create(Object.getPrototypeOf(tool) as object) as object, tool, changes);
 }
 
+export function takesSecondParameter(run: unknown): boolean {
+  return typeof run === 'function' && run.length > 1;
+}
+
 export function isStreaming(run: unknown): boolean {
   return typeOf(run) === 'AsyncGeneratorFunction';
 }

@@ -45,6 +45,9 @@ const SITUATIONS = {
   later: { amount: 250, later: true },
   'later with transforms': { later: true, transforms: true },
   'changed facts': { amount: 250, later: true, flights: ['LH 1', 'LH 2'] },
+  'tenant read': { amount: 250, later: true, tenant: 'read' },
+  'tenant ignored': { amount: 250, later: true, tenant: 'ignored' },
+  'tenant supplied': { amount: 250, later: true, tenant: 'supplied' },
 } satisfies Record<string, Situation>;
 
 /** The situations that only some hosts can play. */
@@ -53,7 +56,14 @@ const ONLY_IN: Readonly<Record<string, (host: string) => boolean>> = {
   ownApproval: (host) => host === 'ai7',
   plainFunction: (host) => TYPESCRIPT_HOSTS.includes(host),
   errorObject: (host) => host !== 'claude',
+  'tenant read': hasRunContext,
+  'tenant ignored': hasRunContext,
+  'tenant supplied': hasRunContext,
 };
+
+function hasRunContext(host: string): boolean {
+  return TYPESCRIPT_HOSTS.includes(host) && host !== 'claude';
+}
 
 interface Situation {
   readonly tool?: string;
@@ -67,6 +77,7 @@ interface Situation {
   readonly flights?: readonly string[];
   readonly rewords?: boolean;
   readonly transforms?: boolean;
+  readonly tenant?: string;
 }
 
 interface Ending {
@@ -395,4 +406,21 @@ it.each(HOSTS)('%s asks again if a fact has changed that the approver saw', asyn
   const { afterwards } = (await endingsOf(host)).governed['changed facts'];
 
   expect(afterwards).toEqual({ inputs: [], outcomes: [], openRequests: 1 });
+});
+
+it.each(HOSTS.filter(hasRunContext))('%s fails a later call that reads a context which is gone', async (host) => {
+  const { governed, warnings } = await endingsOf(host);
+
+  expect(governed['tenant read'].afterwards).toMatchObject({
+    inputs: [],
+    outcomes: [{ status: 'unknown', error: saying('Pass runtime to runApproved') }],
+  });
+  expect(warnings.match(/pass runtime to runApproved/g)).toHaveLength(1);
+});
+
+it.each(HOSTS.filter(hasRunContext))('%s runs a later call that ignores its context, or gets it', async (host) => {
+  const { governed } = await endingsOf(host);
+
+  expect(governed['tenant ignored'].afterwards?.inputs).toEqual([{ amount: 250, currency: 'EUR' }]);
+  expect(governed['tenant supplied'].afterwards?.inputs).toEqual([{ amount: 250, currency: 'EUR', tenant: 'acme' }]);
 });

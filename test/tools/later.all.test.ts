@@ -168,6 +168,47 @@ describe('runApproved', () => {
   );
 });
 
+describe("the context of a later call's run", () => {
+  const inputSchema = z.object({ amount: z.number() });
+  async function runApprovedWith(execute: (input: Input, options: Input) => unknown, context: unknown) {
+    const tool = govern({ inputSchema, execute }, optionsOf());
+    await approve(await idOf(tool.execute({ amount: 250 }, { toolCallId: 'call-1', context })));
+    return (await runPass(tool)).delivered;
+  }
+
+  it.each([
+    ['an object', { tenant: 'acme' }, ({ context }: Input) => (context as Input | undefined)?.['tenant']],
+    ['a copy of an object', { tenant: 'acme' }, (options: Input) => ({ ...({ ...options }['context'] as Input) })],
+    ['a string', 'acme', ({ context }: Input) => context],
+  ])('throws without runtime if the tool reads %s', async (_, context, read) => {
+    const delivered = await runApprovedWith((_input, options) => read(options), context);
+
+    expect(delivered).toMatchObject([{ status: 'unknown', error: expect.stringContaining('runtime') }]);
+  });
+
+  it('is not needed by a tool that only passes its options on', async () => {
+    const delivered = await runApprovedWith((_input, options) => ({ ...options })['toolCallId'], { tenant: 'acme' });
+
+    expect(delivered).toMatchObject([{ status: 'done', result: 'call-1' }]);
+  });
+
+  it('stays undefined if the first call had none', async () => {
+    const delivered = await runApprovedWith((_input, { context }) => context ?? 'none', undefined);
+
+    expect(delivered).toMatchObject([{ status: 'done', result: 'none' }]);
+  });
+
+  it('causes one warning for a tool with a second parameter, and none for others', async () => {
+    const executes = { reading: (input: Input, _options: Input) => input, ignoring: (input: Input) => input };
+    for (const [name, execute] of Object.entries(executes)) {
+      const tool = govern({ inputSchema, execute: execute as typeof executes.reading }, { ...optionsOf(), name });
+      for (const amount of [1, 2]) await idOf(tool.execute({ amount }, { context: { tenant: 'acme' } }));
+    }
+
+    expect(warnings).toEqual([expect.stringMatching(/reading .* pass runtime/)]);
+  });
+});
+
 describe('the arguments of a later call', () => {
   const cents = z.number().transform((euros) => euros * 100);
 

@@ -2,9 +2,10 @@ import { isWaiting } from '../ask.ts';
 import type { Call } from '../call.ts';
 import { CallError } from '../errors.ts';
 import { streamOnce } from '../execute.ts';
+import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
-import { evaluate, field, invoke, isStreaming, typeOf, type Fields } from '../values.ts';
+import { evaluate, field, invoke, isStreaming, takesSecondParameter, typeOf, type Fields } from '../values.ts';
 import { warnOnce } from '../warnings.ts';
 import { watchAsync, watchNow, watchStream } from '../watch.ts';
 import { addNote, textPart } from './results.ts';
@@ -27,7 +28,10 @@ export async function toolApproval(step: {
 export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown {
   const toCall = (input: unknown, runtime: Fields): Call => {
     const { toolCallId: callId, abortSignal: signal } = runtime;
-    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'] };
+    const { context, experimental_context } = runtime;
+    const listContext = (): ContextMembers | undefined => listContextMembers({ context, experimental_context });
+    const takesContext = takesSecondParameter(tool['execute']);
+    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'], listContext, takesContext };
   };
   const runner = makeRunner(tool, name, options);
   if (options.watch === true) {
@@ -95,7 +99,10 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     options,
     prepare({ callId }, given) {
       const runtime = { messages: [], ...(given as Fields), toolCallId: callId };
-      return { runtime, execute: (input, actionId) => invoke(tool, 'execute', input, { ...runtime, actionId }) };
+      return {
+        runtime,
+        execute: (input, actionId) => invoke(tool, 'execute', input, Object.assign(runtime, { actionId })),
+      };
     },
   };
 }

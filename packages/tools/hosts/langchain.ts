@@ -1,6 +1,7 @@
 import { share } from '../copies.ts';
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import {
@@ -43,6 +44,7 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
         runtime: config,
         schema: tool['schema'],
         findError: findErrorMessage,
+        listContext: () => listLangChainContext(config),
       };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
@@ -85,6 +87,14 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
       return { runtime, thread: configurable['thread_id'], execute };
     },
   };
+}
+
+const INTERNAL_SETTING = /^(?:__|checkpoint_|thread_id$|ls_)/;
+
+function listLangChainContext({ context, configurable }: Fields): ContextMembers | undefined {
+  const settings = Object.entries(configurable ?? {}).filter(([name]) => !INTERNAL_SETTING.test(name));
+  const byPath = settings.map(([name, value]): [string, unknown] => [`configurable.${name}`, value]);
+  return listContextMembers({ context, ...Object.fromEntries(byPath) });
 }
 
 /** A generator yields events, and returns its result. */

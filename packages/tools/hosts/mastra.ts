@@ -1,6 +1,7 @@
 import { validate } from '../arguments.ts';
 import { CallError, NothingHappened } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
@@ -32,6 +33,7 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
         runtime: context,
         schema,
         findError: findMastraError,
+        listContext: () => listMastraContext(context),
       };
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(given, actionId));
       // Mastra does not parse the arguments of a resumed call, which would then be another call than the approved one.
@@ -56,6 +58,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     schema: tool['inputSchema'],
     findError: findMastraError,
     options,
+    needsContext: tool['requestContextSchema'] !== undefined,
     prepare({ session, callId }, given) {
       const ownThread = options.session === undefined ? { threadId: session } : {};
       const agent: Fields = { messages: [], ...ownThread, ...(field(given, 'agent') as Fields), toolCallId: callId };
@@ -66,6 +69,17 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
       return { runtime, thread: agent['threadId'], execute };
     },
   };
+}
+
+// Mastra keeps its own state in the request context, next to these keys about the user.
+const INTERNAL_KEY = /^(?:__|mastra(?!__(?:resourceId|authToken|normalizedUser|scopes)$))/i;
+
+function listMastraContext({ requestContext, agent }: Fields): ContextMembers | undefined {
+  const keys = Object.keys(field(requestContext, 'all') ?? {});
+  const hasOwnKeys = keys.some((key) => !INTERNAL_KEY.test(key));
+  const members = listContextMembers({ requestContext: hasOwnKeys ? requestContext : undefined });
+  // Mastra copies `agent`, which would drop the getter that stands in for a plain value.
+  return field(agent, 'resourceId') === undefined ? members : { ...members, 'agent.resourceId': 'object' };
 }
 
 /** Mastra returns what fails a schema. Only the input and the request context are checked before the tool runs. */

@@ -1,9 +1,10 @@
 import { isWaiting } from '../ask.ts';
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { listContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
-import { evaluate, field, invoke, type Fields } from '../values.ts';
+import { evaluate, field, invoke, takesSecondParameter, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
 import { addNoteToParts, errorText } from './results.ts';
 
@@ -25,7 +26,17 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
     async execute(input: unknown, runtime: unknown, details: Fields = {}): Promise<unknown> {
       const { toolCall, signal } = details;
       const callId = field(toolCall, 'callId');
-      const call = { tool: name, alias, input, callId, signal, runtime, schema: tool['parameters'] };
+      const call = {
+        tool: name,
+        alias,
+        input,
+        callId,
+        signal,
+        runtime,
+        schema: tool['parameters'],
+        listContext: () => listContextMembers({ context: field(runtime, 'context') }),
+        takesContext: takesSecondParameter(tool['execute']),
+      };
       const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { ...details, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const hasFixedShape = tool['outputSchema'] !== undefined;

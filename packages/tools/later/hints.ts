@@ -2,6 +2,7 @@ import { toArguments } from '../arguments.ts';
 import { invalid } from '../errors.ts';
 import { field, isObject, isPlainObject, type Fields } from '../values.ts';
 import { reparse, type Reparsed } from './reparse.ts';
+import type { ContextMembers } from './run-context.ts';
 
 // Mandate stores the JSON of the parsed arguments. Parsing that again restores a URL, but would turn euros into cents
 // twice. Only the first call has the original to compare with, so it finds the way back, and stores it as hints.
@@ -17,6 +18,7 @@ export interface Hints {
   readonly dates?: readonly Path[];
   /** The digest of what the schema made of the stored arguments. Another digest means that the schema has changed. */
   readonly schemaDigest?: string | undefined;
+  readonly contextMembers?: ContextMembers | undefined;
 }
 
 type Path = readonly string[];

@@ -4,7 +4,8 @@ import { drain } from '../lazy-result.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, type Fields } from '../values.ts';
 import { rebuildInput, type Hints } from './hints.ts';
-import { findRunner, readRunner } from './runner.ts';
+import { explainMissingRuntime, withholdContext } from './run-context.ts';
+import { findRunner, readRunner, type Prepared, type Runner } from './runner.ts';
 import { TimeLimit, withTimeLimit } from './time-limit.ts';
 import type { RunApprovedOptions } from './types.ts';
 
@@ -31,8 +32,7 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
   const runner = findRunner(tools, tool);
   const input = await rebuildInput(runner.schema, due.input, hints);
   const givenRuntime = await withTimeLimit('runtime', leaseSeconds, () => given.runtime?.(session));
-  const { runtime, thread, execute } = runner.prepare({ session, callId, input }, givenRuntime);
-  requireSession(runner.options, session, runtime, thread);
+  const { runtime, execute } = prepareCall(runner, { ...due, input }, givenRuntime);
 
   const { url = given.url, agentKey = given.agentKey, retrySeconds = given.retrySeconds } = runner.options;
   const access = { url, agentKey, retrySeconds };
@@ -46,6 +46,18 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
     return drain(await execute(edited, actionId));
   };
   return limit.apply(() => runOnce(options, call, run));
+}
+
+function prepareCall(runner: Runner, due: Omit<ApprovedCall, 'input'> & { input: unknown }, given: unknown): Prepared {
+  const prepared = runner.prepare(due, given);
+  requireSession(runner.options, due.session, prepared.runtime, prepared.thread);
+  const members = due.hints?.contextMembers;
+  if (members === undefined || (given !== undefined && given !== null)) return prepared;
+
+  if (runner.needsContext === true) throw explainMissingRuntime(due.tool);
+  const guarded = runner.prepare(due, {});
+  withholdContext(due.tool, guarded.runtime as Fields, members);
+  return guarded;
 }
 
 function findTools({ tools }: RunApprovedOptions, session: string): unknown {

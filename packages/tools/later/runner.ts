@@ -9,11 +9,13 @@ export const RUNNER = Symbol.for('mandate-tools.runner');
 /** Executes a tool without a run of its framework, which would parse the arguments again and hide errors. */
 export interface Runner extends Pick<Call, 'tool' | 'schema' | 'findError'> {
   readonly options: GovernOptions;
+  /** Set if the framework itself reads the application's context before it calls the tool. */
+  readonly needsContext?: boolean;
   /** `runtime` is what the application has given for the session, if anything. */
   prepare(due: { session: string; callId: string; input: unknown }, runtime: unknown): Prepared;
 }
 
-interface Prepared {
+export interface Prepared {
   /** The framework's context, as the options `session` and `context` get it. */
   readonly runtime: unknown;
   /** The framework's id of the conversation, if the context has one. */

@@ -17,6 +17,8 @@ interface Situation {
   readonly flights?: readonly [string, string];
   /** The model explains each call with another `reason`. */
   readonly rewords?: boolean;
+  /** The run has a tenant in its context. With `supplied`, so has `runApproved`. */
+  readonly tenant?: 'read' | 'ignored' | 'supplied';
   /** The schema turns euros into cents, and a text into a date. */
   readonly transforms?: boolean;
 }
@@ -54,6 +56,14 @@ const schemaOf = ({ rewords, transforms }: Run) =>
 const description = 'Refunds an order.';
 const parts = [{ type: 'text' as const, text: 'refunded' }];
 const mcpError = { isError: true, content: [{ type: 'text' as const, text: 'card declined' }] };
+
+const TENANT = { tenant: 'acme' };
+const contextOf = ({ tenant }: Run) => tenant && TENANT;
+
+/** Adds the tenant to what a tool gets, if it reads that. */
+function withTenant(input: object, { tenant }: Run, read: () => unknown): object {
+  return tenant === undefined || tenant === 'ignored' ? input : { ...input, tenant: read() };
+}
 
 async function pay<Failure>(input: object, run: Run, failure: Failure): Promise<Failure | string | typeof parts> {
   const { tool, inputs, aborting } = run;
@@ -93,11 +103,32 @@ function toApprovals(content: readonly { type: string; approvalId?: string }[]) 
 
 const asksItself = ({ application }: Run): boolean => application === 'asks for approval itself';
 
+async function toRequestContext(values: object = {}) {
+  const { RequestContext } = await import('@mastra/core/request-context');
+  return new RequestContext<unknown>(Object.entries(values));
+}
+
+/** Returns the tenant as the reference says that `runtime` returns it. */
+async function createRuntime(): Promise<object> {
+  if (given.host === 'mastra') return { requestContext: await toRequestContext(TENANT) };
+  if (given.host === 'openai') return new (await import('@openai/agents')).RunContext(TENANT);
+  if (given.host === 'langgraph') return { configurable: TENANT };
+  return given.host === 'ai6' ? { experimental_context: TENANT } : { context: TENANT };
+}
+
 const HOSTS = {
   async ai7(run: Run): Promise<unknown> {
     const { generateText, isStepCount, tool } = await import('ai');
     const { createOpenAICompatible } = await import('@ai-sdk/openai-compatible');
-    const execute = wrapFunction(async (input: object) => pay(input, run, mcpError), run);
+    const execute = wrapFunction(
+      async (input: object, options?: any) =>
+        pay(
+          withTenant(input, run, () => options.context?.tenant),
+          run,
+          mcpError,
+        ),
+      run,
+    );
     const refund = tool({ inputSchema: schemaOf(run), needsApproval: asksItself(run), execute });
     const isOwn = run.application === 'has its own approval';
     const settings = {
@@ -105,6 +136,7 @@ const HOSTS = {
       tools: wrap({ refund }, run, isOwn ? { pause: true } : {}),
       toolApproval: isOwn ? () => undefined : toolApproval,
       stopWhen: isStepCount(4),
+      toolsContext: { refund: contextOf(run) } as never,
       abortSignal: run.aborting.signal,
     };
     if (given.isPoller === true) return settings.tools;
@@ -119,12 +151,21 @@ const HOSTS = {
   async ai6(run: Run): Promise<unknown> {
     const { generateText, stepCountIs, tool } = await import('ai6');
     const { createOpenAICompatible } = await import('ai6-openai-compatible');
-    const execute = wrapFunction(async (input: object) => pay(input, run, mcpError), run);
+    const execute = wrapFunction(
+      async (input: object, options?: any) =>
+        pay(
+          withTenant(input, run, () => options.experimental_context?.tenant),
+          run,
+          mcpError,
+        ),
+      run,
+    );
     const refund = tool({ inputSchema: schemaOf(run), needsApproval: asksItself(run), execute });
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
       tools: wrap({ refund }, run),
       stopWhen: stepCountIs(4),
+      experimental_context: contextOf(run),
       abortSignal: run.aborting.signal,
     };
     if (given.isPoller === true) return settings.tools;
@@ -143,14 +184,25 @@ const HOSTS = {
       description,
       parameters: schemaOf(run),
       needsApproval: asksItself(run),
-      execute: wrapFunction(async (input: z.output<typeof Refund>) => pay(input, run, mcpError), run),
+      execute: wrapFunction(
+        async (input: z.output<typeof Refund>, runContext?: any) =>
+          pay(
+            withTenant(input, run, () => runContext?.context?.tenant),
+            run,
+            mcpError,
+          ),
+        run,
+      ),
       ...(run.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
     };
     const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, run))] });
     if (given.isPoller === true) return agent.tools;
     const modelProvider = new OpenAIProvider({ ...provider, useResponses: false });
     const runner = new Runner({ modelProvider, tracingDisabled: true });
-    const { interruptions, state } = await runner.run(agent, run.prompt, { signal: run.aborting.signal });
+    const { interruptions, state } = await runner.run(agent, run.prompt, {
+      signal: run.aborting.signal,
+      context: contextOf(run),
+    });
     if (interruptions.length === 0) return {};
     await run.paused();
     for (const each of interruptions) state.approve(each);
@@ -163,8 +215,12 @@ const HOSTS = {
     const { ChatOpenAI } = await import('@langchain/openai');
     const toError = (content: string, id = '') => new ToolMessage({ content, status: 'error', tool_call_id: id });
     const about = { name: 'refund', description, schema: schemaOf(run) };
-    const execute = (input: object, config?: { toolCall?: { id?: string } }) =>
-      pay(input, run, toError('card declined', config?.toolCall?.id));
+    const execute = (input: object, config?: any) =>
+      pay(
+        withTenant(input, run, () => config.configurable.tenant),
+        run,
+        toError('card declined', config?.toolCall?.id),
+      );
     const refund = tool(wrapFunction(execute, run), about);
     const tools = [wrap(refund, run, { pause: run.pause === true && interrupt })];
     if (given.isPoller === true) return tools;
@@ -180,7 +236,7 @@ const HOSTS = {
       middleware: run.application === 'hides errors' ? [hiding] : asksItself(run) ? [asking] : [],
       checkpointer: new MemorySaver(),
     });
-    const config = { configurable: { thread_id: run.prompt }, signal: run.aborting.signal };
+    const config = { configurable: { thread_id: run.prompt, ...contextOf(run) }, signal: run.aborting.signal };
     let result = await agent.invoke({ messages: [run.prompt] }, config);
     if (result.__interrupt__ !== undefined) {
       await run.paused();
@@ -200,14 +256,26 @@ const HOSTS = {
       description,
       inputSchema: schemaOf(run),
       requireApproval: asksItself(run),
-      execute: wrapFunction(async (input: object) => pay(input, run, mcpError), run),
+      execute: wrapFunction(
+        async (input: object, context?: any) =>
+          pay(
+            withTenant(input, run, () => context.requestContext?.get('tenant')),
+            run,
+            mcpError,
+          ),
+        run,
+      ),
     });
     const tools = { [run.application === 'renames the tool' ? 'pay_out' : 'refund']: wrap(refund, run) };
     if (given.isPoller === true) return tools;
     const model = createOpenAICompatible(provider)('scripted');
     const agents = { a: new Agent({ id: 'a', name: 'a', instructions: 'Refund.', model, tools }) };
     const agent = new Mastra({ agents, logger: false, storage: new InMemoryStore() }).getAgent('a');
-    const { finishReason, runId = '' } = await agent.generate(run.prompt, { abortSignal: run.aborting.signal });
+    const requestContext = await toRequestContext(contextOf(run));
+    const { finishReason, runId = '' } = await agent.generate(run.prompt, {
+      abortSignal: run.aborting.signal,
+      requestContext,
+    });
     // Mastra returns from an aborted run.
     run.aborting.signal.throwIfAborted();
     if (finishReason !== 'suspended') return {};
@@ -295,7 +363,8 @@ async function poll(): Promise<object[]> {
   for (const _ of [1, 2]) {
     await runApproved({
       tools: (session) => HOSTS[given.host](runOf(session)) as Promise<object>,
-      onOutcome: ({ session, status, message }) => runOf(session).outcomes.push({ status, message }),
+      runtime: (session) => (runOf(session).tenant === 'supplied' ? createRuntime() : undefined),
+      onOutcome: ({ session, status, message, error }) => runOf(session).outcomes.push({ status, message, error }),
       retrySeconds: 200,
     });
   }
