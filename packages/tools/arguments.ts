@@ -1,6 +1,6 @@
 import { canCopy } from './copyable.ts';
 import { toWellFormed } from './json.ts';
-import { field, invoke, isObject, tryTo, type Fields } from './values.ts';
+import { isObject, tryTo, type Fields } from './values.ts';
 
 export function toArguments(input: unknown): Fields {
   return isObject(input) && !Array.isArray(input) ? input : { input };
@@ -34,38 +34,4 @@ export function copyArguments(input: unknown): unknown {
   };
   // Arguments that are nested too deeply are refused when they are sent.
   return tryTo(() => copy(input)) ?? input;
-}
-
-export async function checkEdits(
-  call: { input: unknown; schema?: unknown },
-  edits?: Fields,
-): Promise<string | undefined> {
-  if (edits === undefined || toArguments(call.input) !== call.input) return undefined;
-  const { issues = [] } = await validate(call.schema, JSON.parse(JSON.stringify(applyEdits(call.input, edits))));
-  // The other arguments are parsed already, and may no longer look like input.
-  const issue = issues.find(
-    ({ path: [step] = [] }) => step === undefined || ((field(step, 'key') ?? step) as PropertyKey) in edits,
-  );
-  return issue && `an approver's changes ${JSON.stringify(edits)} are invalid: ${issue.message}.`;
-}
-
-export interface Validation {
-  readonly value?: unknown;
-  readonly issues?: readonly { readonly message: string; readonly path?: readonly unknown[] | undefined }[];
-}
-
-/** Takes a Standard Schema, or a record of them. Other schemas accept everything. */
-export async function validate(schema: unknown, value: unknown): Promise<Validation> {
-  const standard = field(schema, '~standard');
-  if (isObject(standard)) return (await invoke(standard, 'validate', value)) as Validation;
-  const shape = Object.entries(isObject(schema) ? schema : {});
-  if (!isObject(schema) || !shape.every(([, each]) => isObject(field(each, '~standard')))) return { value };
-  const parsed: Fields = {};
-  const issues = [];
-  for (const [name, each] of shape) {
-    const result = await validate(each, field(value, name));
-    parsed[name] = result.value;
-    issues.push(...(result.issues ?? []).map(({ message }) => ({ message, path: [name] })));
-  }
-  return issues.length === 0 ? { value: parsed } : { issues };
 }

@@ -18,6 +18,8 @@ export interface Call {
   readonly signal?: unknown;
   readonly runtime?: unknown;
   readonly schema?: unknown;
+  /** Runs the framework's checks of arguments that `schema` doesn't cover. Returns why they refuse the edits. */
+  readonly validateEdits?: ((edits: Fields) => Promise<string | undefined>) | undefined;
   /** Set if a program writes the call, and no model. It then has no remarks by default. */
   readonly isFromProgram?: boolean;
   /** Finds an error that a tool returns in a form of its framework. */

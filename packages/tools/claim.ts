@@ -1,9 +1,10 @@
 import { throwForActivity } from './activity.ts';
 import type { DoneAnswer, LastAnswer, RunAnswer } from './answer.ts';
-import { applyEdits, checkEdits, copyArguments, toArguments } from './arguments.ts';
+import { applyEdits, copyArguments, toArguments } from './arguments.ts';
 import { withdraw } from './ask.ts';
 import { describe, findKey, isAborted, type Call } from './call.ts';
 import { readAccess, reportOutcome } from './connection.ts';
+import { checkEdits } from './edits.ts';
 import { CallError, hadNoEffect, LaterError, NothingHappened } from './errors.ts';
 import { stringify } from './json.ts';
 import { warnAboutContext } from './later/run-context.ts';

@@ -39,6 +39,8 @@ const SITUATIONS = {
   hostsApproval: { application: 'asks for approval itself' },
   approval: { amount: 250, person: 'approves' },
   edit: { amount: 250, person: 'edits' },
+  'invalid edit': { amount: 250, person: 'edits', minimum: 220 },
+  'valid edit': { amount: 250, person: 'edits', minimum: 150 },
   pause: { amount: 250, person: 'edits', pause: true },
   cancellation: { amount: 250, person: 'cancels' },
   reworded: { rewords: true, times: 2 },
@@ -56,12 +58,15 @@ const ONLY_IN: Readonly<Record<string, (host: string) => boolean>> = {
   ownApproval: (host) => host === 'ai7',
   plainFunction: (host) => TYPESCRIPT_HOSTS.includes(host),
   errorObject: (host) => host !== 'claude',
-  'tenant read': hasRunContext,
-  'tenant ignored': hasRunContext,
-  'tenant supplied': hasRunContext,
+  'invalid edit': hasContextAndValidators,
+  'valid edit': hasContextAndValidators,
+  'tenant read': hasContextAndValidators,
+  'tenant ignored': hasContextAndValidators,
+  'tenant supplied': hasContextAndValidators,
 };
 
-function hasRunContext(host: string): boolean {
+/** Claude's SDK has neither a run context nor validation beyond zod, and test_hosts.py covers both for Python. */
+function hasContextAndValidators(host: string): boolean {
   return TYPESCRIPT_HOSTS.includes(host) && host !== 'claude';
 }
 
@@ -78,6 +83,7 @@ interface Situation {
   readonly rewords?: boolean;
   readonly transforms?: boolean;
   readonly tenant?: string;
+  readonly minimum?: number;
 }
 
 interface Ending {
@@ -408,19 +414,38 @@ it.each(HOSTS)('%s asks again if a fact has changed that the approver saw', asyn
   expect(afterwards).toEqual({ inputs: [], outcomes: [], openRequests: 1 });
 });
 
-it.each(HOSTS.filter(hasRunContext))('%s fails a later call that reads a context which is gone', async (host) => {
-  const { governed, warnings } = await endingsOf(host);
+it.each(HOSTS.filter(hasContextAndValidators))(
+  '%s fails a later call that reads a context which is gone',
+  async (host) => {
+    const { governed, warnings } = await endingsOf(host);
 
-  expect(governed['tenant read'].afterwards).toMatchObject({
-    inputs: [],
-    outcomes: [{ status: 'unknown', error: saying('Pass runtime to runApproved') }],
-  });
-  expect(warnings.match(/pass runtime to runApproved/g)).toHaveLength(1);
-});
+    expect(governed['tenant read'].afterwards).toMatchObject({
+      inputs: [],
+      outcomes: [{ status: 'unknown', error: saying('Pass runtime to runApproved') }],
+    });
+    expect(warnings.match(/pass runtime to runApproved/g)).toHaveLength(1);
+  },
+);
 
-it.each(HOSTS.filter(hasRunContext))('%s runs a later call that ignores its context, or gets it', async (host) => {
-  const { governed } = await endingsOf(host);
+it.each(HOSTS.filter(hasContextAndValidators))(
+  '%s runs a later call that ignores its context, or gets it',
+  async (host) => {
+    const { governed } = await endingsOf(host);
 
-  expect(governed['tenant ignored'].afterwards?.inputs).toEqual([{ amount: 250, currency: 'EUR' }]);
-  expect(governed['tenant supplied'].afterwards?.inputs).toEqual([{ amount: 250, currency: 'EUR', tenant: 'acme' }]);
-});
+    expect(governed['tenant ignored'].afterwards?.inputs).toEqual([{ amount: 250, currency: 'EUR' }]);
+    expect(governed['tenant supplied'].afterwards?.inputs).toEqual([{ amount: 250, currency: 'EUR', tenant: 'acme' }]);
+  },
+);
+
+it.each(HOSTS.filter(hasContextAndValidators))(
+  "%s validates an edit as it does the model's arguments",
+  async (host) => {
+    const { governed } = await endingsOf(host);
+
+    expect(governed['invalid edit']).toMatchObject({
+      inputs: [],
+      told: [expect.stringMatching(/invalid.*(?:little|220)/s)],
+    });
+    expect(governed['valid edit'].inputs).toMatchObject([{ amount: 200 }]);
+  },
+);

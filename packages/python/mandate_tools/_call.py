@@ -8,7 +8,7 @@ import dataclasses
 import inspect
 import threading
 import uuid
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
 from ._activity import refuse_workflow
@@ -61,6 +61,8 @@ class Call(ModelCall):
     """Returns the arguments as rules and approvers read them."""
     edit: Callable[[Arguments, Arguments], Arguments] = apply_edits
     """Returns the arguments with the approvers' edits, and raises if the tool would refuse them."""
+    validate_edit: Callable[[Arguments], Awaitable[None]] | None = None
+    """Runs the tool's own validators, which may be async, on the edited arguments. Raises if they refuse them."""
     find_error: Callable[[Any], Exception | None] | None = None
     """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
     is_from_model: bool = False

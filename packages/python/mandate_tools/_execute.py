@@ -51,6 +51,7 @@ def run_once(options: Options, call: Call, execute: Callable[[Arguments], Any]) 
 async def run_once_async(options: Options, call: Call, execute: Callable[[Arguments], Awaitable[Any]]) -> CallResult:
     execution = _Execution(Attempt(options, call, asyncio.get_running_loop()))
     if await execution.begin_async():
+        await execution.validate_edit()
         try:
             with running_action(execution.action_id):
                 result = await execute(execution.arguments)
@@ -67,6 +68,11 @@ async def run_once_async(options: Options, call: Call, execute: Callable[[Argume
     return execution.conclude()
 
 
+def _explain_bad_edit(edits: Arguments, error: Exception) -> str:
+    changes = json.dumps(edits, ensure_ascii=False)
+    return f"an approver's changes {changes} are invalid: {to_text(error).removesuffix('.')}."
+
+
 class _Execution:
     """The steps that a function and a coroutine share. They block."""
 
@@ -75,6 +81,7 @@ class _Execution:
         self.arguments = attempt.arguments
         self.action_id = ""
         self.is_reversible = False
+        self.edits: Arguments | None = None
         self.result: Any = None
         self.notes: list[str] = []
         # Set while the outcome is unknown.
@@ -113,9 +120,26 @@ class _Execution:
             self._report(outcome="failed", error=obstacle, unstarted=True)
             raise CallError("failed", f"Not executed: {obstacle}", self.action_id)
         if bad_edit:
-            self._report(outcome="failed", error=bad_edit)
-            raise CallError("failed", f"Not executed: {bad_edit}", self.action_id)
+            self._refuse_edit(bad_edit)
+        self.edits = answer.get("edits")
         self.is_reversible = answer.get("reversible", False)
+
+    def _refuse_edit(self, reason: str) -> None:
+        self._report(outcome="failed", error=reason)
+        raise CallError("failed", f"Not executed: {reason}", self.action_id)
+
+    async def validate_edit(self) -> None:
+        validate = self.attempt.call.validate_edit
+        if validate is None or not self.edits:
+            return
+        try:
+            await validate(self.arguments)
+        except asyncio.CancelledError:
+            # The approval stays usable.
+            start_thread(lambda: self._report(outcome="failed", unstarted=True, error="the call was cancelled."))
+            raise
+        except Exception as error:
+            await in_thread(self._refuse_edit, _explain_bad_edit(self.edits, error))
 
     def _accept_result(self, answer: DoneAnswer) -> None:
         if "result" not in answer:
@@ -157,7 +181,7 @@ class _Execution:
         try:
             self.arguments = self.attempt.call.edit(self.arguments, edits)
         except Exception as error:
-            return f"an approver's changes {changes} are invalid: {to_text(error)}."
+            return _explain_bad_edit(edits, error)
         # An edit from order 1 to order 2 would be recorded under the key of order 1, and order 2 could run again.
         with contextlib.suppress(Exception):
             if self.attempt.find_key(self.arguments) == self.attempt.body.get("key"):

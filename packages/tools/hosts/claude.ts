@@ -1,4 +1,4 @@
-import { validate } from '../arguments.ts';
+import { validate } from '../schema.ts';
 import { isWaiting } from '../ask.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';

@@ -1,3 +1,4 @@
+import { applyEdits } from '../arguments.ts';
 import { share } from '../copies.ts';
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
@@ -44,6 +45,7 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
         runtime: config,
         schema: tool['schema'],
         findError: findErrorMessage,
+        validateEdits: (edits: Fields) => checkJsonSchema(tool, applyEdits(input, edits)),
         listContext: () => listLangChainContext(config),
       };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
@@ -84,9 +86,29 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
       const runtime = { ...(given as Fields), configurable, toolCall, toolCallId: callId };
       const execute: Execute = async (edited, actionId) =>
         readEvents(await invoke(tool, '_call', edited, undefined, { ...runtime, actionId }), undefined);
-      return { runtime, thread: configurable['thread_id'], execute };
+      const validateEdits = (edits: Fields): Promise<string | undefined> =>
+        checkJsonSchema(tool, applyEdits(input, edits));
+      return { runtime, thread: configurable['thread_id'], execute, validateEdits };
     },
   };
+}
+
+/** LangChain checks a JSON schema only inside `call`, so this makes a call that stops right after the check. */
+async function checkJsonSchema(tool: Fields, input: unknown): Promise<string | undefined> {
+  if (field(tool['schema'], '~standard') !== undefined || typeof tool['call'] !== 'function') return undefined;
+  const passed = new Error('The input is valid.');
+  const stop = (): never => {
+    throw passed;
+  };
+  const probe = copyWith(tool, { _call: stop, verboseParsingErrors: true }) as Fields;
+  // Reading its callbacks is the next step, and would start a trace of a call that never happens.
+  Object.defineProperty(probe, 'callbacks', { get: stop });
+  try {
+    await invoke(probe, 'call', input);
+  } catch (error) {
+    if (error !== passed) return toText(error);
+  }
+  return undefined;
 }
 
 const INTERNAL_SETTING = /^(?:__|checkpoint_|thread_id$|ls_)/;

@@ -1,4 +1,4 @@
-import { validate } from '../arguments.ts';
+import { validate } from '../schema.ts';
 import { CallError, NothingHappened } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';

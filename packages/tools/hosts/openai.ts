@@ -6,6 +6,7 @@ import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, takesSecondParameter, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
+import { runGuardrails, trackGuardrails } from './openai-guardrails.ts';
 import { addNoteToParts, errorText } from './results.ts';
 
 export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions): unknown {
@@ -21,6 +22,7 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
     ...tool,
     [RUNNER]: runner,
     providerData,
+    ...(Array.isArray(tool['inputGuardrails']) && { inputGuardrails: trackGuardrails(tool) }),
     name: tool['name'] ?? name,
     ...(Boolean(options.pause) && options.watch !== true && { needsApproval }),
     async execute(input: unknown, runtime: unknown, details: Fields = {}): Promise<unknown> {
@@ -34,6 +36,7 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
         signal,
         runtime,
         schema: tool['parameters'],
+        validateEdits: (edits: Fields) => runGuardrails(tool, { context: runtime, toolCall }, edits),
         listContext: () => listContextMembers({ context: field(runtime, 'context') }),
         takesContext: takesSecondParameter(tool['execute']),
       };
@@ -62,7 +65,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     prepare({ callId, input }, runtime) {
       const toolCall = { type: 'function_call', callId, name, arguments: JSON.stringify(input) };
       const execute: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { toolCall, actionId });
-      return { runtime, execute };
+      return { runtime, execute, validateEdits: (edits) => runGuardrails(tool, { context: runtime, toolCall }, edits) };
     },
   };
 }

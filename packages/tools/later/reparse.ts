@@ -1,5 +1,5 @@
-import { validate, type Validation } from '../arguments.ts';
-import { evaluate, field, invoke, isObject, isPlainObject, toText, tryTo, type Fields } from '../values.ts';
+import { parseWithSchema, type Validation } from '../schema.ts';
+import { field, isPlainObject, toText, tryTo } from '../values.ts';
 
 /** What a tool's schema makes of stored arguments. */
 export interface Reparsed {
@@ -10,11 +10,9 @@ export interface Reparsed {
   readonly digest?: string;
 }
 
-const AI_SDK_SCHEMA = Symbol.for('vercel.ai.schema');
-
 export async function reparse(given: unknown, json: unknown): Promise<Reparsed> {
   if (given === undefined) return { value: json };
-  const { value, issues } = await parse(given, json).catch((error: unknown): Validation => ({
+  const { value, issues } = await parseWithSchema(given, json).catch((error: unknown): Validation => ({
     issues: [{ message: toText(error) }],
   }));
   if (issues === undefined) return { value, digest: await digestOf({ value }) };
@@ -22,45 +20,6 @@ export async function reparse(given: unknown, json: unknown): Promise<Reparsed> 
   const paths = issues.map(({ path = [] }) => path.map((step) => String(field(step, 'key') ?? step)).join('.'));
   const problem = issues.map(({ message }, at) => (paths[at] ? `${paths[at]}: ${message}` : message)).join('; ');
   return { problem, digest: await digestOf({ refused: [...paths].sort() }) };
-}
-
-async function parse(given: unknown, json: unknown): Promise<Validation> {
-  // The AI SDK also takes a function that returns the schema.
-  const schema = field(given, '~standard') === undefined ? evaluate(given) : given;
-  // A transform may change its input.
-  const copy = structuredClone(json);
-  if (!isObject(schema) || '~standard' in schema) return validate(schema, copy);
-  if (AI_SDK_SCHEMA in schema) return parseForAiSdk(schema, copy);
-  return schema['type'] === 'object' ? checkJsonSchema(schema, copy) : validate(schema, copy);
-}
-
-async function parseForAiSdk(schema: Fields, json: unknown): Promise<Validation> {
-  if (schema['validate'] === undefined) return checkJsonSchema(await schema['jsonSchema'], json);
-  const { success, value, error } = (await invoke(schema, 'validate', json)) as Fields;
-  if (success === true) return { value };
-  return { issues: (field(error, 'issues') as Validation['issues']) ?? [{ message: toText(error) }] };
-}
-
-/** Checks the names and types of the arguments. A complete validator would be a dependency. */
-function checkJsonSchema(schema: unknown, json: unknown): Validation {
-  const input = isObject(json) ? json : {};
-  const required = (field(schema, 'required') ?? []) as string[];
-  const issues = required.filter((name) => !(name in input)).map((name) => ({ message: 'is required', path: [name] }));
-  for (const [name, value] of Object.entries(input)) {
-    const property = field(field(schema, 'properties'), name);
-    const types = [field(property, 'type') ?? []].flat() as string[];
-    if (property === undefined && field(schema, 'additionalProperties') === false)
-      issues.push({ message: 'is unknown', path: [name] });
-    if (types.length > 0 && !types.some((type) => hasType(value, type)))
-      issues.push({ message: `must be ${types.join(' or ')}`, path: [name] });
-  }
-  return issues.length === 0 ? { value: json } : { issues };
-}
-
-function hasType(value: unknown, type: string): boolean {
-  if (value === null) return type === 'null';
-  if (Array.isArray(value)) return type === 'array';
-  return type === 'integer' ? Number.isInteger(value) : type === typeof value;
 }
 
 async function digestOf(value: unknown): Promise<string> {

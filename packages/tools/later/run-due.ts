@@ -32,13 +32,23 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
   const runner = findRunner(tools, tool);
   const input = await rebuildInput(runner.schema, due.input, hints);
   const givenRuntime = await withTimeLimit('runtime', leaseSeconds, () => given.runtime?.(session));
-  const { runtime, execute } = prepareCall(runner, { ...due, input }, givenRuntime);
+  const { runtime, execute, validateEdits } = prepareCall(runner, { ...due, input }, givenRuntime);
 
   const { url = given.url, agentKey = given.agentKey, retrySeconds = given.retrySeconds } = runner.options;
   const access = { url, agentKey, retrySeconds };
   const options = { ...runner.options, ...access, session, later: true, pause: false, waitSeconds: 0 };
   const { schema, findError } = runner;
-  const call = { tool, alias: hints.alias, input, callId, runtime, schema, findError, due: { id: dueId, hints } };
+  const call = {
+    tool,
+    alias: hints.alias,
+    input,
+    callId,
+    runtime,
+    schema,
+    findError,
+    validateEdits,
+    due: { id: dueId, hints },
+  };
   // After its timeout, the outcome of a tool is unknown anyway. The tool goes on, and a late result still counts.
   const limit = new TimeLimit(tool, options.timeoutSeconds ?? 60);
   const run: Execute = async (edited, actionId) => {

@@ -15,7 +15,7 @@ export interface Runner extends Pick<Call, 'tool' | 'schema' | 'findError'> {
   prepare(due: { session: string; callId: string; input: unknown }, runtime: unknown): Prepared;
 }
 
-export interface Prepared {
+export interface Prepared extends Pick<Call, 'validateEdits'> {
   /** The framework's context, as the options `session` and `context` get it. */
   readonly runtime: unknown;
   /** The framework's id of the conversation, if the context has one. */

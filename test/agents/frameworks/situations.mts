@@ -17,6 +17,8 @@ interface Situation {
   readonly flights?: readonly [string, string];
   /** The model explains each call with another `reason`. */
   readonly rewords?: boolean;
+  /** The tool refuses amounts below this, in a way that a zod schema does not show. */
+  readonly minimum?: number;
   /** The run has a tenant in its context. With `supplied`, so has `runApproved`. */
   readonly tenant?: 'read' | 'ignored' | 'supplied';
   /** The schema turns euros into cents, and a text into a date. */
@@ -53,6 +55,20 @@ const Transformed = z.object({
 });
 const schemaOf = ({ rewords, transforms }: Run) =>
   (rewords === true ? Explained : transforms === true ? Transformed : Refund) as typeof Refund;
+const toJsonSchema = ({ minimum = 0 }: Run) =>
+  ({ type: 'object', properties: { amount: { type: 'number', minimum } }, required: ['amount'] }) as { type: 'object' };
+const validateMinimum =
+  ({ minimum = 0 }: Run) =>
+  (value: any) =>
+    value.amount >= minimum
+      ? { success: true as const, value }
+      : { success: false as const, error: new Error('too little') };
+const guardMinimum =
+  ({ minimum = 0 }: Run) =>
+  async ({ toolCall, agent }: any) =>
+    JSON.parse(toolCall.arguments).amount >= minimum
+      ? { behavior: { type: 'allow' as const } }
+      : { behavior: { type: 'rejectContent' as const, message: `too little for ${agent.name}` } };
 const description = 'Refunds an order.';
 const parts = [{ type: 'text' as const, text: 'refunded' }];
 const mcpError = { isError: true, content: [{ type: 'text' as const, text: 'card declined' }] };
@@ -118,7 +134,7 @@ async function createRuntime(): Promise<object> {
 
 const HOSTS = {
   async ai7(run: Run): Promise<unknown> {
-    const { generateText, isStepCount, tool } = await import('ai');
+    const { generateText, isStepCount, jsonSchema, tool } = await import('ai');
     const { createOpenAICompatible } = await import('@ai-sdk/openai-compatible');
     const execute = wrapFunction(
       async (input: object, options?: any) =>
@@ -129,7 +145,10 @@ const HOSTS = {
         ),
       run,
     );
-    const refund = tool({ inputSchema: schemaOf(run), needsApproval: asksItself(run), execute });
+    const inputSchema = run.minimum
+      ? jsonSchema<object>(toJsonSchema(run), { validate: validateMinimum(run) })
+      : schemaOf(run);
+    const refund = tool({ inputSchema, needsApproval: asksItself(run), execute });
     const isOwn = run.application === 'has its own approval';
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
@@ -149,7 +168,7 @@ const HOSTS = {
   },
 
   async ai6(run: Run): Promise<unknown> {
-    const { generateText, stepCountIs, tool } = await import('ai6');
+    const { generateText, jsonSchema, stepCountIs, tool } = await import('ai6');
     const { createOpenAICompatible } = await import('ai6-openai-compatible');
     const execute = wrapFunction(
       async (input: object, options?: any) =>
@@ -160,7 +179,10 @@ const HOSTS = {
         ),
       run,
     );
-    const refund = tool({ inputSchema: schemaOf(run), needsApproval: asksItself(run), execute });
+    const inputSchema = run.minimum
+      ? jsonSchema<object>(toJsonSchema(run), { validate: validateMinimum(run) })
+      : schemaOf(run);
+    const refund = tool({ inputSchema, needsApproval: asksItself(run), execute });
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
       tools: wrap({ refund }, run),
@@ -193,6 +215,7 @@ const HOSTS = {
           ),
         run,
       ),
+      ...(run.minimum !== undefined && { inputGuardrails: [{ name: 'minimum', run: guardMinimum(run) }] }),
       ...(run.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
     };
     const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, run))] });
@@ -214,7 +237,11 @@ const HOSTS = {
     const { Command, interrupt, MemorySaver } = await import('@langchain/langgraph');
     const { ChatOpenAI } = await import('@langchain/openai');
     const toError = (content: string, id = '') => new ToolMessage({ content, status: 'error', tool_call_id: id });
-    const about = { name: 'refund', description, schema: schemaOf(run) };
+    const about = {
+      name: 'refund',
+      description,
+      schema: (run.minimum ? toJsonSchema(run) : schemaOf(run)) as typeof Refund,
+    };
     const execute = (input: object, config?: any) =>
       pay(
         withTenant(input, run, () => config.configurable.tenant),
@@ -254,7 +281,7 @@ const HOSTS = {
     const refund = createTool({
       id: 'refund',
       description,
-      inputSchema: schemaOf(run),
+      inputSchema: (run.minimum ? toJsonSchema(run) : schemaOf(run)) as typeof Refund,
       requireApproval: asksItself(run),
       execute: wrapFunction(
         async (input: object, context?: any) =>

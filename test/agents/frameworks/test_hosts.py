@@ -234,6 +234,20 @@ class EachHost:
             self.assertIn("are invalid", await self.host.call(self.make(wire, session="edits"), given))
         self.assertEqual(self.runs, [])
 
+    async def test_an_edit_must_meet_the_annotations_of_a_decorated_function(self):
+        def wire(amount: Annotated[int, Field(le=500)], wanted: str):
+            return self.pay(amount)
+
+        await self.edit_twice(self.host.make(self.govern(wire)))
+
+    async def edit_twice(self, made):
+        """An approver first types 4000 by mistake, and then 400."""
+        told = [
+            await self.host.call(made, {"amount": 450, "wanted": json.dumps({"amount": each})}) for each in (4000, 400)
+        ]
+        self.assertIn("are invalid", told[0])
+        self.assertEqual(self.runs, [(400,)])
+
     def unique(self, given):
         """Makes the call differ from those of the other hosts in the session that the test approves."""
         return {**given, "wanted": given["wanted"] + " " * len(self.host.__name__)}
@@ -477,6 +491,19 @@ class InLangChain(EachHost, Case):
 class InOpenAi(EachHost, Case):
     host = OpenAi
 
+    async def test_an_edit_must_pass_the_input_guardrails(self):
+        @agents.tool_input_guardrail
+        def limit(data):
+            if json.loads(data.context.tool_arguments)["amount"] > 500:
+                return agents.ToolGuardrailFunctionOutput.reject_content(f"Too much for {data.agent.name}.")
+            return agents.ToolGuardrailFunctionOutput.allow(data.agent.name)
+
+        @agents.function_tool(tool_input_guardrails=[limit])
+        def wire(amount: int, wanted: str):
+            return self.pay(amount)
+
+        await self.edit_twice(self.govern(wire))
+
     async def test_an_error_ends_the_run_if_the_application_wants_that(self):
         def refund():
             raise KeyError("no card")
@@ -569,6 +596,31 @@ class InOpenAi(EachHost, Case):
 class InPydanticAi(EachHost, Case):
     host = Pydantic
 
+    def make_limited(self, is_async=False):
+        def limit(_ctx, amount, wanted):
+            if amount > 500:
+                raise pydantic_ai.ModelRetry("Too much.")
+
+        async def limit_async(ctx, amount, wanted):
+            limit(ctx, amount, wanted)
+
+        def wire(amount: int, wanted: str):
+            return self.pay(amount)
+
+        return pydantic_ai.Tool(wire, args_validator=limit_async if is_async else limit)
+
+    async def test_an_edit_must_pass_the_args_validator(self):
+        await self.edit_twice(self.govern(self.make_limited()))
+
+    async def test_an_edit_must_pass_an_async_args_validator_in_a_toolset(self):
+        await self.edit_twice(self.govern(pydantic_ai.FunctionToolset([self.make_limited(is_async=True)])))
+
+    async def test_an_edit_of_a_later_call_must_pass_the_args_validator(self):
+        made = self.govern(self.make_limited(), later=True)
+        await self.host.call(made, {"amount": 450, "wanted": '{"amount": 4000}'})
+        [outcome] = (await self.next_pass(made)).delivered
+        self.assertEqual((outcome.status, self.runs), ("failed", []))
+
     async def test_a_function_in_a_list_becomes_a_tool(self):
         def refund(ctx: pydantic_ai.RunContext):
             return self.pay(ctx.deps)
@@ -649,6 +701,17 @@ class InClaude(Case):
         first, second = [await self.make(error)({}) for _ in range(2)]
         self.assertEqual((first, len(self.runs)), (error, 1))
         self.assertIn("not known whether", second["content"][0]["text"])
+
+    async def test_an_edit_must_meet_the_schema(self):
+        schema = {"type": "object", "properties": {"amount": {"type": "integer", "maximum": 500}}}
+
+        @claude_agent_sdk.tool("wire", "A tool.", schema)
+        async def wire(arguments):
+            return {"content": [{"type": "text", "text": self.pay(arguments["amount"])}]}
+
+        for amount in (4000, 400):
+            await self.govern(wire).handler({"amount": 450, "wanted": json.dumps({"amount": amount})})
+        self.assertEqual(self.runs, [(400,)])
 
     def test_a_pause_is_refused(self):
         self.assertRaisesRegex(TypeError, "cannot pause", self.make, {}, pause=True)

@@ -21,15 +21,35 @@ from .._json import is_text_class, to_json
 _UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 
 
-def read_annotation(owner: Callable[..., Any], annotation: Any) -> Any:
+def read_annotation(owner: Callable[..., Any], annotation: Any, include_extras: bool = False) -> Any:
     """Resolves one annotation by itself, because another may name a type that exists only for type checkers."""
     if annotation is inspect.Parameter.empty:
         return Any
     module = sys.modules.get(owner.__module__)
     names = getattr(inspect.unwrap(owner), "__globals__", None) or getattr(module, "__dict__", {})
     with contextlib.suppress(Exception):
-        return typing.get_type_hints(types.SimpleNamespace(__annotations__={"it": annotation}), names)["it"]
+        holder = types.SimpleNamespace(__annotations__={"it": annotation})
+        return typing.get_type_hints(holder, names, include_extras=include_extras)["it"]
     return Any
+
+
+def check_constraints(function: Callable[..., Any], name: str, original: Any, edited: Any) -> None:
+    """Raises if an edit breaks a constraint such as `Field(le=500)`, which frameworks enforce with Pydantic."""
+    pydantic = sys.modules.get("pydantic")
+    parameter = inspect.signature(function).parameters.get(name)
+    if pydantic is None or parameter is None:
+        return
+    annotation = read_annotation(function, parameter.annotation, include_extras=True)
+    default = parameter.default
+    if type(default).__name__ == "FieldInfo":
+        annotation = typing.Annotated[annotation, default]
+    try:
+        adapter = pydantic.TypeAdapter(annotation)
+        adapter.validate_python(original)
+    except Exception:
+        # Nothing has enforced this annotation for the original value either.
+        return
+    adapter.validate_python(edited)
 
 
 def to_readable(value: Any) -> Any:

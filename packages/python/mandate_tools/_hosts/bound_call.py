@@ -7,12 +7,12 @@ import inspect
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from .._arguments import Arguments
+from .._arguments import Arguments, apply_edits
 from .._call import Call, ModelCall
 from .._due import DueCall
 from .._errors import SetupError, invalid
 from .._hints import plan_rebuild
-from .annotations import from_json, read_annotation, to_readable
+from .annotations import check_constraints, from_json, read_annotation, to_readable
 from .results import find_returned_error
 from .run_context import build_context, find_framework, is_run_context, read_call_id, to_runtime_hints
 
@@ -67,10 +67,17 @@ class BoundCall:
             call_id,
             runtime,
             former=ModelCall(name, formerly) if len(formerly) < len(arguments) else None,
+            edit=self._edit,
             find_error=find_returned_error,
             is_from_model=runtime is not None or call_id is not None,
             to_hints=self._to_hints,
         )
+
+    def _edit(self, arguments: Arguments, edits: Arguments) -> Arguments:
+        edited = apply_edits(arguments, edits)
+        for name in edits:
+            check_constraints(self.function, name, arguments[name], edited[name])
+        return edited
 
     def execute(self, arguments: Arguments) -> Any:
         for name, value in arguments.items():

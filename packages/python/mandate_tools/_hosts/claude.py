@@ -6,7 +6,7 @@ import dataclasses
 from importlib import import_module
 from typing import Any
 
-from .._arguments import Arguments
+from .._arguments import Arguments, apply_edits
 from .._call import Call, CallResult
 from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
@@ -36,6 +36,7 @@ def adapt_claude(tool: Any, options: Options) -> Any:
             arguments,
             alias=alias,
             former=former,
+            edit=lambda given, edits: check_schema(apply_edits(given, edits)),
             find_error=find_returned_error,
             is_from_model=True,
             to_hints=lambda: plan_rebuild(arguments, arguments, dict),
@@ -58,7 +59,7 @@ def adapt_claude(tool: Any, options: Options) -> Any:
         return await run_once_async(due_options, describe(due.parse(check_schema), due), tool.handler)
 
     def check_schema(arguments: Arguments) -> Arguments:
-        """The SDK's server checks the arguments of a model's call, and a due call does not pass through it."""
+        """The SDK's server checks the model's arguments, but sees neither a due call nor an edit."""
         schema = import_module("claude_agent_sdk")._build_input_schema(tool)
         import_module("jsonschema").validate(arguments, schema)
         return arguments

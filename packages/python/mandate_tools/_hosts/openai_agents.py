@@ -87,7 +87,20 @@ class _OpenAiTool:
         alias = getattr(self.function, "__name__", None)
         takes_context = self.schema is None or self.schema.takes_context
         known = {"call_id": call_id, "runtime": ctx, "alias": alias, "former": former, "due": due}
+        known["validate_edit"] = lambda edited: self.run_guardrails(ctx, get_judged(edited, first))
         return to_host_call(name, first, self.parse, lambda: to_runtime_hints(ctx) if takes_context else {}, **known)
+
+    async def run_guardrails(self, ctx: Any, edited: Parsed) -> None:
+        """The SDK has run the tool's input guardrails only on the model's arguments."""
+        for guardrail in self.governed.tool_input_guardrails or ():
+            context = copy.copy(ctx)
+            context.tool_arguments = json.dumps(edited.raw)
+            if getattr(ctx, "tool_call", None) is not None:
+                context.tool_call = ctx.tool_call.model_copy(update={"arguments": context.tool_arguments})
+            data = import_module("agents").ToolInputGuardrailData(context=context, agent=getattr(ctx, "agent", None))
+            behavior = (await guardrail.run(data)).behavior
+            if behavior["type"] != "allow":
+                raise ValueError(behavior.get("message", f"the guardrail {guardrail.get_name()} refused them"))
 
     def read(self, text: str) -> Parsed:
         try:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import inspect
 import json
 from collections.abc import Awaitable, Callable
 from importlib import import_module
@@ -29,14 +30,19 @@ def adapt_pydantic_tool(tool: Any, options: Options) -> Any:
     schema, options = tool.function_schema, _prepare_options(tool.name, options)
     require_members(schema, "call validator json_schema single_arg_name _call_args", _PYDANTIC_AI)
     require_undecorated(tool.name, tool.function)
+    args_validator = tool.args_validator
+    if args_validator is not None and hasattr(schema, "adapt_args_validator"):
+        args_validator = schema.adapt_args_validator(args_validator)
 
     async def call(self: Any, args: Arguments, ctx: Any) -> Any:
-        governed = _PydanticCall(tool.name, args, ctx, options, self, self.validator, self.json_schema)
+        governed = _PydanticCall(tool.name, args, ctx, options, self, self.validator, self.json_schema, args_validator)
         return await governed.run(lambda judged: type(schema).call(self, judged, ctx))
 
     async def run_due(due: DueCall, due_options: Options) -> CallResult:
         ctx = _build_pydantic_context(due)
-        governed = _PydanticCall(due.tool, {}, ctx, due_options, schema, schema.validator, schema.json_schema)
+        governed = _PydanticCall(
+            due.tool, {}, ctx, due_options, schema, schema.validator, schema.json_schema, args_validator
+        )
         return await governed.run_due(due, lambda judged: schema.call(judged, ctx))
 
     setattr(call, RUNNER, Runner(tool, options, run_async=run_due))
@@ -79,7 +85,8 @@ def _to_toolset_call(name: str, args: Arguments, ctx: Any, tool: Any, options: O
     # A tool of an MCP server has no function.
     schema = getattr(getattr(source, "call_func", None), "__self__", None)
     require_undecorated(name, getattr(schema, "function", None))
-    return _PydanticCall(name, args, ctx, options, schema, tool.args_validator, tool.tool_def.parameters_json_schema)
+    json_schema = tool.tool_def.parameters_json_schema
+    return _PydanticCall(name, args, ctx, options, schema, tool.args_validator, json_schema, tool.args_validator_func)
 
 
 def _build_pydantic_context(due: DueCall) -> Any:
@@ -110,6 +117,8 @@ class _PydanticCall:
     function_schema: Any
     validator: Any
     json_schema: Arguments
+    args_validator: Callable[..., Any] | None
+    """The application's own check, which Pydantic AI runs after the schema."""
 
     def _to_parsed(self, raw: Arguments, args: Arguments) -> Parsed:
         # The model sees the fields of a function's only parameter as the arguments.
@@ -151,7 +160,17 @@ class _PydanticCall:
             former = find_former_call(function, self.options, tuple(args), kwargs)
         alias = getattr(function, "__name__", self.name)
         known = {"call_id": self.ctx.tool_call_id, "runtime": self.ctx, "alias": alias, "former": former, "due": due}
-        return to_host_call(name, first, self._parse, lambda: self._describe_run(name), **known)
+
+        async def validate_edit(edited: Arguments) -> None:
+            if self.args_validator is None:
+                return
+            result = self.args_validator(self.ctx, **get_judged(edited, first).given)
+            if inspect.isawaitable(result):
+                await result
+
+        return to_host_call(
+            name, first, self._parse, lambda: self._describe_run(name), validate_edit=validate_edit, **known
+        )
 
     def _describe_run(self, name: str) -> Arguments:
         if name != self.name and self.options.name is None:

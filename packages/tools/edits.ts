@@ -1,0 +1,48 @@
+import { applyEdits, toArguments } from './arguments.ts';
+import type { Call } from './call.ts';
+import { parseWithSchema, type Validation } from './schema.ts';
+import { field, toText, type Fields } from './values.ts';
+
+type Issue = NonNullable<Validation['issues']>[number];
+
+/** Returns why the tool must not get an approver's edits. They pass the same validation as the model's arguments. */
+export async function checkEdits(call: Call, edits: Fields | undefined): Promise<string | undefined> {
+  if (edits === undefined) return undefined;
+  let problem: string | undefined;
+  try {
+    problem = (await findSchemaIssue(call, edits))?.message ?? (await call.validateEdits?.(edits));
+  } catch (error) {
+    problem = toText(error);
+  }
+  return problem && `an approver's changes ${JSON.stringify(edits)} are invalid: ${problem.replace(/\.$/, '')}.`;
+}
+
+async function findSchemaIssue({ input, schema }: Call, edits: Fields): Promise<Issue | undefined> {
+  const issues = await listIssues(schema, applyEdits(input, edits));
+  if (issues.length === 0) return undefined;
+  const hasNamedArguments = toArguments(input) === input;
+  const ofEdit = hasNamedArguments ? issues.find((issue) => concernsEdit(issue, edits)) : undefined;
+  if (ofEdit !== undefined) return ofEdit;
+
+  // The other arguments are parsed already, so a schema with a transform may refuse them even without the edit.
+  const earlier = new Set((await listIssues(schema, input)).map(identify));
+  return issues.find((issue) => !earlier.has(identify(issue)));
+}
+
+async function listIssues(schema: unknown, input: unknown): Promise<readonly Issue[]> {
+  const { issues = [] } = await parseWithSchema(schema, JSON.parse(JSON.stringify(input)));
+  return issues;
+}
+
+function concernsEdit(issue: Issue, edits: Fields): boolean {
+  const [name] = listSteps(issue);
+  return name === undefined || name in edits;
+}
+
+function identify(issue: Issue): string {
+  return JSON.stringify([listSteps(issue), issue.message]);
+}
+
+function listSteps({ path = [] }: Issue): string[] {
+  return path.map((step) => String(field(step, 'key') ?? step));
+}
