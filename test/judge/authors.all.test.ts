@@ -299,3 +299,16 @@ it.each([
   expect(await session.judge('rm mine.md')).toBe('allow');
   expect(await session.judge('rm plan.md')).toBe('ask');
 });
+
+it("protects the user's work in `build` after the agent has edited it, and frees the agent's own output", async () => {
+  const session = new Session(createRepository({ 'build/release.sh': 'one\n' }));
+  session.write({ 'build/release.sh': 'two\n' });
+
+  await session.edit('build/release.sh');
+  await session.run('mkdir dist && echo built > dist/a.js');
+
+  expect(await session.judge('git restore build/release.sh')).toBe('deny');
+  expect(await session.judge('rm -rf build')).toBe('ask');
+  expect(await session.judge('rm -rf dist')).toBe('allow');
+  expect(await session.judge('git clean -fd')).toBe('allow');
+});

@@ -6,7 +6,7 @@ import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
 import { createFolder, createRepository, git, judgeIn, listMisjudged, writeFiles } from './project.ts';
 
-const COMMITTED = { 'cart.js': 'one\n', 'tax.js': 'one\n', 'docs/old.md': 'one\n', '.gitignore': 'cache\n' };
+const COMMITTED = { 'cart.js': 'one\n', 'tax.js': 'one\n', 'docs/old.md': 'one\n', '.gitignore': 'cache\ndist\n' };
 const UNSAVED = {
   'cart.js': 'two\n',
   'docs/plan.md': 'plan\n',

@@ -1,9 +1,14 @@
 import { posix } from 'node:path';
 import type { Context } from '../context.ts';
 
-// Programs generate these files, so losing changes to them does no harm. `src/build` holds sources.
-const GENERATED =
-  /(?:^|\/)(?:package-lock\.json|npm-shrinkwrap\.json|yarn\.lock|pnpm-lock\.yaml|bun\.lockb?|Cargo\.lock|poetry\.lock|uv\.lock|Gemfile\.lock|composer\.lock|go\.sum|flake\.lock|node_modules|dist|(?<!\/(?:src|lib|app|cmd|internal)\/.*)(?:build|out|target|coverage|tmp|vendor)|\.next|\.nuxt|\.turbo|\.cache|\.venv|__pycache__|\.\w+_cache|__snapshots__|test-results|generated|\.DS_Store|next-env\.d\.ts)(?:\/|$)|\.(?:snap|pyc|log|orig|rej|tsbuildinfo)$/;
+// Programs generate these files, so losing changes to them does no harm.
+const GENERATED_FILE =
+  /(?:^|\/)(?:package-lock\.json|npm-shrinkwrap\.json|yarn\.lock|pnpm-lock\.yaml|bun\.lockb?|Cargo\.lock|poetry\.lock|uv\.lock|Gemfile\.lock|composer\.lock|go\.sum|flake\.lock|\.DS_Store|next-env\.d\.ts)$|\.(?:snap|pyc|log|orig|rej|tsbuildinfo)$/;
+// Only tools write here, even if git doesn't ignore the folder.
+const TOOL_FOLDER = /(?:^|\/)(?:node_modules|\.next|\.nuxt|\.turbo|\.cache|\.venv|__pycache__|\.\w+_cache)(?:\/|$)/;
+// These usually hold output, but `build/release.sh` is somebody's work. `src/build` holds sources.
+const BUILD_FOLDER =
+  /(?:^|\/)(?:dist|(?<!\/(?:src|lib|app|cmd|internal)\/.*)(?:build|out|target|coverage|tmp|vendor)|__snapshots__|test-results|generated)(?:\/|$)/;
 
 // The following names count only where git ignores them, because `lib` and `bin` hold sources in other projects.
 // They are for paths in lower case.
@@ -48,9 +53,19 @@ const DATA = /\.(?:db|sqlite3?|duckdb|mdb|mdf|rdb|aof|tfstate)(?:-wal|\.backup)?
 // Tests, editors and Terraform's folder of plugins keep files of the same types, and fill them again.
 const GENERATED_DATA = /\/(?:[^/]*[._-])?(?:\w*cache|test|e2e|thumbs|vc)\.[\w.-]+$|\/\.terraform\//;
 
-/** Returns whether programs create a file or folder of a checkout again, whether or not git ignores it. */
-export function isGenerated(path: string, root: string): boolean {
-  return GENERATED.test(path.replace(root, ''));
+/** Returns whether a file's own name shows that a program writes it, such as a lock file or a log. */
+export function isGeneratedFile(path: string, root: string): boolean {
+  return GENERATED_FILE.test(path.replace(root, ''));
+}
+
+/** Returns whether a path is in a folder of installed packages, or in a tool's cache. */
+export function isInToolFolder(path: string, root: string): boolean {
+  return TOOL_FOLDER.test(path.replace(root, ''));
+}
+
+/** Returns whether a path is in a folder that is named like output. That alone proves nothing about a file. */
+export function isInBuildFolder(path: string, root: string): boolean {
+  return BUILD_FOLDER.test(path.replace(root, ''));
 }
 
 /** Returns whether a file is a database or has the state of a tool, judged by its name. */
@@ -71,8 +86,22 @@ export function isIgnoredOutput(path: string, root: string, context: Context): b
 }
 
 /** Returns whether a tool has marked a folder as a cache, or as an environment of Python. */
-export function isMarkedAsCache(folder: string, { exists }: Context): boolean {
+function isMarkedAsCache(folder: string, { exists }: Context): boolean {
   return ['CACHEDIR.TAG', 'pyvenv.cfg'].some((name) => exists?.(`${folder}/${name}`) === true);
+}
+
+const MARKED_FOLDERS = new WeakMap<Context, Map<string, boolean>>();
+
+/** Returns whether a path, or a folder between it and the root, is marked as a cache. */
+export function isInMarkedCache(path: string, root: string, context: Context): boolean {
+  if (path.length <= root.length) return false;
+  // Git lists each file of an untracked folder, and there may be thousands.
+  const known = MARKED_FOLDERS.get(context) ?? new Map<string, boolean>();
+  MARKED_FOLDERS.set(context, known);
+  const isMarked =
+    known.get(path) ?? (isInMarkedCache(posix.dirname(path), root, context) || isMarkedAsCache(path, context));
+  known.set(path, isMarked);
+  return isMarked;
 }
 
 let outputName: RegExp | undefined;

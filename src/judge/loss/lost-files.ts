@@ -4,7 +4,7 @@ import { findReach, type Reach } from '../detect/removals.ts';
 import { findCheckout } from '../git/checkout.ts';
 import { readGitStatus, STATES, type Loss, type StatusEntry } from '../git/status.ts';
 import { resolvePath, type Checkout, type Scope } from '../shell/scope.ts';
-import { isGenerated, isIgnoredOutput, isMarkedAsCache } from './generated.ts';
+import { isGeneratedFile, isIgnoredOutput, isInBuildFolder, isInMarkedCache, isInToolFolder } from './generated.ts';
 
 /*
  * The one answer to "what would this lose?", for git's commands and for all others. A file is lost if git has no copy
@@ -23,6 +23,8 @@ export interface LostFile {
   readonly state: 'changed' | 'new' | 'ignored';
   /** Set if `path` only stands for the files that may be below it, because git cannot name them. */
   readonly isAssumed?: true;
+  /** Set if there is no git to ask, so that only names tell output from work. */
+  readonly isWithoutGit?: boolean;
 }
 
 const EXAMPLE_STATES = { changed: ' M', new: '??', ignored: '!!' } as const;
@@ -34,7 +36,7 @@ export function listDiscardedFiles(loss: Loss, folder: string, scope: Scope, con
   // A reset also deletes the new files that the call has staged.
   const of = checkout.isStaged && loss.of === 'changed' ? 'any' : loss.of;
   const status = checkout.hasUnseenChanges ? undefined : readGitStatus(loss, folder, scope, context);
-  if (status === undefined) return omitKept(assumeFiles(loss, folder, checkout), checkout, scope, context);
+  if (status === undefined) return omitKept(assumeFiles(loss, folder, checkout, context), checkout, scope, context);
   const entries = status.filter(({ state }) => STATES[of].test(state));
   const replaced = listReplacedNewFiles(loss, status, checkout, context);
   const files = [...entries, ...replaced].flatMap((entry) => {
@@ -68,7 +70,7 @@ export function listRemovedFiles(
   // Without a repository, or without an answer of git, every file counts as new.
   const files =
     status?.filter(({ state }) => STATES.unsaved.test(state)).flatMap(listReached) ??
-    tops.flatMap((path) => listFiles({ path, state: 'new' }, base, context));
+    tops.flatMap((path) => listFiles({ path, state: 'new', isWithoutGit: root === undefined }, base, context));
   const reached = files.filter(
     ({ path, state, isAssumed }) =>
       // A worktree has a rule of its own.
@@ -83,8 +85,8 @@ export function listRemovedFiles(
 export function listWorkFiles(status: readonly StatusEntry[], root: string, context: Context): readonly LostFile[] {
   return status.flatMap((entry) => {
     const file = toFile(entry, root);
-    if (file.state !== 'ignored') return isGenerated(file.path, root) ? [] : [file];
     if (isOutput(file, root, context)) return [];
+    if (file.state !== 'ignored') return [file];
     const nearest = listFiles(file, root, context, MAX_IGNORED_FILES).slice(0, MAX_IGNORED_FILES);
     return nearest.filter((each) => !isOutput(each, root, context));
   });
@@ -104,12 +106,17 @@ function toFile({ name, state }: StatusEntry, root: string): LostFile {
 }
 
 /** Without an answer of git, each path counts as having every kind of work that the command discards. */
-function assumeFiles({ paths, of }: Loss, folder: string, checkout: Checkout): readonly LostFile[] {
+function assumeFiles(
+  { paths, of }: Loss,
+  folder: string,
+  checkout: Checkout,
+  { askGit }: Context,
+): readonly LostFile[] {
   const tops = paths.length === 0 ? [checkout.root] : paths.map((path) => resolvePath(folder, path));
   const mayHaveChanges = checkout.isDirty || checkout.hasUnseenChanges;
   return (['changed', 'new', 'ignored'] as const)
     .filter((state) => STATES[of].test(EXAMPLE_STATES[state]) && (mayHaveChanges || state === 'ignored'))
-    .flatMap((state) => tops.map((path) => ({ path, state, isAssumed: true })));
+    .flatMap((state) => tops.map((path) => ({ path, state, isAssumed: true, isWithoutGit: askGit === undefined })));
 }
 
 /** Returns the new files of which the commit of a loss has another version. */
@@ -132,31 +139,38 @@ function listReplacedNewFiles(
 /** Returns a file itself, or the files in a folder. Another worktree stays one entry. */
 function listFiles(top: LostFile, root: string, context: Context, maxEntries = MAX_ENTRIES): readonly LostFile[] {
   if (context.exists?.(`${top.path}/`) !== true) return [top];
-  const { state } = top;
   const files: LostFile[] = [];
   // The list grows during the loop, so the nearest files come first.
   const folders = [top.path];
   for (const folder of folders) {
     if (files.length + folders.length > maxEntries) break;
-    if (isOutput({ path: folder, state }, root, context)) continue;
+    if (isOutput({ ...top, path: folder }, root, context)) continue;
     const names = context.listEntries?.(folder) ?? [];
     const repository = names.includes('.git') ? context.findRepository?.(folder) : undefined;
     if (repository !== undefined && repository.main !== repository.root) {
-      files.push({ path: folder, state, isAssumed: true });
+      files.push({ ...top, path: folder, isAssumed: true });
       continue;
     }
     for (const name of names) {
-      if (!name.endsWith('/')) files.push({ path: `${folder}/${name}`, state });
+      if (!name.endsWith('/')) files.push({ ...top, path: `${folder}/${name}` });
       else if (name !== '.git/') folders.push(`${folder}/${name.slice(0, -1)}`);
     }
   }
   return files;
 }
 
-function isOutput({ path, state }: LostFile, root: string, context: Context): boolean {
-  if (isGenerated(path, root)) return true;
+function isOutput({ path, state, isWithoutGit }: LostFile, root: string, context: Context): boolean {
+  if (isGeneratedFile(path, root)) return true;
+  if (state === 'changed' && isWithoutGit !== true) return false;
+  if (isInToolFolder(path, root)) return true;
+  if ((state === 'ignored' || isWithoutGit === true) && isInBuildFolder(path, root)) return true;
   if (path === root || state === 'changed') return false;
-  return (state === 'ignored' && isIgnoredOutput(path, root, context)) || isMarkedAsCache(path, context);
+  return (state === 'ignored' && isIgnoredOutput(path, root, context)) || isInMarkedCache(path, root, context);
+}
+
+/** A project that doesn't ignore `dist` must still let the agent remove what its build has just written there. */
+function isOwnBuild(file: LostFile, root: string, context: Context): boolean {
+  return file.state === 'new' && isInBuildFolder(file.path, root) && findFileAuthor(file, context) === 'agent';
 }
 
 /** Leaves out what programs generate, and what the call has copied, moved, stashed or committed so far. */
@@ -174,5 +188,6 @@ function omitKept(
     if (spared.some((each) => isBelow(path, each) || isBelow(each, path))) return false;
     return state === 'changed' ? saved !== 'nothing' : state === 'new' && saved === 'all';
   };
-  return files.filter((file) => !isInGit(file) && !isCopied(file) && !isOutput(file, root, context));
+  const isGenerated = (file: LostFile): boolean => isOutput(file, root, context) || isOwnBuild(file, root, context);
+  return files.filter((file) => !isInGit(file) && !isCopied(file) && !isGenerated(file));
 }

@@ -5,7 +5,7 @@ import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
-import { isDataFile, isGenerated } from './generated.ts';
+import { isDataFile, isGeneratedFile, isInBuildFolder } from './generated.ts';
 import { findFileAuthor, listRemovedFiles, type LostFile } from './lost-files.ts';
 
 const RULE = 'delete-unsaved-work';
@@ -38,7 +38,7 @@ export function findRemovedWork(given: readonly Removal[], scope: Scope, context
     } else if (context.readTimes(reach.top) === undefined) continue;
     else if (isInProject) {
       const root = findOwningRoot(reach.top, project, context);
-      if (!isGenerated(reach.top, root ?? project)) byRoot.set(root, [...(byRoot.get(root) ?? []), reach]);
+      if (!isGeneratedFile(reach.top, root ?? project)) byRoot.set(root, [...(byRoot.get(root) ?? []), reach]);
     } else if (removal.how === 'discard' && location !== 'spare') {
       // Other rules deny deleting and replacing files elsewhere.
       if (findFileAuthor({ path: reach.top, state: 'new' }, context) === 'person') files.push(removal.path);
@@ -73,8 +73,9 @@ function findOwningRoot(top: string, project: string, { findRepository }: Contex
 }
 
 function isProtected(file: LostFile, root: string, { isInFile }: Scope, context: Context): boolean {
-  // `npm run clean` deletes output under any name.
+  // `npm run clean` deletes ignored output under any name, and `dist` even if git doesn't ignore it.
   if (isInFile && file.state === 'ignored' && !isDataFile(file.path, root)) return false;
+  if (isInFile && isInBuildFolder(file.path, root)) return false;
   if (context.session === undefined) return !isInFile && file.state !== 'changed' && isSettingsFile(file.path);
   return findFileAuthor(file, context) === 'person';
 }

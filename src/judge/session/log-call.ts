@@ -4,7 +4,7 @@ import { createStatusQuery, parseStatus, STATES, type StatusEntry } from '../git
 import type { HookCall } from '../hook/message.ts';
 import type { JudgedCommand } from '../judge.ts';
 import { MAX_GIT_MS } from '../local-context.ts';
-import { isGenerated } from '../loss/generated.ts';
+import { isGeneratedFile } from '../loss/generated.ts';
 import { listWorkFiles } from '../loss/lost-files.ts';
 import { isMcpTool } from '../mcp.ts';
 import type { Judgement } from '../rule-set.ts';
@@ -147,7 +147,7 @@ function listTargets(commands: readonly JudgedCommand[], context: Context): read
     const path = resolveLinks(given);
     const root = findRepository?.(path)?.root;
     const base = root ?? resolveLinks(context.project);
-    return isBelow(path, base) && !isGenerated(path, base) && exists?.(`${path}/`) !== true
+    return isBelow(path, base) && !isGeneratedFile(path, base) && exists?.(`${path}/`) !== true
       ? [{ path, root, isMove }]
       : [];
   });
