@@ -1,3 +1,5 @@
+import { isCall } from '../policy/call/call-request.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { adviseOnRemarks } from '../policy/call/remarks.ts';
@@ -26,5 +28,7 @@ async function hasRunSince({ id, at }: { id: string; at: string }, session: stri
   const ids = others.filter((call) => call.session === session).flatMap(({ requestId }) => requestId ?? []);
   if (ids.length === 0) return false;
   const states = await store.requests.listStates({ ids, limit: MAX_CALLS });
-  return states.some(({ draft }) => draft?.status === 'completed' && (draft.begunAtMs ?? 0) > Date.parse(at));
+  return states
+    .filter(isCall)
+    .some((state) => getCallStatus(state) === 'done' && (state.draft.begunAtMs ?? 0) > Date.parse(at));
 }

@@ -19,6 +19,7 @@ import { listLevels } from '../policy/approval/rights.ts';
 import { isInSet } from '../policy/approval/sets.ts';
 import { isEnded } from '../policy/approval/state.ts';
 import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import { followApprovers, keepRequirements, type CallApprovers } from '../policy/call/changed-approvers.ts';
 import { asksEnough } from '../policy/call/terms.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -38,8 +39,10 @@ export interface CurrentRules {
 }
 
 /** Returns whether people are deciding about a call that follows the rules. A run keeps those of its start. */
-export function followsRules({ draft, question }: CallRequest): boolean {
-  if (draft.status !== 'pending' || question === undefined || 'run' in draft.request.action.target) return false;
+export function followsRules(request: CallRequest): boolean {
+  const { draft, question } = request;
+  if (getCallStatus(request) !== 'pending' || question === undefined || 'run' in draft.request.action.target)
+    return false;
   return !isEnded(advanceRequest(question.approval, Date.now()));
 }
 

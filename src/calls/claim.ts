@@ -2,6 +2,7 @@ import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
@@ -39,7 +40,7 @@ export async function claimCall(
   if (call.connection.signal?.aborted === true) return 'changed';
   const charges = await deps.store.budgets.toCharges(findBudget(approved.state, ruling) ?? []);
   const saved = await saveClaim(call, approved, { ruling, charges }, deps);
-  if (saved === 'changed' || saved.state.draft.status !== 'executing') return notifyWorkflow(deps.client, saved);
+  if (saved === 'changed' || getCallStatus(saved.state) !== 'running') return notifyWorkflow(deps.client, saved);
   return handOverClaim(call, saved, charges, deps);
 }
 
@@ -95,7 +96,7 @@ async function saveClaim(
         return { holder, callId, sessionId, store: given.store, rule, line, lines, rulesVersion, because, ...claimed };
       });
       // The facts of an action that must go on waiting stay, because a change of them makes it ask.
-      const isWaiting = update.state.draft.status === 'approved';
+      const isWaiting = getCallStatus(update.state) === 'approved';
       if (unsaved === undefined && !isWaiting)
         update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
       ({ state } = update);

@@ -8,8 +8,8 @@ import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
-import type { Situation } from './next.ts';
 import type { Ruling } from './ruling.ts';
+import type { Judged, Known } from './situation.ts';
 import { describeWatchedRun } from './watched-key.ts';
 
 // A concern makes people decide about a call, whatever line or standing approval would allow it.
@@ -18,7 +18,7 @@ import { describeWatchedRun } from './watched-key.ts';
 export async function addConcerns(
   call: Call,
   input: JsonObject,
-  { judged, situation }: { readonly judged: Ruling; readonly situation: Situation },
+  { judged, situation }: { readonly judged: Ruling; readonly situation: Omit<Judged, 'ruling'> },
   deps: CallDeps,
 ): Promise<Ruling> {
   const { watched } = situation;
@@ -41,12 +41,13 @@ export async function addConcerns(
 }
 
 /** Returns when an equal call was last executed. Each action passes this on to the next one. */
-function findExecution({ action, latest, sameArguments }: Situation): string | undefined {
+function findExecution({ action, latest, sameArguments }: Known): string | undefined {
   if (action !== undefined) return action.state.draft.call.doneAt;
   const times = [latest, sameArguments].flatMap((each) => {
     if (each === undefined) return [];
-    const { status, begunAtMs = each.state.createdAtMs, call } = each.state.draft;
-    return status === 'completed' || status === 'executing' ? new Date(begunAtMs).toISOString() : (call.doneAt ?? []);
+    const { begunAtMs = each.state.createdAtMs, call } = each.state.draft;
+    const status = getCallStatus(each.state);
+    return status === 'done' || status === 'running' ? new Date(begunAtMs).toISOString() : (call.doneAt ?? []);
   });
   return times.sort().at(-1);
 }
@@ -75,7 +76,7 @@ async function findPossibleRepeat(
     seenGists,
     repeatConcern: warnOfRepeat(others),
     note: noteRepeat(others),
-    isOvertaken: own?.draft.status === 'approved' && isOvertaken(own, others),
+    isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),
   };
 }
 
@@ -83,7 +84,7 @@ async function findPossibleRepeat(
 async function findChangedFacts(
   call: Call,
   ruling: Ruling,
-  situation: Situation,
+  situation: Known,
   { store: { callLog } }: CallDeps,
 ): Promise<{ readonly changedFacts: FactChange[]; readonly warning: string | undefined } | undefined> {
   const earlier = findJudgedBefore(call, situation);
@@ -106,14 +107,14 @@ async function findChangedFacts(
 }
 
 /** Returns the action whose facts must still hold: the call's own, or the one that its next action replaces. */
-function findJudgedBefore({ given }: Call, { action, latest, replaced, progress }: Situation): CallRequest | undefined {
+function findJudgedBefore({ given }: Call, { action, latest, replaced, progress }: Known): CallRequest | undefined {
   if (action === undefined) {
     if (replaced !== undefined) return replaced.state;
     const isJoined = latest !== undefined && latest.state.requestId === progress.joinedId;
     return isJoined && getCallStatus(latest.state) === 'withdrawn' ? latest.state : undefined;
   }
   if (action.unsaved !== undefined) return undefined;
-  const isAsked = action.state.question !== undefined || action.state.draft.status === 'pending';
+  const isAsked = action.state.question !== undefined || getCallStatus(action.state) === 'pending';
   // A call that a limit has delayed runs without its model, which could otherwise notice the change.
   const isDelayed = given.dueId !== undefined || (given.later === true && action.state.draft.deferred !== undefined);
   return isAsked || isDelayed ? action.state : undefined;

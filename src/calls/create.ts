@@ -14,7 +14,7 @@ import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
 import { inherit, resolveIdClash, type Predecessors } from './inherit.ts';
 import { listCreationRecords } from './log.ts';
-import type { CallStep } from './next.ts';
+import type { CallStep } from './step.ts';
 import type { Ruling } from './ruling.ts';
 
 const RESTORED =

@@ -12,7 +12,7 @@ import type {
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
-import { STATUS_MARKS } from '../policy/call/call-status.ts';
+import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
 import { addAdvice } from './advice.ts';
@@ -30,12 +30,13 @@ import { createFrameworkEntrance } from './entrances/framework.ts';
 import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
 import { followAction, matchDueCall, recordForPollers } from './later.ts';
-import { nextCallStep, type CallStep } from './next.ts';
+import { nextCallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
+import { readSituation } from './read-situation.ts';
 import { createRecheck } from './recheck.ts';
 import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
 import type { Ruling } from './ruling.ts';
-import { readSituation } from './situation.ts';
+import type { CallStep } from './step.ts';
 import { Wait } from './wait.ts';
 import { watchCall } from './watch.ts';
 import { withdrawOwnRequest } from './withdraw.ts';
@@ -111,7 +112,7 @@ export function createCalls(deps: CallDeps): Calls {
 
     async markAbandoned(agent, { id, holder }, error) {
       const { state } = (await findCall(agent, id, deps.store)) ?? {};
-      if (state?.draft.status === 'executing' && state.draft.call.holder === holder)
+      if (state !== undefined && getCallStatus(state) === 'running' && state.draft.call.holder === holder)
         await markUnknown(state, error, deps);
     },
 

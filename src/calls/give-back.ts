@@ -1,7 +1,7 @@
 import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { identifyCall, isCall, type CallDraft } from '../policy/call/call-request.ts';
-import { STATUS_MARKS } from '../policy/call/call-status.ts';
+import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
 import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -23,6 +23,7 @@ export const GIVEN_BACK = {
   message: `Not executed: ${UNSTARTED} You may call it again.`,
 } as const satisfies CallAnswer;
 
+/** Reads the stored status, because a restore also interrupts actions that were never claimed. */
 export function isGivenBack({ status, error, call }: CallDraft): boolean {
   return (status === 'completed_with_error' && call.isInterrupted === true) || error === TEMPORAL_AWAY;
 }
@@ -87,9 +88,10 @@ export async function giveBack(
 }
 
 /** The holder of a second claim in a restored database cannot know how the first one went. */
-function isOpenClaim({ status, error, call }: CallDraft): boolean {
-  const hasLostClaim = call.hasLostClaim === true || error === LOST_CLAIM_IN_FORMAT_4;
-  return status === 'executing' || (status === 'needs_reconciliation' && !hasLostClaim);
+function isOpenClaim(draft: CallDraft): boolean {
+  const status = getCallStatus({ draft });
+  const hasLostClaim = draft.call.hasLostClaim === true || draft.error === LOST_CLAIM_IN_FORMAT_4;
+  return status === 'running' || (status === 'unknown' && !hasLostClaim);
 }
 
 async function notifyTemporal(id: string, deps: OutcomeDeps): Promise<void> {

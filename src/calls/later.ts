@@ -10,7 +10,7 @@ import type { Call } from './call.ts';
 import { yieldToEqualCall } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawRequest } from './end.ts';
-import type { CallStep } from './next.ts';
+import type { CallStep } from './step.ts';
 
 // What the gate does for calls with `later`. `due.ts` has what pollers ask besides the gate.
 

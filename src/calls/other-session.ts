@@ -8,8 +8,6 @@ import type { Ruling } from './ruling.ts';
 
 /** What the rules let a call do with the action of another session. */
 export interface Access {
-  /** Set if the rules deny the call. */
-  readonly denial?: Ruling;
   /** Whether the rules are known not to deny the caller the arguments of the action. */
   readonly mayReadArguments: boolean;
 }
@@ -20,11 +18,14 @@ export function isFromOtherSession({ given, action, sessionId }: Call, { draft }
 }
 
 /** Judges a call by its own arguments, and by those of the action that it has found. */
-export async function judgeAccess({ given, entrance }: Call, { draft }: CallRequest): Promise<Access> {
+export async function judgeAccess(
+  { given, entrance }: Call,
+  { draft }: CallRequest,
+): Promise<Access | { readonly denial: Ruling }> {
   const hasFacts = given.context !== undefined;
   const own = hasFacts ? { ...given.input, ...given.edits } : given.input;
   const ruling = await entrance.judge(own);
-  if (ruling.verdict === 'deny') return { denial: ruling, mayReadArguments: false };
+  if (ruling.verdict === 'deny') return { denial: ruling };
   const others = getArguments(draft);
   if (findChanges(own, others) === undefined) return { mayReadArguments: true };
   // The facts were looked up for the caller's arguments, and say nothing about others.

@@ -6,9 +6,10 @@ import type { Json, JsonObject } from '../contract/json.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 import { describeCall } from '../policy/call/answer.ts';
 import { isCall, type CallRequest } from '../policy/call/call-request.ts';
+import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { describeOverdue } from '../policy/call/unknown-groups.ts';
-import { draftIdentity, isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import { draftIdentity } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
 import type { CallerLink } from './call.ts';
@@ -36,13 +37,14 @@ export async function reportOutcome(
   if (!isHolder) await connection.checkCaller?.();
   if (stored === undefined) return { status: 'refused', message: `Agent ${agent} has no call with the id ${id}.` };
   const { state } = stored;
-  const { status, call } = state.draft;
-  const isFound = outcome === 'happened' && (status === 'needs_reconciliation' || status === 'completed');
+  const { call } = state.draft;
+  const status = getCallStatus(state);
+  const isFound = outcome === 'happened' && (status === 'unknown' || status === 'done');
   if (!isHolder && !isFound) {
     const message = `This attempt has not claimed action ${id}, so it can only report that an unknown effect happened.`;
     return { status: 'refused', message };
   }
-  if (!isHolder && status === 'completed') return { status: 'recorded', id };
+  if (!isHolder && status === 'done') return { status: 'recorded', id };
   if (outcome === 'failed' && unstarted === true) {
     await giveBack(id, () => true, deps);
     return { status: 'recorded', id };
@@ -52,7 +54,7 @@ export async function reportOutcome(
     await deps.store.laterCalls.markRead(id, session, outcome === 'unknown');
   }
   if (outcome === 'unknown') {
-    if (status === 'executing') await markUnknown(state, error ?? 'The agent does not know the outcome.', deps);
+    if (status === 'running') await markUnknown(state, error ?? 'The agent does not know the outcome.', deps);
     return { status: 'recorded', id };
   }
   const acted =
@@ -61,10 +63,10 @@ export async function reportOutcome(
       : { failed: sanitizeError(error ?? 'the tool reported that nothing happened') };
   const source = isHolder ? ({ kind: 'attempt', provider: undefined } as const) : ({ kind: 'witness' } as const);
   await recordOutcome(draftIdentity(state.draft), acted, source, `report/${source.kind}/${outcome}`, deps);
-  if (isFinalStatus(status)) return { status: 'recorded', id };
+  if (hasCallEnded(state)) return { status: 'recorded', id };
   // The caller does not wait for Temporal. A copy without an outcome restores its call as unknown.
   void endCopy(id, outcome, deps).catch(() => undefined);
-  if (stored.execution !== NO_WORKFLOW || status !== 'executing')
+  if (stored.execution !== NO_WORKFLOW || status !== 'running')
     void signalWorkflow(deps.client, state).catch(() => undefined);
   return { status: 'recorded', id };
 }
@@ -98,7 +100,7 @@ export async function attendCalls(deps: OutcomeDeps): Promise<void> {
   const nowMs = Date.now();
   const [now, before] = [new Date(nowMs).toISOString(), new Date(nowMs - LEFT_AFTER_MS).toISOString()];
   for (const { state } of await deps.store.toolCalls.listUnattended(now, before, PAGE)) {
-    if (state.draft.status === 'executing') await markOverdue(state, deps);
+    if (getCallStatus(state) === 'running') await markOverdue(state, deps);
     else await startMissingWorkflow(deps.client, state);
   }
 }

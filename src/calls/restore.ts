@@ -1,6 +1,7 @@
 import { ActivityNotFoundError, type WorkflowClient } from '@temporalio/client';
 import { toClient } from '../activities/recovery/lost-calls.ts';
 import { isCall, type CallDraft } from '../policy/call/call-request.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
@@ -39,11 +40,12 @@ export async function restoreCall(activityId: string, { workflows, store, limits
   if (known !== undefined && isAsGood(known, draft, outcome !== undefined)) return true;
   const caller = createCaller(draftId);
   // A copy that was made after the end of its call belongs to a claim that no caller received.
-  const ended = draft.status === 'executing' ? outcome && RESTORED[outcome] : { error: UNSTARTED };
+  const wasRunning = getCallStatus(state) === 'running';
+  const ended = wasRunning ? outcome && RESTORED[outcome] : { error: UNSTARTED };
   const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
   const update = buildCallUpdate(state, (changing) => {
     if (existing === undefined) changing.recordCreation();
-    if (draft.status !== 'executing') return;
+    if (!wasRunning) return;
     if (ended === undefined) changing.markUnknown(UNKNOWN, caller.nowMs);
     else changing.recordOutcome(ended, { source: 'witness', by: 'temporal' });
   });

@@ -58,5 +58,5 @@ export async function applyToolApproval(call: Call, ruling: Ruling, deps: CallDe
 function isInForce(request: CallRequest): boolean {
   const { question, draft } = request;
   if (question?.approval.status !== 'approved' || getCallStatus(request) === 'withdrawn') return false;
-  return draft.restoredFrom === undefined || draft.status === 'completed';
+  return draft.restoredFrom === undefined || getCallStatus(request) === 'done';
 }

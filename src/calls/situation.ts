@@ -1,152 +1,92 @@
-import { findRejection } from '../activities/approval/earlier-rejections.ts';
-import { readClaimFacts, type ApprovedAction } from '../activities/dispatch/claim-facts.ts';
-import {
-  digestAsRequested,
-  findEdits,
-  getArguments,
-  isUnclaimed,
-  type CallRequest,
-} from '../policy/call/call-request.ts';
-import { isReplaceable } from '../policy/call/call-status.ts';
-import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
-import { preventsRepetition, isSameEdit, listExecutions } from '../policy/call/executed-arguments.ts';
-import { currentAction } from '../policy/dispatch/draft-state.ts';
-import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import type { LaterCall } from '../policy/call/later-call.ts';
+import type { ClaimFacts, RestoreObstacle } from '../policy/dispatch/obstacle.ts';
+import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { isIdentifiedByArguments, identifyEdited, type Call } from './call.ts';
-import { addConcerns } from './concerns.ts';
-import type { CallDeps } from './deps.ts';
-import { explainLapse } from './lapsed-approval.ts';
-import type { Situation } from './next.ts';
-import { isFromOtherSession, judgeAccess } from './other-session.ts';
+import type { WatchedRun } from '../store/call/watched-calls.ts';
+import type { Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
-import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
-import { applyToolApproval, findSessionApproval } from './session-approval.ts';
-import { findWatchedRun } from './watched-key.ts';
+import type { Ruling } from './ruling.ts';
 
-type Found = Pick<Situation, 'stop' | 'action' | 'latest' | 'sessionApproval' | 'sameArguments' | 'due' | 'replaced'>;
+// A call is what an agent sends, perhaps many times. Equal calls share one stored action. The code also calls its row a
+// request: `draft` says what is done and how far that has come, and `question` has the votes if people were asked.
 
-/** Reads everything that the next step of a call depends on. Changes nothing. */
-export async function readSituation(call: Call, progress: Progress, deps: CallDeps): Promise<Situation> {
-  const { store } = deps;
-  const found: Found = progress.written ? { action: progress.written } : await findAction(call, progress, deps);
-  const { action } = found;
-  if (found.due === 'gone') return { progress, ...found };
-  const isOthers = action !== undefined && isFromOtherSession(call, action.state);
-  const hasFailed = call.given.contextFailed === true;
-  const access = isOthers && !hasFailed ? await judgeAccess(call, action.state) : undefined;
-  const known = { progress, ...found, access };
-  if ((action !== undefined && !isUnclaimed(action.state)) || hasFailed || access?.denial !== undefined) return known;
-  if (isContextStale(call, known)) return { ...known, isStale: true };
-  const watched = await findWatchedRun(call, deps);
-  const ruling = progress.ruling ?? (await judge(call, { ...known, watched }, deps));
-  if (action?.state.draft.status !== 'approved') return { ...known, watched, ruling };
-  const claim = await readClaimFacts(toApproved(action), deps);
-  const mayClaim = call.attemptDigest !== undefined && call.connection.signal?.aborted !== true;
-  const budget = findBudget(action.state, ruling);
-  // A claim checks its budget and the gap in its own transaction.
-  const charges = mayClaim || budget === undefined ? undefined : await store.budgets.toCharges(budget);
-  const exceeded = charges && (await store.budgets.findExceeded(call.agent, charges))?.text;
-  const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
-  const lapse = await explainLapse(action.state, store);
-  const isPaused = await isStillPaused(call, action.state, deps);
-  return { ...known, watched, ruling, approval: { claim, lapse, mayClaim, exceeded, restore, isPaused } };
+/** Everything that the next step of a call depends on. */
+export type Situation =
+  /** A poller's call has ended without its action, or its outcome is delivered. */
+  | { readonly is: 'gone' }
+  /** The action belongs to another session, and the rules deny this one access to it. */
+  | (Known & { readonly is: 'barred'; readonly action: StoredCall; readonly denial: Ruling })
+  /** The action has been claimed or has ended, so the rules no longer matter. */
+  | (Known & { readonly is: 'claimed'; readonly action: StoredCall })
+  /** The caller's look-up of its `context` has failed. */
+  | (Known & { readonly is: 'without facts' })
+  /**
+   * The facts in `context` are out of date: they were looked up before the call waited for its approval, or for order
+   * 7, which an approver has since changed to order 8.
+   */
+  | (Known & { readonly is: 'stale' })
+  | NewSituation
+  | PendingSituation
+  | ApprovedSituation;
+
+export interface NewSituation extends Judged {
+  readonly is: 'new';
+  readonly action?: undefined;
 }
 
-/** A claim finds out by itself whether a pause has ended. A caller that only asks would be sent to claim in vain. */
-async function isStillPaused(
-  { attemptDigest, given }: Call,
-  { draft }: CallRequest,
-  { store }: CallDeps,
-): Promise<boolean> {
-  if (attemptDigest !== undefined || given.waitSeconds > 0 || draft.deferred?.result !== 'frozen') return false;
-  const stop = await store.claims.findStopOfEffects(draft.request);
-  return stop !== undefined && stop.kind !== 'revoked';
+export interface PendingSituation extends Judged {
+  readonly is: 'pending';
+  readonly action: StoredCall;
 }
 
-/** Returns whether a call's facts are about other arguments, or are too old to decide about an approved action. */
-function isContextStale({ given, attemptDigest }: Call, { action, progress }: Situation): boolean {
-  if (given.context === undefined) return false;
-  if (!isSameEdit(given.edits, action === undefined ? progress.replaced?.edits : findEdits(action.state.draft)))
-    return true;
-  const isPoll = attemptDigest === undefined && given.waitSeconds > 0;
-  return action?.state.draft.status === 'approved' && (progress.hasWaited === true || isPoll);
+export interface ApprovedSituation extends Judged {
+  readonly is: 'approved';
+  readonly action: StoredCall;
+  readonly approval: ApprovalFacts;
 }
 
-async function judge(call: Call, situation: Situation, deps: CallDeps): Promise<Ruling> {
-  const { action, progress } = situation;
-  const input =
-    action === undefined ? { ...call.given.input, ...progress.replaced?.edits } : getArguments(action.state.draft);
-  const judged = await call.entrance.judge(input);
-  const ruling = await addConcerns(call, input, { judged, situation }, deps);
-  return applyToolApproval(call, raiseRuling(ruling, call.action, deps.approvalRules), deps);
+/** The stored actions that concern a call. */
+export interface Found {
+  readonly stop?: SessionStatus['stop'] | undefined;
+  /** The action that answers the call. */
+  readonly action?: StoredCall | undefined;
+  /** The latest action of an equal call. */
+  readonly latest?: StoredCall | undefined;
+  /** The request in which people have approved an equal call for the whole session. A new action inherits that. */
+  readonly sessionApproval?: CallRequest | undefined;
+  /** The latest action that has executed the same arguments. */
+  readonly sameArguments?: StoredCall | undefined;
+  /** Set for the call of a poller. */
+  readonly due?: LaterCall | undefined;
+  /** The action of `due`, if a new one must replace it. */
+  readonly replaced?: StoredCall | undefined;
 }
 
-/** Returns the action that answers a call, if any, and the earlier actions from which a new one would inherit. */
-export async function findAction(call: Call, { joinedId }: Progress, deps: CallDeps): Promise<Found> {
-  const { identity, callId, attemptDigest, sessionId, given, entrance } = call;
-  const { store } = deps;
-  const { stop } = await store.agentSessions.getStatus(sessionId);
-  const related = await store.toolCalls.listEqual(identity, callId, joinedId);
-  const equal = related.filter(({ state }) => state.draft.call.identity === identity);
-  const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && isSettled(equal.at(-1)));
-  const waitsAlone = given.later === true && given.repeatable === true && given.key === undefined;
-  const lookup = { callId, attemptDigest, mayReuseId, repeatable: given.repeatable !== false, waitsAlone, joinedId };
-  const sessionApproval = await findSessionApproval(call, deps);
-  // A session whose call is approved for all its length neither waits for the requests of others, nor uses up their approvals.
-  const usable =
-    sessionApproval === undefined ? equal : equal.filter(({ state }) => entrance.isSessionApproval?.(state));
-  const chosen = chooseCall(usable, { ...lookup, isDecidedFor: (request) => entrance.isDecidedFor(request) });
-  const ofEqualCall = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
-  const { due, own, replaced } = await findDue(call, deps);
-  const action = own ?? ofEqualCall;
-  const found = { stop, action, latest: equal.at(-1), sessionApproval, due, replaced };
-  if (!isIdentifiedByArguments(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
-  const edited = action && identifyEdited(call, action.state.draft);
-  const executions = listExecutions(edited ? await store.toolCalls.listEqual(edited, '') : related, edited ?? identity);
-  const answering = executions.find(({ state }) => preventsRepetition(state, lookup));
-  return { ...found, action: answering ?? action, sameArguments: executions.at(-1) };
+/** What is known about a call before the rules judge it. */
+export interface Known extends Found {
+  readonly progress: Progress;
+  /** Set if the action belongs to another session, unless the call's facts are missing. */
+  readonly access?: Access | undefined;
 }
 
-/**
- * Returns the due call of a poller, with its action. It is read after the equal calls: if another poller replaces the
- * action in between, this one finds the new action here, or else fails to create one with the same id.
- */
-async function findDue(
-  { agent, given }: Call,
-  { store }: CallDeps,
-): Promise<Pick<Situation, 'due' | 'replaced'> & { readonly own?: StoredCall }> {
-  if (given.dueId === undefined) return {};
-  const due = (await store.laterCalls.get(agent, given.dueId))?.later;
-  const action = due && (await store.toolCalls.get(due.actionId));
-  if (due === undefined || action === undefined || due.endedAs !== undefined) return { due: 'gone' };
-  return isReplaceable(action.state, Date.now()) ? { due, replaced: action } : { due, own: action };
+export interface Judged extends Known {
+  /** What the rules say now. */
+  readonly ruling: Ruling;
+  /** Set if a call with the same key ran while its agent was only watched, and asked for no permission. */
+  readonly watched?: WatchedRun | undefined;
 }
 
-function isSettled(action: StoredCall | undefined): boolean {
-  return action?.state.draft.status === 'completed_with_error';
-}
-
-/** People can lift a rejection, and it does not cover other arguments under the same key. */
-async function isRejectionLifted(request: CallRequest, { given }: Call, { store }: CallDeps): Promise<boolean> {
-  if (!isRejectedByPeople(request)) return false;
-  const { draft, question } = request;
-  // Under a key, another session than the first may have asked people.
-  const run = question?.subject.run ?? draft.request.run;
-  return (await findRejection(run, digestAsRequested(draft, given.input), store)) === undefined;
-}
-
-function toApproved({ state: { requestId, draft, question } }: StoredCall): ApprovedAction {
-  const { agent, run } = draft.request;
-  return {
-    draftId: requestId,
-    agent,
-    run,
-    action: currentAction(draft),
-    declared: [],
-    ready: { nonDelegable: [] },
-    expiresAtMs: draft.expiresAtMs,
-    asked: question?.approval.terms ?? 'none',
-    mandate: draft.mandate,
-  };
+/** What may still keep an approved action from its claim. */
+export interface ApprovalFacts {
+  readonly claim: ClaimFacts;
+  /** Why people's approval no longer counts. */
+  readonly lapse?: string | undefined;
+  /** False if the caller has gone, or only asks how its action stands. */
+  readonly mayClaim: boolean;
+  /** Set for a call that neither claims nor waits, while a pause holds its action. */
+  readonly isPaused?: boolean;
+  /** The budget that has no room for the call. */
+  readonly exceeded?: string | undefined;
+  readonly restore?: RestoreObstacle | undefined;
 }

@@ -1,6 +1,7 @@
 import type { CallAnswer } from '../contract/call/call.ts';
 import { describeCall } from '../policy/call/answer.ts';
 import { getDueMs, type CallRequest } from '../policy/call/call-request.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import { toRecord, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
@@ -42,7 +43,8 @@ export class Wait {
     // A deferral has ended since the step was chosen.
     if (answer.status !== 'waiting') return 'changed';
     call.connection.beforeWait?.();
-    const isPending = draft.status === 'pending';
+    const status = getCallStatus(state);
+    const isPending = status === 'pending';
     if (isPending && ruling !== undefined) await this.refreshFacts(requestId, ruling);
     if (isPending && execution === NO_WORKFLOW && this.startedId !== requestId) {
       await startWorkflow(deps.client, state);
@@ -53,7 +55,7 @@ export class Wait {
     const limitMs = isPending && question === undefined ? Math.max(waitMs, openWithinMs) : waitMs;
     const leftMs = this.startMs + limitMs - performance.now();
     if (leftMs <= 0) return answer;
-    const dueMs = draft.status === 'executing' ? getDueMs(draft) : (draft.deferred?.untilMs ?? Infinity);
+    const dueMs = status === 'running' ? getDueMs(draft) : (draft.deferred?.untilMs ?? Infinity);
     const ms = Math.min(leftMs, LOOK_EVERY_MS, Math.max(dueMs - Date.now(), SHORTEST_MS));
     await deps.store.toolCalls.waitForChange({ id: requestId, version, readAtMs: this.readAtMs }, ms, signal);
     this.readAtMs = performance.now();

@@ -2,7 +2,7 @@ import { WorkflowNotFoundError, type Client, type WorkflowOptions } from '@tempo
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { truncate } from '../contract/text.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
-import { isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { Changed } from './change.ts';
 
@@ -48,11 +48,12 @@ export async function signalWorkflow(client: Client, { workflowId }: CallRequest
 export async function notifyWorkflow(client: Client, changed: Changed): Promise<Changed> {
   if (changed === 'changed') return changed;
   const { state } = changed;
+  const status = getCallStatus(state);
   // Operators settle a held action through its workflow.
   const isNewlyHeld =
-    state.draft.status === 'approved' && state.draft.restoredFrom !== undefined && changed.execution === NO_WORKFLOW;
-  if (state.draft.status === 'pending' || isNewlyHeld) await wakeWorkflow(client, state);
-  else if (isFinalStatus(state.draft.status)) void signalWorkflow(client, state).catch(() => undefined);
+    status === 'approved' && state.draft.restoredFrom !== undefined && changed.execution === NO_WORKFLOW;
+  if (status === 'pending' || isNewlyHeld) await wakeWorkflow(client, state);
+  else if (hasCallEnded(state)) void signalWorkflow(client, state).catch(() => undefined);
   return changed;
 }
 

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { createCall, toCallState, type Call } from '../../src/calls/call.ts';
 import { createFrameworkEntrance } from '../../src/calls/entrances/framework.ts';
-import { nextCallStep, type Situation } from '../../src/calls/next.ts';
+import { nextCallStep } from '../../src/calls/next.ts';
 import { START } from '../../src/calls/progress.ts';
 import type { Ruling } from '../../src/calls/ruling.ts';
+import type { ApprovalFacts, Situation } from '../../src/calls/situation.ts';
 import { ToolCall, type ToolCallInput } from '../../src/contract/call/call.ts';
 import type { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
@@ -54,38 +55,40 @@ const UNKNOWN = anAction('needs_reconciliation', undefined, { begunAtMs: NOW });
 const DONE = anAction('completed', undefined, { begunAtMs: NOW });
 const REJECTED = anAction('rejected', 'rejected');
 
-type Given = Partial<Situation>;
+const START_OF_CALL = { progress: START };
+const fresh = (ruling: Ruling): Situation => ({ is: 'new', ...START_OF_CALL, ruling });
+const pending = (ruling: Ruling): Situation => ({ is: 'pending', ...START_OF_CALL, action: PENDING, ruling });
+const claimed = (action: StoredCall): Situation => ({ is: 'claimed', ...START_OF_CALL, action });
+const barred = (action: StoredCall): Situation => ({ is: 'barred', ...START_OF_CALL, action, denial: DENY });
 
 /** Returns the situation of an approved action, by default without an obstacle. */
-function approved(action: StoredCall, ruling: Ruling, more: Partial<Situation['approval']> = {}): Given {
-  return {
-    action,
-    ruling,
-    approval: { claim: { expiresAtMs: NOW + 1 }, mayClaim: true, ...more },
-  };
+function approved(action: StoredCall, ruling: Ruling, more: Partial<ApprovalFacts> = {}): Situation {
+  const approval = { claim: { expiresAtMs: NOW + 1 }, mayClaim: true, ...more };
+  return { is: 'approved', ...START_OF_CALL, action, ruling, approval };
 }
-const STOP: Given = { stop: { what: 'support', by: 'olga', reason: '' } };
-const TRIED: Given = { progress: { stage: 'tried', joinedId: 'id' } };
-const MAY_READ: Given = { access: { mayReadArguments: true } };
-const MAY_NOT_READ: Given = { access: { denial: DENY, mayReadArguments: false } };
+const NO_FACTS: Situation = { is: 'without facts', ...START_OF_CALL };
+const STALE: Situation = { is: 'stale', ...START_OF_CALL, action: APPROVED };
+const STOP = { stop: { what: 'support', by: 'olga', reason: '' } };
+const TRIED = { progress: { stage: 'tried', joinedId: 'id' } } as const;
+const MAY_READ = { access: { mayReadArguments: true } };
 
 // prettier-ignore
-it.each<[string, Call, Given, string]>([
-  ['a new call that is allowed',          CALL, { ruling: ALLOW },                                   'create'],
-  ['a new call that needs people',        CALL, { ruling: ASK },                                     'create'],
-  ['a new call that is denied',           CALL, { ruling: DENY },                                    'deny'],
-  ['a new call of a revoked agent',       CALL, { ruling: ALLOW, ...STOP },                          'answer stopped'],
-  ['a new call whose look-up has failed', WITHOUT_FACTS, {},                                         'refuse without facts'],
+it.each<[string, Call, Situation, string]>([
+  ['a new call that is allowed',          CALL, fresh(ALLOW),                                        'create'],
+  ['a new call that needs people',        CALL, fresh(ASK),                                          'create'],
+  ['a new call that is denied',           CALL, fresh(DENY),                                         'deny'],
+  ['a new call of a revoked agent',       CALL, { ...fresh(ALLOW), ...STOP },                        'answer stopped'],
+  ['a new call whose look-up has failed', WITHOUT_FACTS, NO_FACTS,                                   'refuse without facts'],
 
-  ['people have not decided',             CALL, { action: PENDING, ruling: ASK },                    'wait'],
-  ['the rules now need more people',      CALL, { action: PENDING, ruling: ASK_TWO },                'withdraw'],
-  ['the rules now deny a request',        CALL, { action: PENDING, ruling: DENY },                   'deny and withdraw'],
-  ['the key has other arguments',         OTHER_AMOUNT, { action: PENDING, ruling: ASK },            'answer conflict'],
+  ['people have not decided',             CALL, pending(ASK),                                        'wait'],
+  ['the rules now need more people',      CALL, pending(ASK_TWO),                                    'withdraw'],
+  ['the rules now deny a request',        CALL, pending(DENY),                                       'deny and withdraw'],
+  ['the key has other arguments',         OTHER_AMOUNT, pending(ASK),                                'answer conflict'],
 
   ['a line has allowed the action',       CALL, approved(ALLOWED, ALLOW),                            'claim'],
   ['people have approved the action',     CALL, approved(APPROVED, ASK),                             'claim'],
   ['the caller only asks',                CALL, approved(APPROVED, ASK, { mayClaim: false }),        'answer ready'],
-  ['the facts are old',                   CALL, { action: APPROVED, isStale: true },                 'answer ready'],
+  ['the facts are old',                   CALL, STALE,                                               'answer ready'],
   ['the rules now deny an approval',      CALL, approved(APPROVED, DENY),                            'deny and withdraw'],
   ['the approver was disabled',           CALL, approved(APPROVED, ASK, { lapse: 'disabled' }),      'withdraw'],
   ['the approval has expired',            CALL, approved(APPROVED, ASK, { claim: { expiresAtMs: NOW } }), 'end'],
@@ -95,23 +98,23 @@ it.each<[string, Call, Given, string]>([
   ['a pause may have ended',              CALL, approved(PAUSED, ALLOW),                             'claim'],
   ['the call has just met the pause',     CALL, { ...approved(PAUSED, ALLOW), ...TRIED },            'wait'],
 
-  ['the answer to the claim was lost',    CALL, { action: RUNNING },                                 'repeat claim'],
-  ['an equal call is running',            RETRY, { action: RUNNING },                                'wait'],
-  ['the report is overdue',               RETRY, { action: OVERDUE },                                'mark overdue'],
-  ['its own outcome is unknown',          CALL, { action: UNKNOWN },                                 'answer outcome'],
-  ['that of an equal call is unknown',    RETRY, { action: UNKNOWN },                                'block'],
-  ['an equal call is done',               RETRY, { action: DONE },                                   'answer outcome'],
-  ['it is done, and the agent revoked',   RETRY, { action: DONE, ...STOP },                          'answer outcome'],
-  ['it is done, and the look-up failed',  WITHOUT_FACTS, { action: DONE },                           'answer outcome'],
-  ['people have rejected the action',     RETRY, { action: REJECTED },                               'answer outcome'],
+  ['the answer to the claim was lost',    CALL, claimed(RUNNING),                                    'repeat claim'],
+  ['an equal call is running',            RETRY, claimed(RUNNING),                                   'wait'],
+  ['the report is overdue',               RETRY, claimed(OVERDUE),                                   'mark overdue'],
+  ['its own outcome is unknown',          CALL, claimed(UNKNOWN),                                    'answer outcome'],
+  ['that of an equal call is unknown',    RETRY, claimed(UNKNOWN),                                   'block'],
+  ['an equal call is done',               RETRY, claimed(DONE),                                      'answer outcome'],
+  ['it is done, and the agent revoked',   RETRY, { ...claimed(DONE), ...STOP },                      'answer outcome'],
+  ['it is done, and the look-up failed',  WITHOUT_FACTS, claimed(DONE),                              'answer outcome'],
+  ['people have rejected the action',     RETRY, claimed(REJECTED),                                  'answer outcome'],
 
-  ['another session may read the result', OF_MAX, { action: DONE, ...MAY_READ },                     'answer outcome'],
-  ['another session may not read it',     OF_MAX, { action: DONE, ...MAY_NOT_READ },                 'deny'],
-  ['it is denied while people decide',    OF_MAX, { action: PENDING, ...MAY_NOT_READ },              'deny'],
+  ['another session may read the result', OF_MAX, { ...claimed(DONE), ...MAY_READ },                 'answer outcome'],
+  ['another session may not read it',     OF_MAX, barred(DONE),                                      'deny'],
+  ['it is denied while people decide',    OF_MAX, barred(PENDING),                                   'deny'],
   ['it is denied the edited arguments',   OF_MAX, { ...approved(APPROVED, DENY), ...MAY_READ },      'deny'],
-  ['another session cannot be judged',    OF_MAX_WITHOUT_FACTS, { action: DONE },                    'refuse without facts'],
+  ['another session cannot be judged',    OF_MAX_WITHOUT_FACTS, claimed(DONE),                       'refuse without facts'],
 ])('chooses the next step when %s', (_, call, situation, expected) => {
-  const step = nextCallStep(call, { progress: START, ...situation }, NOW);
+  const step = nextCallStep(call, situation, NOW);
 
   const name = step.do === 'deny' && step.action !== undefined ? 'deny and withdraw' : step.do;
   expect(step.do === 'answer' ? `answer ${step.answer.status}` : name).toBe(expected);

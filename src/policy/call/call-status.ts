@@ -24,7 +24,10 @@ export type CallStatus =
   | 'interrupted';
 
 /** Returns the state of a call's action. It is stored as the status of the draft, and two marks. */
-export function getCallStatus({ draft: { status, call }, question }: CallRequest): CallStatus {
+export function getCallStatus({
+  draft: { status, call },
+  question,
+}: Pick<CallRequest, 'draft' | 'question'>): CallStatus {
   const isRejected = question?.approval.status === 'rejected';
   // An approver can take back the approval that an interrupted action has kept.
   if (call.isInterrupted) return isRejected ? 'rejected' : 'interrupted';
@@ -53,6 +56,11 @@ export function getCallStatus({ draft: { status, call }, question }: CallRequest
 /** Returns whether an action's tool is running, has run, or may have had its effect. */
 export function hasStarted(action: CallRequest): boolean {
   return ['running', 'unknown', 'done'].includes(getCallStatus(action));
+}
+
+/** Returns whether an action's status is final. An unknown outcome still awaits its settlement. */
+export function hasCallEnded(action: CallRequest): boolean {
+  return !['pending', 'approved', 'running', 'unknown'].includes(getCallStatus(action));
 }
 
 /** Returns whether an interrupted action has people's approval, which the next equal call can still use. */

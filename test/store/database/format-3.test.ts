@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createCall } from '../../../src/calls/call.ts';
 import type { CallDeps } from '../../../src/calls/deps.ts';
 import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
-import { readSituation } from '../../../src/calls/situation.ts';
+import { readSituation } from '../../../src/calls/read-situation.ts';
 import { nextCallStep } from '../../../src/calls/next.ts';
 import { START } from '../../../src/calls/progress.ts';
 import { readConfig } from '../../../src/config/config.ts';
