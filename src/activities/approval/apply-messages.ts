@@ -1,0 +1,318 @@
+import { log } from '@temporalio/activity';
+import type { Action } from '../../contract/action.ts';
+import type { JudgedMessages, JudgeInput } from '../../contract/approval/request-progress.ts';
+import type { DecisionAnswer, EditAdmission } from '../../contract/approval/request.ts';
+import type { Approver } from '../../contract/approval/terms.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import type { GlobalStop } from '../../contract/global-stop.ts';
+import { minimumRuleForCall, type MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
+import { preventDueAutoApproval } from '../../policy/approval/deadline.ts';
+import type { DecisionResult } from '../../policy/approval/decide.ts';
+import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
+import { applyObjections } from '../../policy/approval/objection.ts';
+import { describeRefusals, type RefusedMessage } from '../../policy/approval/refused-signal.ts';
+import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
+import {
+  appendChanges,
+  createEmptyChanges,
+  type RequestChanges,
+  type RequestState,
+} from '../../policy/approval/request-state.ts';
+import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
+import type { ActionFacts } from '../../policy/call/logged-call.ts';
+import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { checkEditedActionForApproval } from '../dispatch/admission.ts';
+import { refuseCallEdit } from './call-edit.ts';
+import { describeEdit, followTitle } from './edited-title.ts';
+import type { EarlierRejections } from './earlier-rejections.ts';
+import { applyApprovalPath } from './approval-path.ts';
+import type { ApprovalPath } from './request-deps.ts';
+import type { PreparedMessage } from './prepare-message.ts';
+
+interface AppliedMessages extends Pick<JudgedMessages, 'refusals' | 'objectors'> {
+  readonly state: RequestState;
+  readonly changes: RequestChanges;
+  readonly answers: readonly (DecisionAnswer | null)[];
+}
+
+/** Applies messages in order, and then the deadlines that have passed. */
+export function applyMessages(
+  state: RequestState,
+  messages: readonly PreparedMessage[],
+  approvalPath: ApprovalPath | undefined,
+  circumstances: Circumstances,
+  untilMs: JudgeInput['untilMs'],
+  nowMs: number,
+): AppliedMessages {
+  const changes = createEmptyChanges();
+  const { refusedBefore, globalStop, rejected } = circumstances;
+  let now = repeatRejection(state, rejected, changes, nowMs);
+  if (areDecisionsFrozen(globalStop)) now = changeApproval(now, (approval) => preventDueAutoApproval(approval, nowMs));
+  now = applyRights(changeApproval(now, circumstances.heedObjections), circumstances.entitled, changes);
+  const objectors: string[] = [];
+  const cancellation = messages.find(({ kind }) => kind === 'cancel');
+  const answers = messages.map((message) => {
+    const messageChanges = createEmptyChanges();
+    try {
+      // Workflows receive a cancellation after all other messages, even if it was requested first.
+      const before = isCancellationBeforeDecision(cancellation, message)
+        ? applyMessage(now, cancellation, circumstances, messageChanges, nowMs).state
+        : now;
+      const judged = applyMessage(before, message, circumstances, messageChanges, nowMs);
+      now = judged.state;
+      const objector = getObjector(message, judged.answer);
+      if (objector !== undefined) {
+        objectors.push(objector);
+        now = changeApproval(now, (approval) => applyObjections(approval, [objector]));
+      }
+      appendChanges(changes, messageChanges);
+      for (const { proof, answer } of messageChanges.refusedProofs) refusedBefore.set(proof, answer);
+      return judged.answer;
+    } catch (error) {
+      // Refuse only this message. A retry would block all others forever.
+      const { requestId } = state;
+      log.error(`a message to request ${requestId} was refused after an error; its sender must send it again`, {
+        requestId,
+        error: String(error),
+      });
+      const status = now.question?.approval.status ?? 'approved';
+      return {
+        outcome: 'Invalid',
+        status,
+        message: `Your message about request ${requestId} could not be processed. Nothing was changed. Send the message again.`,
+      } as const;
+    }
+  });
+  if (untilMs !== undefined) {
+    now = applyDueEvents(now, changes, Math.min(untilMs, nowMs));
+    now = finishApproverChange(now, !areDecisionsFrozen(globalStop), changes);
+  }
+  if (approvalPath !== undefined && now.draft?.status === 'pending' && now.question === undefined) {
+    now = applyApprovalPath(now, new DraftLifecycle(now.draft, changes), approvalPath, changes);
+  }
+  const refusals = describeRefusals(messages.flatMap((each, index) => listRefusal(state, each, answers[index])));
+  return {
+    state: now,
+    changes,
+    answers,
+    ...(refusals.length > 0 && { refusals }),
+    ...(objectors.length > 0 && { objectors }),
+  };
+}
+
+function changeApproval(state: RequestState, change: (approval: ApprovalState) => ApprovalState): RequestState {
+  const { question } = state;
+  return question === undefined ? state : { ...state, question: { ...question, approval: change(question.approval) } };
+}
+
+/**
+ * Raises the quorum of a call whose approvers a server has changed, because that server may lack this worker's approval
+ * rules. `findEntitled` leaves only the people whom they name.
+ */
+export function requireMinimumQuorum(state: RequestState, approvalRules: MinimumApprovalRules): RequestState {
+  if (state.draft?.call?.followed === undefined) return state;
+  return changeApproval(state, (approval) => {
+    const { terms } = approval;
+    const { quorum } = minimumRuleForCall(approvalRules, terms.action);
+    if (isEnded(approval) || typeof terms.rule.quorum !== 'number' || terms.rule.quorum >= quorum) return approval;
+    return { ...approval, terms: { ...terms, rule: { ...terms.rule, quorum } } };
+  });
+}
+
+/** Returns the verified author of a signalled rejection that did not count, unless the request is rejected anyway. */
+function getObjector(message: PreparedMessage, answer: DecisionAnswer | null): string | undefined {
+  if (answer === null || answer.outcome === 'accepted' || answer.status === 'rejected') return undefined;
+  if (message.kind === 'unread') return message.objector;
+  if (message.kind !== 'decision' || !message.isSignal || message.wire.verdict !== 'reject') return undefined;
+  return message.verified.ok ? message.verified.by : undefined;
+}
+
+function listRefusal(
+  { requestId }: RequestState,
+  message: PreparedMessage,
+  answer?: DecisionAnswer | null,
+): RefusedMessage[] {
+  if (!answer || answer.outcome === 'accepted') return [];
+  const refusal = { requestId, outcome: answer.outcome, message: answer.message };
+  if (message.kind !== 'decision') return [{ ...refusal, name: message.kind === 'unread' ? message.name : undefined }];
+  const { wire, verified } = message;
+  return [{ ...refusal, name: wire.verdict, by: verified.ok ? verified.by : wire.by }];
+}
+
+function isCancellationBeforeDecision(
+  cancellation: PreparedMessage | undefined,
+  message: PreparedMessage,
+): cancellation is PreparedMessage {
+  return cancellation?.kind === 'cancel' && message.kind === 'decision' && message.atMs > cancellation.atMs;
+}
+
+/** Facts that apply to all messages of one call. */
+export interface Circumstances {
+  readonly refusedBefore: Map<string, DecisionAnswer>;
+  readonly globalStop: GlobalStop | undefined;
+  readonly rejected: EarlierRejections;
+  /** The people of each level who may decide now. Undefined unless people are being asked. */
+  readonly entitled: Approver[][] | undefined;
+  /** The facts that the request of a call shows. */
+  readonly facts: Omit<ActionFacts, 'requestId'> | undefined;
+  /** Applies the rejections in the request's run that did not count. */
+  readonly heedObjections: (approval: ApprovalState) => ApprovalState;
+}
+
+function applyRights(state: RequestState, entitled: Circumstances['entitled'], changes: RequestChanges): RequestState {
+  if (state.question === undefined || entitled === undefined) return state;
+  const asked = new ApprovalLifecycle(state, state.question, changes);
+  asked.applyRights(entitled);
+  return { ...state, question: asked.question };
+}
+
+/** Does what is left to a worker after the server has changed the approvers of a tool call. */
+function finishApproverChange(state: RequestState, mayApprove: boolean, changes: RequestChanges): RequestState {
+  if (state.question === undefined || state.draft?.call === undefined) return state;
+  const asked = new ApprovalLifecycle(state, state.question, changes);
+  if (mayApprove) asked.approveByEarlierVotes();
+  asked.notifyJoined();
+  return applyRequestEndToDraft({ ...state, question: asked.question }, changes);
+}
+
+/** Ends a request whose action people have rejected in another request of the run. */
+function repeatRejection(
+  state: RequestState,
+  rejected: EarlierRejections,
+  changes: RequestChanges,
+  nowMs: number,
+): RequestState {
+  const { question } = state;
+  const earlier = question && rejected.get(question.approval.digest);
+  if (question === undefined || earlier === undefined) return state;
+  const asked = new ApprovalLifecycle(state, question, changes);
+  asked.rejectLikeEarlierRequest(earlier, nowMs);
+  return applyRequestEndToDraft({ ...state, question: asked.question }, changes);
+}
+
+function applyMessage(
+  state: RequestState,
+  message: PreparedMessage,
+  circumstances: Circumstances,
+  changes: RequestChanges,
+  nowMs: number,
+): { readonly state: RequestState; readonly answer: DecisionAnswer | null } {
+  const { refusedBefore, globalStop } = circumstances;
+  const asked = state.question && new ApprovalLifecycle(state, state.question, changes);
+  const draft = state.draft && new DraftLifecycle(state.draft, changes);
+  let answer: DecisionAnswer | null = null;
+  switch (message.kind) {
+    case 'decision': {
+      const { wire, verified } = message;
+      const before = wire.proof === undefined ? undefined : refusedBefore.get(wire.proof);
+      if (asked === undefined) answer = createNobodyAskedAnswer(state);
+      else if (before !== undefined) answer = before;
+      else if (verified.ok && areDecisionsFrozen(globalStop) && !asked.hasAcceptedDecision(wire))
+        answer = asked.countRefusal(createFrozenAnswer(asked, globalStop), { ...wire, by: verified.by });
+      else answer = judgeDecision(asked, message, state, circumstances, changes);
+      // A proof counts once. If it is sent again, it gets the same answer.
+      if (answer.outcome !== 'accepted' && wire.proof !== undefined && verified.genuine !== undefined) {
+        changes.refusedProofs.push({ proof: wire.proof, answer });
+      }
+      break;
+    }
+    case 'unread':
+      answer =
+        asked?.countRefusal({
+          outcome: 'Invalid',
+          status: asked.approval.status,
+          message: message.message,
+        }) ?? createNobodyAskedAnswer(state);
+      break;
+    case 'supersede':
+      asked?.supersede(message.by, message.atMs);
+      break;
+    case 'rejected alike':
+    case 'changed':
+      break;
+    case 'cancel':
+      asked?.cancel(message.atMs);
+      if (asked === undefined || isEnded(asked.approval)) draft?.cancelUnstarted();
+      break;
+    case 'lost':
+      if (state.draft?.status === 'approved')
+        draft?.deferExecution({ result: 'nothing_started', error: message.error }, nowMs);
+      else if (state.draft?.status === 'executing' || state.draft?.status === 'needs_reconciliation')
+        draft?.markUnknown(message.error, nowMs);
+      break;
+  }
+  const changed = { ...state, ...omitUndefined({ question: asked?.question, draft: draft?.draft }) };
+  return { state: applyRequestEndToDraft(followTitle(state, changed), changes), answer };
+}
+
+/** Applies a decision. If it counts, the facts on which it was made are kept, because later ones replace them. */
+function judgeDecision(
+  asked: ApprovalLifecycle,
+  { wire, verified, atMs, isSignal }: Extract<PreparedMessage, { kind: 'decision' }>,
+  state: RequestState,
+  circumstances: Circumstances,
+  changes: RequestChanges,
+): DecisionAnswer {
+  const { question } = asked;
+  const editJudge = {
+    check: (action: Action) => vetEdit(action, state, circumstances),
+    describe: (action: Action) => describeEdit(question, state.draft, action),
+  };
+  const answer = asked.applyDecision(wire, verified, atMs, editJudge, isSignal);
+  const { facts } = circumstances;
+  if (facts !== undefined && verified.ok && answer.outcome === 'accepted' && answer.duplicate !== true)
+    changes.judged.push({ facts: { ...facts, requestId: state.requestId, seenBy: verified.by } });
+  return answer;
+}
+
+/** Refuses edits that would restore an action that people have rejected in the run, or evade a rule for calls. */
+function vetEdit(action: Action, { draft }: RequestState, { rejected, facts }: Circumstances): EditAdmission {
+  const earlier = rejected.get(digestOf(action));
+  const reason = earlier === undefined ? refuseCallEdit(draft, action, facts?.context) : earlierRejectionText(earlier);
+  return reason === undefined ? checkEditedActionForApproval(action) : { ok: false, reason };
+}
+
+function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: number): RequestState {
+  const asked = state.question && new ApprovalLifecycle(state, state.question, changes);
+  asked?.advanceTo(nowMs);
+  const now = applyRequestEndToDraft({ ...state, ...omitUndefined({ question: asked?.question }) }, changes);
+  const { draft } = now;
+  if (draft === undefined || nowMs < draft.expiresAtMs) return now;
+  if (draft.status !== 'pending' && draft.status !== 'approved') return now;
+  // An expired action must not stay in inboxes.
+  const open = now.question && new ApprovalLifecycle(now, now.question, changes);
+  open?.cancel(nowMs);
+  const changing = new DraftLifecycle(draft, changes);
+  if (draft.status === 'pending') {
+    const reason = `Action ${state.requestId} expired before approvers decided. Propose the action again.`;
+    changing.endWithoutExecution('expired', reason);
+  } else changing.expireDraft();
+  return { ...now, ...omitUndefined({ question: open?.question }), draft: changing.draft };
+}
+
+function applyRequestEndToDraft(state: RequestState, changes: RequestChanges): RequestState {
+  const { question, draft } = state;
+  if (question === undefined || draft?.status !== 'pending' || !isEnded(question.approval)) return state;
+  const changing = new DraftLifecycle(draft, changes);
+  changing.applyRequestEnd(question.approval);
+  return { ...state, draft: changing.draft };
+}
+
+function areDecisionsFrozen(globalStop: GlobalStop | undefined): globalStop is GlobalStop {
+  return globalStop?.still.includes('decisions') === true;
+}
+
+/** The proof is used up, as with every refusal, so the approver has to decide again. */
+function createFrozenAnswer({ approval }: ApprovalLifecycle, { by, reason }: GlobalStop): DecisionResult {
+  const message = `${by} has stopped everything: ${reason}. Decide again after an operator has run: mandate start-again`;
+  return { outcome: 'Frozen', status: approval.status, message };
+}
+
+function createNobodyAskedAnswer({ requestId }: RequestState): DecisionAnswer {
+  return {
+    outcome: 'Invalid',
+    status: 'approved',
+    message: `No approver was asked about action ${requestId}, so there is nothing to decide. List open requests with: mandate inbox`,
+  };
+}
