@@ -2,7 +2,8 @@ import type { z } from 'zod';
 import type { Calls } from '../../calls/gate.ts';
 import { MandateError } from '../../client/error.ts';
 import { OPERATIONS, type AgentOperationName, type AnswerOf, type Operation, type PathOf } from '../../contract/api.ts';
-import type { AgentCallHandler, KeyConnection } from '../agent-calls.ts';
+import type { AgentCallHandler } from '../agent-calls.ts';
+import type { KeyConnection } from '../agent-calls/answer-laptop.ts';
 import type { ServerOptions } from '../routes.ts';
 
 /** A request of an agent with a key. */

@@ -1,0 +1,44 @@
+import { readPatches } from '../../activities/review/read-patches.ts';
+import { readReview } from '../../activities/review/read-review.ts';
+import { parseDiff } from '../../policy/review/diff.ts';
+import { DiffFilePage } from './diff.tsx';
+import { mayDecide } from './decision-state.ts';
+import { MessagePage } from '../frame/message.tsx';
+import { FilePage, listRequestFiles } from './files.tsx';
+import { findApprovalRequest } from './requests.tsx';
+import type { Page, ServerOptions } from '../routes.ts';
+
+/** Adds the pages that show one file or one diff of a request. */
+export function addRequestFileRoutes(app: Page, { store, artifacts }: ServerOptions): void {
+  app.get('/requests/:id/files/:digest', async (context) => {
+    const { id, digest } = context.req.param();
+    const found = await findApprovalRequest(store, id);
+    const file = found && (await listRequestFiles(found.item.action, artifacts)).find((each) => each.digest === digest);
+    const bytes = file && (await artifacts?.read(digest));
+    if (file === undefined || bytes === undefined) {
+      return context.html(
+        <MessagePage
+          title="Not found"
+          text={`This file is not on the server of this page. Print the file on the machine of the agents, with: mandate artifact ${file?.digest ?? 'DIGEST'}`}
+        />,
+        404,
+      );
+    }
+    return context.html(<FilePage viewer={context.get('viewer')} requestId={id} file={file} bytes={bytes} />);
+  });
+
+  app.get('/requests/:id/diff/:digest/:index{[0-9]+}', async (context) => {
+    const { id, digest, index } = context.req.param();
+    const found = await findApprovalRequest(store, id);
+    const patch = found && (await readPatches(found.item.action, artifacts)).find((each) => each.digest === digest);
+    const file = parseDiff(patch?.text ?? '')[Number(index)];
+    if (found === undefined || file === undefined) {
+      return context.html(<MessagePage title="Not found" text={patch?.problem ?? 'The diff has no such file.'} />, 404);
+    }
+    const from = Math.max(Number.parseInt(context.req.query('from') ?? '', 10) || 0, 0);
+    const viewer = context.get('viewer');
+    const takesComments =
+      mayDecide(found.item, viewer) && (await readReview(found.item, store))?.mayRequestChanges === true;
+    return context.html(<DiffFilePage {...{ viewer, file, from, takesComments }} requestId={id} />);
+  });
+}

@@ -1,0 +1,182 @@
+import type { Context } from 'hono';
+import { viewCodingAgentSession } from '../../agent-runtime/view-agent-session.ts';
+import { readPatches } from '../../activities/review/read-patches.ts';
+import { readReview } from '../../activities/review/read-review.ts';
+import type { IncomingDecision } from '../../contract/approval/decision.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
+import { describeEdit } from '../../activities/approval/edited-title.ts';
+import { readCurrentContext, readShownFacts } from '../../activities/approval/shown-facts.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
+import type { TypingPlace } from '../../values/typed-date.ts';
+import { describePauseDelayingAction } from './action-pause.ts';
+import { ConfirmIrreversibleActionPage } from './confirm.tsx';
+import { mayDecide } from './decision-state.ts';
+import type { EditSetting } from './edit-fields.ts';
+import { readFormEdits, type Form } from './form-edits.ts';
+import { Clock } from '../frame/clock.ts';
+import type { Html } from '../frame/icon.tsx';
+import { MessagePage, Notice } from '../frame/message.tsx';
+import { readEarlierCalls } from './earlier-calls.tsx';
+import { readRequestRules } from './rule-line.ts';
+import { listRequestFiles } from './files.tsx';
+import { RequestPage } from './request.tsx';
+import { createDecisionNotice } from './just-decided.tsx';
+import { findApprovalRequest, findPlaceInInbox, extractInboxRows, type FoundRequest } from './requests.tsx';
+import type { PageEnv, ServerOptions } from '../routes.ts';
+import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
+import type { EarlierWork } from '../record/track-record.tsx';
+
+// Enough entries for the few calls that a request lists, of which each can have two.
+const RECENT_CALLS = 14;
+
+export async function readEditSetting(
+  context: Context<PageEnv>,
+  { item, state }: FoundRequest,
+  form: Form,
+  { store }: ServerOptions,
+): Promise<EditSetting> {
+  const shown = { ...item, ...omitUndefined({ facts: await readShownFacts(state, store) }) };
+  const { show } = await readRequestRules(shown, state, store);
+  return { item: shown, show, ...findTypingPlace(context, form) };
+}
+
+/** Shows the second step to people who may decide and have seen the current action. Others see the request. */
+export async function showConfirmation(
+  context: Context<PageEnv>,
+  options: ServerOptions,
+  found: FoundRequest,
+  { digest, edits, reason }: ShownAction,
+  { form = {}, notice }: { readonly form?: Form; readonly notice?: Html } = {},
+): Promise<Response> {
+  const { item, state } = found;
+  if (!mayDecide(item, context.get('viewer'))) return showRequest(context, options, item.requestId, { status: 409 });
+  if (digest !== item.digest) {
+    const text =
+      'The action may have changed since you saw it. Nothing was decided. Check the current version below and decide again.';
+    return showRequest(context, options, item.requestId, { notice: <Notice isBad>{text}</Notice>, status: 409 });
+  }
+  // The approver confirms the call as she has changed it: "Refund 60.00 EUR (edited)?"
+  const edited = { ...item.action, payload: { ...item.action.payload, ...edits } };
+  const isEditedCall = edits !== undefined && item.kind === TOOL_CALL;
+  const subject = isEditedCall && state.question ? describeEdit(state.question, state.draft, edited) : undefined;
+  const setting = await readEditSetting(context, found, form, options);
+  const page = (
+    <ConfirmIrreversibleActionPage
+      item={item}
+      summary={{ ...summarizeRequest(item), ...(subject && { sentence: subject.title }) }}
+      viewer={context.get('viewer')}
+      edits={edits}
+      typed={readFormEdits(form, setting).typed}
+      setting={setting}
+      comment={reason}
+      paused={describePauseDelayingAction(item, await options.store.pauses.list())}
+      notice={notice}
+    />
+  );
+  return context.html(page, notice === undefined ? 200 : 400);
+}
+
+interface Reply {
+  readonly notice?: Html;
+  readonly status?: 200 | 400 | 409;
+  /** What the viewer has typed, to show it again. */
+  readonly entered?: Form;
+}
+
+export async function showRequest(
+  context: Context<PageEnv>,
+  options: ServerOptions,
+  id: string,
+  { notice, status = 200, entered }: Reply = {},
+): Promise<Response> {
+  const { store, artifacts } = options;
+  const found = await findApprovalRequest(store, id);
+  if (found === undefined) return showRequestNotFound(context);
+  const viewer = context.get('viewer');
+  const { state, item } = found;
+  const sessionId = readCodingAgentCall(item)?.session;
+  const [place, earlier, runs, rejected, files, pauses, decided, session, review, patches] = await Promise.all([
+    findPlaceInInbox(store, viewer.person, item),
+    findEarlierWorkOfAgent(item, options),
+    store.runs.readNames(item.runId === undefined ? [] : [item.runId]),
+    item.status === 'rejected' && item.runId !== undefined
+      ? store.rejections.findRejections(item.runId, item.digests)
+      : [],
+    listRequestFiles(item.action, artifacts),
+    store.pauses.list(),
+    createDecisionNotice(context, store),
+    sessionId === undefined ? undefined : viewCodingAgentSession(sessionId, store, RECENT_CALLS),
+    readReview(item, store),
+    readPatches(item.action, artifacts),
+  ]);
+  const [facts, current, earlierCalls] = await Promise.all([
+    readShownFacts(state, store),
+    readCurrentContext(item, state, store),
+    sessionId === undefined ? undefined : readEarlierCalls(item, store),
+  ]);
+  const shown = { ...item, context: current, ...omitUndefined({ review, facts }) };
+  const rules = await readRequestRules(shown, state, store, options.approvalRules ?? {});
+  // An open page asks again after each change in the ledger, and keeps its diffs.
+  const isUpdate = context.req.header('X-Live-Update') !== undefined;
+  return context.html(
+    <RequestPage
+      unused={await store.unusedApprovals.find(state, viewer.clock.nowMs)}
+      viewer={viewer}
+      item={shown}
+      rules={rules}
+      setting={{ item: shown, show: rules.show, ...findTypingPlace(context, entered ?? {}) }}
+      earlierCalls={earlierCalls}
+      state={state}
+      earlier={earlier}
+      run={runs.get(item.runId ?? '')}
+      session={session ?? undefined}
+      files={files}
+      patches={isUpdate ? patches.map((patch) => ({ ...patch, text: '' })) : patches}
+      place={place}
+      paused={describePauseDelayingAction(item, pauses)}
+      mayAskAgain={!viewer.isAuditor && rejected.some(({ request }) => listRejecters(request).includes(viewer.person))}
+      notice={notice ?? decided}
+      entered={entered}
+    />,
+    status,
+  );
+}
+
+/** Loads the record of the agent that proposed the action. */
+async function findEarlierWorkOfAgent(item: InboxItem, { store }: ServerOptions): Promise<EarlierWork | undefined> {
+  const agent = findAgentNamedInRequest(item);
+  // A call shows the other calls of its session instead.
+  if (agent === undefined || !doesMandateExecuteAction(item) || item.kind === TOOL_CALL) return undefined;
+  const [record, states] = await Promise.all([
+    store.trust.readTrackRecord(agent),
+    store.requests.listStates({ agent, limit: 100 }),
+  ]);
+  const draftStatuses = new Map(states.map(({ requestId, draft }) => [requestId, draft?.status]));
+  const alike = extractInboxRows(states)
+    .filter((row) => row.kind === item.kind && row.requestId !== item.requestId && !isOpen(row))
+    .map((row) => ({ ...row, draftStatus: draftStatuses.get(row.requestId) }));
+  return { record, alike };
+}
+
+/** The digest that the viewer saw, with their edits and comment. */
+interface ShownAction extends Pick<Partial<IncomingDecision>, 'edits' | 'reason'> {
+  readonly digest: string | undefined;
+}
+
+/** A form is read in the time zone in which it was shown. */
+function findTypingPlace(context: Context<PageEnv>, { zone: shown }: Form): TypingPlace {
+  const { clock } = context.get('viewer');
+  const { zone } = typeof shown === 'string' ? new Clock(clock.nowMs, shown) : clock;
+  return { zone: zone ?? new Intl.DateTimeFormat().resolvedOptions().timeZone, nowMs: clock.nowMs };
+}
+
+export function showRequestNotFound(context: Context): Response | Promise<Response> {
+  return context.html(
+    <MessagePage title="Not found" text="Request not found. Check the address, or search the inbox." />,
+    404,
+  );
+}

@@ -1,0 +1,114 @@
+import type { Context } from 'hono';
+import { getCookie } from 'hono/cookie';
+import { missingPermissionText, operatorsText, roleOf, type RolePermission, type Role } from '../../policy/roles.ts';
+import { Clock } from '../frame/clock.ts';
+import type { Viewer } from '../frame/frame.tsx';
+import { findEmptyPlaces } from '../frame/places.ts';
+import { logToStderr } from '../log.ts';
+import { MessagePage } from '../frame/message.tsx';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { isOwnForm, resumeLoginSession, type LoginSession } from './session.ts';
+import { getSafeNextPath } from './sign-in-routes.tsx';
+import { createUnsentFormPage } from './unsent-form.tsx';
+import type { RateGuard } from './rate-guard.ts';
+
+/** Limits the rate of sign-in attempts. */
+export function limitSignIns(app: Page, applyRateLimit: RateGuard): void {
+  app.use('/sign-in/*', async (context, next) => {
+    const text = await applyRateLimit(context, 'without a session');
+    return text === undefined ? next() : sendTooManyRequests(context, text);
+  });
+  // Only failures count, so that people at a shared address do not lock each other out.
+  app.use('/sign-in/*', async (context, next) => {
+    await next();
+    const text = context.res.status === 403 ? await applyRateLimit(context, 'failed sign-in') : undefined;
+    if (text !== undefined) context.res = await sendTooManyRequests(context, text);
+  });
+}
+
+/** Admits only signed-in people with the needed role to the routes that follow. Each form needs its session's token. */
+export function requireLogin(app: Page, options: ServerOptions, applyRateLimit: RateGuard): void {
+  const { store, log = logToStderr } = options;
+  function sendRefusal(context: Context<PageEnv>, { person }: LoginSession, why: string): Response | Promise<Response> {
+    const { method, path } = context.req;
+    log({ level: 'WARN', message: 'refused', person, method, path, why });
+    return sendMessage(context, 'Refused', why, 403);
+  }
+
+  app.use(async (context, next) => {
+    const session = await resumeLoginSession(context, store);
+    const rate = session === undefined ? 'without a session' : 'with a session';
+    const text = await applyRateLimit(context, rate, session?.person);
+    if (text !== undefined) return sendTooManyRequests(context, text);
+    if (session === undefined) {
+      const href = `/sign-in?next=${encodeURIComponent(getPagePath(context))}`;
+      if (context.req.method !== 'POST' || context.req.path === '/sign-out') return context.redirect(href, 303);
+      const why = 'Your sign-in has ended, so nothing was changed. Sign in, and send the form again.';
+      return context.html(await createUnsentFormPage(context, { why, link: { href, label: 'Sign in' } }), 401);
+    }
+    if (context.req.method === 'POST' && !isOwnForm(session, (await context.req.parseBody())['form'])) {
+      return sendRefusal(
+        context,
+        session,
+        'This form is invalid or has expired. Nothing was changed. Open the page again, and send the form once more.',
+      );
+    }
+    const role = roleOf({ ...session, id: session.person }, options);
+    const refusal = missingPermissionText(getPagePermission(context.req), role, options);
+    if (refusal !== undefined) return sendRefusal(context, session, refusal);
+    context.set('session', session);
+    context.set('viewer', await createViewer(context, session, role, options));
+    return next();
+  });
+}
+
+async function createViewer(
+  context: Context<PageEnv>,
+  { person, formToken }: LoginSession,
+  role: Role,
+  options: ServerOptions,
+): Promise<Viewer> {
+  const { store } = options;
+  const [{ mine, all, unknown }, globalStop, emptyPlaces] = await Promise.all([
+    store.requests.countLists(person),
+    store.globalStops.getGlobalStop(),
+    findEmptyPlaces(options),
+  ]);
+  return {
+    person,
+    isOperator: role === 'operator',
+    isAuditor: role === 'auditor',
+    operators: operatorsText(options.operators),
+    formToken,
+    clock: new Clock(Date.now(), getCookie(context, 'zone')),
+    counts: { requests: mine, all, unknown },
+    emptyPlaces,
+    isStopped: globalStop !== undefined,
+    areDecisionsStopped: globalStop?.still.includes('decisions') === true,
+  };
+}
+
+function sendTooManyRequests(context: Context<PageEnv>, text: string): Response | Promise<Response> {
+  return sendMessage(context, 'Too many requests', text, 429);
+}
+
+/** Sends a page with a message. For a form, it has the text that the person typed. */
+async function sendMessage(context: Context, title: string, why: string, status: 403 | 429): Promise<Response> {
+  const isForm = context.req.method === 'POST' && context.req.path !== '/sign-in';
+  const link = { href: getPagePath(context), label: 'Open the page again' };
+  const page = isForm ? await createUnsentFormPage(context, { why, link }) : <MessagePage title={title} text={why} />;
+  return context.html(page, status);
+}
+
+/** Returns the path of the page that a person was on. The address of a form can differ from its page. */
+function getPagePath({ req }: Context): string {
+  const referrer = req.method === 'POST' ? (req.header('referer') ?? '') : '';
+  const { pathname, search } = new URL(URL.canParse(referrer) ? referrer : req.url);
+  return getSafeNextPath(pathname + search);
+}
+
+/** Returns the permission that a request needs. Unknown forms need that of an operator. */
+function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): RolePermission {
+  if (method === 'GET' || method === 'HEAD' || path === '/sign-out' || path.startsWith('/rules/')) return 'read';
+  return /^\/(requests|inbox|mandates)(\/|$)/.test(path) ? 'decide' : 'operate';
+}
