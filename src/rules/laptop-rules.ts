@@ -4,6 +4,33 @@ import type { LoadedRules } from '../judge/rule-set.ts';
 
 const GUARDRAILS: RuleLine = { verdict: 'deny', kind: 'rule', text: 'change-guardrails' };
 
+/**
+ * `LaptopLine` strips the fields that it doesn't know. This table makes a new field of a rule a type error until it's
+ * either added there, or marked as staying on the server.
+ */
+type Destinations<Rule, Sent> = {
+  readonly [Field in keyof Required<Rule>]: Field extends keyof Sent ? 'sent' : 'kept';
+};
+type SentLine = LaptopRules['lines'][number];
+
+const LINE_FIELDS: Destinations<RuleLine, SentLine> = {
+  verdict: 'sent',
+  kind: 'sent',
+  text: 'sent',
+  except: 'sent',
+  line: 'sent',
+  isBare: 'sent',
+  because: 'sent',
+  isIrreversible: 'sent',
+  when: 'sent',
+  facts: 'sent',
+  budget: 'sent',
+  terms: 'sent',
+  title: 'kept',
+  show: 'kept',
+  fault: 'kept',
+};
+
 /** Returns what a laptop needs of the rules that are applied for it. Comments, and settings for the server, stay here. */
 export function toLaptopRules({ rules, version = '' }: LoadedRules): LaptopRules {
   const lines = version === '' || rules.isShadow ? [] : chooseLines(rules.lines);
@@ -11,8 +38,13 @@ export function toLaptopRules({ rules, version = '' }: LoadedRules): LaptopRules
   return {
     version,
     ...(rules.version !== undefined && { format: rules.version }),
-    lines: lines.map((line) => LaptopLine.parse(JSON.parse(JSON.stringify(line)))),
+    lines: lines.map(toLaptopLine),
   };
+}
+
+function toLaptopLine(line: RuleLine): SentLine {
+  const sent = Object.entries(line).filter(([field]) => LINE_FIELDS[field as keyof RuleLine] === 'sent');
+  return LaptopLine.parse(JSON.parse(JSON.stringify(Object.fromEntries(sent))));
 }
 
 /** Two built-in rules protect the operator's lines. They must not stop a laptop's work if they protect nothing there. */
