@@ -63,13 +63,18 @@ export class HookHome {
     return this.mandate(['init', '--yes', '--no-start', ...args], options);
   }
 
-  /** Writes the files that `init` of version 0.3.0 has left in `shop`, and with `--shared` in `team`, except its judge. */
-  restoreRelease(): void {
-    const recorded = gunzipSync(readFileSync(new URL('../releases/hooks-0.3.0.json.gz', import.meta.url))).toString();
+  /**
+   * Writes the files that `init` of a release has left, with a broken judge in place of its own. 0.3.0 ran in `shop`,
+   * and with `--shared` in `team`. 0.4.0 ran in `shop`, from `global/node_modules/mandate`.
+   */
+  restoreRelease(version: '0.3.0' | '0.4.0' = '0.3.0'): void {
+    const recorded = gunzipSync(
+      readFileSync(new URL(`../releases/hooks-${version}.json.gz`, import.meta.url)),
+    ).toString();
     const files = JSON.parse(recorded.replaceAll('@ROOT@', this.root).replaceAll('@NODE@', process.execPath)) as object;
     this.git('init', '--quiet', 'team');
-    for (const [name, text] of Object.entries(files)) this.write(name, text as string);
     for (const name of ['hook.cjs', 'hook-program.cjs']) this.write(`data/judge/${name}`, 'process.exit(1);');
+    for (const [name, text] of Object.entries(files)) this.write(name, text as string);
   }
 
   /** Runs the first hook of an event in a settings file, as a client does. */

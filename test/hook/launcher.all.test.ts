@@ -85,6 +85,18 @@ it('gives the hooks of version 0.3.0 the new judge with the first command, and l
   expect([home.read('home/.claude/settings.json'), home.read('data/judge/start.json')]).toEqual([undefined, undefined]);
 });
 
+it('is found by a hook of version 0.4.0 after an upgrade, before any command has run', async () => {
+  const home = new HookHome('.claude');
+  home.restoreRelease('0.4.0');
+  const settings = home.read('home/.claude/settings.json');
+
+  await install(home, 'global/node_modules/mandate', '0.5.0');
+
+  expect(await findJudge(home)).toBe('0.5.0');
+  expect(await home.call(FORCED)).toContain(RULE);
+  expect(home.read('home/.claude/settings.json')).toBe(settings);
+});
+
 it('starts hooks and wrapped servers when their Node is gone or broken, and an old one is first on the PATH', async () => {
   const home = new HookHome('.claude');
   home.write('shop/.mcp.json', JSON.stringify({ mcpServers: { bank: { command: process.execPath, args: [BANK] } } }));
