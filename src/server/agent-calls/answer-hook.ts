@@ -23,12 +23,12 @@ import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import { markTurnEnd } from '../../judge/session/turn-log.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { Store } from '../../store/open.ts';
-import { createAllowedCallCounter } from './allowed-calls.ts';
+import type { createAllowedCallCounter } from './allowed-calls.ts';
 import { answerAskingCall, type AskingOptions } from './asking-call.ts';
 import { judgeCallInProject, type JudgedCall } from './judge-call.ts';
 import type { Hook } from './hook.ts';
 import { answerAllowedCall, awaitDecisionAtTurnEnd } from './news.ts';
-import { createStatusReader } from './session-status.ts';
+import type { createStatusReader } from './session-status.ts';
 import type { AgentCallSettings, ServerOptions } from '../routes.ts';
 
 // The hook then judges the call by itself.
