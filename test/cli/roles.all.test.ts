@@ -8,7 +8,7 @@ import { aRequest } from '../support/ask.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
-import { until } from '../support/until.ts';
+import { until, within } from '../support/until.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 
 const BY = { by: 'root', time: new Date().toISOString() };
@@ -99,7 +99,7 @@ describe('a plain client', () => {
 
     const result = mandate.client.workflow.execute(type, { taskQueue: 'mandate', workflowId, args });
 
-    await expect(result).rejects.toMatchObject({ cause: { type: 'NotAllowed' } });
+    await expect(within('the refusal', result)).rejects.toMatchObject({ cause: { type: 'NotAllowed' } });
   });
 
   it('cannot name an auditor as the requester of a run, which operators are told', async () => {
@@ -107,7 +107,7 @@ describe('a plain client', () => {
 
     const result = mandate.client.workflow.execute('governedRun', { taskQueue: 'mandate', workflowId: 'named', args });
 
-    await expect(result).rejects.toMatchObject({ cause: { type: 'NotAllowed' } });
+    await expect(within('the refusal', result)).rejects.toMatchObject({ cause: { type: 'NotAllowed' } });
     const entries = await mandate.store.ledger.listEntries({ run: 'operators', type: 'message.refused' });
     expect(entries.at(-1)?.body).toMatchObject({ reason: expect.stringContaining('Run named: ') });
   });

@@ -54,11 +54,19 @@ export async function dispatchApproved(client: Client, request: DispatchRequest)
   return handle;
 }
 
-export function becomes(handle: DispatchHandle, status: DispatchOutcome['status']): Promise<DispatchOutcome> {
-  return until(`the draft being ${status}`, async () => {
-    const outcome = await outcomeOf(handle);
-    return outcome.status === status && outcome;
-  });
+export function becomes(
+  handle: DispatchHandle,
+  status: DispatchOutcome['status'],
+  seconds?: number,
+): Promise<DispatchOutcome> {
+  return until(
+    `the draft being ${status}`,
+    async () => {
+      const outcome = await outcomeOf(handle);
+      return outcome.status === status && outcome;
+    },
+    seconds,
+  );
 }
 
 function clientOf({ client }: DispatchHandle): Client {

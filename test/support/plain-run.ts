@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { RunReport, RunRequest } from '../../src/contract/run/run.ts';
 import type { OpenRequest } from '../../src/workflows/messages.ts';
-import { until } from './until.ts';
+import { until, within } from './until.ts';
 
 /** A run as a program sees it that has only Temporal's client. */
 export class PlainRun {
@@ -50,6 +50,6 @@ export class PlainRun {
   }
 
   result(): Promise<RunReport> {
-    return this.handle.result() as Promise<RunReport>;
+    return within('the end of the run', this.handle.result() as Promise<RunReport>);
   }
 }

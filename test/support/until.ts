@@ -3,8 +3,8 @@ import { MandateError } from '../../src/client/error.ts';
 import { getGrpcCode } from '../../src/temporal/status-codes.ts';
 
 const DEADLINE_EXCEEDED = 4;
-// Shorter than the test timeout, so that the error names what was missing.
-const PATIENCE_SECONDS = 150;
+// A missing value should fail its test soon. A wait for one of the product's own timeouts passes a longer time.
+const PATIENCE_SECONDS = Number(process.env['TEST_PATIENCE_SECONDS'] ?? 60);
 // Such as a read through Temporal and a worker.
 const COSTLY_MS = 30;
 
@@ -19,7 +19,10 @@ export async function until<T>(
   for (;;) {
     const lookedAt = performance.now();
     const found = await lookOnce(look);
-    if (found !== undefined && found !== false) return found;
+    if (found !== undefined && found !== false) {
+      warnIfClose(what, seconds, giveUpAt);
+      return found;
+    }
     if (Date.now() > giveUpAt) throw new Error(`Waited ${seconds} s for ${what}.`);
     // Costly looks become rarer, so that they leave the processor to the work that they wait for.
     const lookMs = performance.now() - lookedAt;
@@ -27,6 +30,28 @@ export async function until<T>(
     const longestMs = lookMs > COSTLY_MS ? 1_000 : 300;
     await sleep(Math.min(Math.max(2 * costMs, 25), longestMs));
   }
+}
+
+/** Returns the result of a promise, but fails as soon as `until` would if it stays pending. */
+export async function within<T>(what: string, promise: Promise<T>, seconds = PATIENCE_SECONDS): Promise<T> {
+  const giveUpAt = Date.now() + seconds * 1_000;
+  const settled = new AbortController();
+  const expiry = sleep(seconds * 1_000, undefined, { signal: settled.signal }).then(() => {
+    throw new Error(`Waited ${seconds} s for ${what}.`);
+  });
+  try {
+    const result = await Promise.race([promise, expiry]);
+    warnIfClose(what, seconds, giveUpAt);
+    return result;
+  } finally {
+    settled.abort();
+  }
+}
+
+/** Names a wait that would fail on a slower machine. */
+function warnIfClose(what: string, seconds: number, giveUpAt: number): void {
+  const usedSeconds = Math.round(seconds - (giveUpAt - Date.now()) / 1_000);
+  if (usedSeconds > seconds / 2) process.stderr.write(`SLOW: waited ${usedSeconds} of ${seconds} s for ${what}.\n`);
 }
 
 /** Retries queries that time out on a busy machine. */

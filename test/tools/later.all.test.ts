@@ -201,7 +201,7 @@ describe("the context of a later call's run", () => {
   it('causes one warning for a tool with a second parameter, and none for others', async () => {
     const executes = { reading: (input: Input, _options: Input) => input, ignoring: (input: Input) => input };
     for (const [name, execute] of Object.entries(executes)) {
-      const tool = govern({ inputSchema, execute: execute as typeof executes.reading }, { ...optionsOf(), name });
+      const tool = govern({ inputSchema, execute }, { ...optionsOf(), name });
       for (const amount of [1, 2]) await idOf(tool.execute({ amount }, { context: { tenant: 'acme' } }));
     }
 

@@ -129,7 +129,8 @@ describe.concurrent('an executor that is killed', () => {
     withKilled(
       { namespace: 'kill-8', draft: () => draftTo('/hold', { timeoutSeconds: 3_600 }), alone: true },
       async (handle) => {
-        const outcome = await becomes(handle, 'needs_reconciliation');
+        // The heartbeat times out first, and then the wait for an executor that could look the effect up.
+        const outcome = await becomes(handle, 'needs_reconciliation', 150);
         // There is no witness, so a person settles the outcome.
         const answer = await reconcile(handle, 'happened', { url: receiver.url });
 

@@ -7,6 +7,7 @@ import { createPersonalToken } from '../../../src/activities/approval/decision-p
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { createDataConverter, createMandate, proveOrder } from '../../../src/client.ts';
 import { createApiAccessProof } from '../../../src/client/prove-order.ts';
+import { getGrpcCode } from '../../../src/temporal/status-codes.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { requirePayloadKeys } from '../../../src/worker/require-keys.ts';
 import { openCli, type Cli } from '../../cli/support/mandate-cli.ts';
@@ -33,6 +34,8 @@ afterAll(async () => {
   await mandate.stop();
 });
 
+// gRPC's DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED and UNAVAILABLE.
+const TRANSIENT_CODES = [4, 8, 14];
 const INPUT = aRunRequest([aGate()]);
 
 function start(workflowId: string, client = mandate.client, memo = {}): Promise<WorkflowHandle> {
@@ -48,7 +51,9 @@ async function waitForRequest(run: string): Promise<string> {
 async function sweepUntilEnded(runId: string): Promise<unknown[]> {
   const troubles: unknown[] = [];
   const { client, store } = mandate;
-  const onTrouble = (trouble: unknown): number => troubles.push(trouble);
+  // A busy server may time out or throttle a list, which the next sweep makes up for.
+  const isTransient = (trouble: unknown): boolean => TRANSIENT_CODES.includes(getGrpcCode(trouble) ?? 0);
+  const onTrouble = (trouble: unknown): unknown => isTransient(trouble) || troubles.push(trouble);
   const sweep = startEndingOrphanedWork({ workflows: client.workflow, store, everyMs: 300, onTrouble });
   await until('the end', async () => troubles.length > 0 || (await store.runs.get(runId))?.endedAt);
   await sweep.stop();
