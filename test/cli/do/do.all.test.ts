@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createShop, gitIn, SCRIPTED_AGENT, type Shop } from '../../support/shop.ts';
 import { built, temporalSettings } from '../support/built.ts';
@@ -24,12 +24,15 @@ const TASK = ['do', 'fix the cart total', '--check', 'npm test', ...SCRIPTED];
 let program: string;
 let root: string;
 let shop: Shop;
+/** Holds the user's home and data folders. */
+let user: string;
 
 beforeAll(async () => {
   program = await built();
 });
 beforeEach(() => {
   root = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-do-')));
+  user = root;
   shop = createShop(root);
   mkdirSync(join(root, 'home'));
 });
@@ -49,8 +52,8 @@ interface Call {
 function shell(env = {}): Record<string, string | undefined> {
   return {
     PATH: process.env['PATH'],
-    HOME: join(root, 'home'),
-    MANDATE_DATA: join(root, 'data'),
+    HOME: join(user, 'home'),
+    MANDATE_DATA: join(user, 'data'),
     ...temporalSettings(),
     GIT_CEILING_DIRECTORIES: tmpdir(),
     ...env,
@@ -80,6 +83,15 @@ async function refusal(args: readonly string[], call?: Call): Promise<Record<str
 }
 
 describe('a task', () => {
+  // The first of these tests starts Mandate, and the others share it.
+  const shared = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-do-user-')));
+  beforeAll(() => mkdirSync(join(shared, 'home')));
+  beforeEach(() => void (user = shared));
+  afterAll(async () => {
+    await runHosted(['dev', '--stop'], shell());
+    rmSync(shared, { recursive: true });
+  });
+
   it('goes from the plan over a failed check to one push, and leaves the checkout alone', async () => {
     writeFileSync(join(shop.checkout, 'notes.txt'), 'mine');
     const refs = gitIn(shop.checkout, 'show-ref');
@@ -139,7 +151,9 @@ describe('a task', () => {
       },
     );
     const options = ['--setup', print, '--check', print, '--program', agent, '--no-plan', '--no-sandbox'];
-    const { stdout } = await mandate(['do', text, ...options, '--print-pipeline']);
+    const { stdout } = await mandate(['do', text, ...options, '--print-pipeline'], {
+      env: { MANDATE_DATA: join(root, 'data') },
+    });
     expect(hasStarted()).toBe(false);
     writeFileSync(join(root, 'task.yaml'), stdout);
 

@@ -22,9 +22,13 @@ export interface Running {
   ended(): Promise<Ended>;
 }
 
+// bin/mandate.js starts these from a cached script, whose cache V8 rejects if its options differ.
+const CACHED_COMMANDS = ['inbox', 'approve', 'reject', 'runs', 'do'];
+
 /** Starts a command line in a new process. */
 export function startProcess(program: string, args: readonly string[], env: Environment, cwd = process.cwd()): Running {
-  const child = execa(process.execPath, [...SHORT_LIVED, program, ...args], {
+  const options = CACHED_COMMANDS.includes(args[0] ?? '') ? [] : SHORT_LIVED;
+  const child = execa(process.execPath, [...options, program, ...args], {
     reject: false,
     extendEnv: false,
     env,
