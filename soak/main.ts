@@ -10,7 +10,7 @@ import { openEnvironment, type Environment } from './environment.ts';
 import { keepEvidence, keepPaymentEvidence } from './evidence.ts';
 import { gatherFacts } from './facts.ts';
 import { createOperator } from './operator.ts';
-import { readOptions, USAGE, type SoakOptions } from './options.ts';
+import { readOptions, RESTORES, USAGE, type SoakOptions } from './options.ts';
 import type { Restore } from './payment-consistency.ts';
 import { clearInbox } from './people.ts';
 import { startPopulation } from './population.ts';
@@ -26,8 +26,6 @@ import { createTally } from './tally.ts';
 const REST_MS = 300_000;
 // For starting, restoring and reading, which take minutes on a busy machine; past it something hangs.
 const SLACK_MS = 900_000;
-// Temporal counts as current only if Mandate has seen it since its last start, so that restore follows another.
-const RESTORES = ['old', 'lost', 'current'] as const;
 
 const options = readOptions(process.argv.slice(2));
 if ('fault' in options) {
@@ -53,7 +51,8 @@ try {
 process.stdout.write(`${options.json ? JSON.stringify(report, undefined, 2) : formatReport(report)}\n`);
 process.exit(report.ok ? 0 : 1);
 
-async function soak(environment: Environment, { seed, minutes, dispatches }: SoakOptions): Promise<Report> {
+async function soak(environment: Environment, given: SoakOptions): Promise<Report> {
+  const { seed, minutes, dispatches } = given;
   const random = createRandom(seed);
   const tally = createTally();
   const population = startPopulation(environment, { size: dispatches, seed, random: random.fork('drafts') });
@@ -102,7 +101,7 @@ async function soak(environment: Environment, { seed, minutes, dispatches }: Soa
   await executors.stop();
 
   const restores: Restore[] = [];
-  for (const temporal of RESTORES) {
+  for (const temporal of RESTORES.slice(0, given.restores)) {
     doing = `restoring with Temporal's data ${temporal}`;
     say(`Restoring with Temporal's data ${temporal}`);
     restores.push(await loseAndRestore(environment, temporal, { agents, approver, random: random.fork(temporal) }));

@@ -1,11 +1,16 @@
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
 
+// Temporal counts as current only if Mandate has seen it since its last start, so that restore follows another.
+export const RESTORES = ['old', 'lost', 'current'] as const;
+
 const Options = z.object({
   /** How long the disturbances last. */
   minutes: z.coerce.number().min(0.1).max(1_440).default(5),
   /** How many dispatches are open at a time, at most. */
   dispatches: z.coerce.number().int().min(1).max(500).default(20),
+  /** How many of `RESTORES` follow the disturbances. */
+  restores: z.coerce.number().int().min(1).max(RESTORES.length).default(RESTORES.length),
   seed: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,40}$/, 'must be 1 to 40 letters, digits, hyphens or underscores')
@@ -19,8 +24,9 @@ export type SoakOptions = Required<z.infer<typeof Options>> & { readonly seed: s
 
 export const USAGE = `npm run soak -- [options]
 
-  --minutes N      how long the disturbances last (default 5); coming to rest and three restores follow
+  --minutes N      how long the disturbances last (default 5); coming to rest and the restores follow
   --dispatches N   dispatches that are open at a time, at most (default 20)
+  --restores N     how many restores follow: with Temporal's data old, then lost, then current (default 3)
   --seed S         the same disturbances in the same order as with this seed
   --postgres       the store on the PostgreSQL server of TEST_DATABASE_URL; default: a SQLite file
   --json           one JSON document
@@ -35,6 +41,7 @@ export function readOptions(args: readonly string[]): SoakOptions | { readonly f
       options: {
         minutes: { type: 'string' },
         dispatches: { type: 'string' },
+        restores: { type: 'string' },
         seed: { type: 'string' },
         postgres: { type: 'boolean' },
         json: { type: 'boolean' },

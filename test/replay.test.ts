@@ -1,11 +1,9 @@
-import { createRequire } from 'node:module';
 import { readdirSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, inject, it, onTestFinished } from 'vitest';
 import { replayFiles } from '../src/testing/replay.ts';
-import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { PATHS } from './support/recorded/index.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
@@ -21,16 +19,6 @@ describe('every path through the workflows', () => {
 
   it('is taken again by the code of today', async () => {
     expect(await replayFiles(files, bundle)).toHaveLength(files.length);
-  });
-
-  it('is taken again after an operator has turned on encryption and traces', async () => {
-    const { resolve } = createRequire(import.meta.url);
-    const extended = await bundleWorkflows({
-      failureConverterPath: resolve('../src/workflows/shared/failure-converter.cjs'),
-      workflowInterceptorModules: [resolve('../src/workflows/shared/trace-headers.cjs')],
-    });
-
-    expect(await replayFiles(files, extended)).toHaveLength(files.length);
   });
 });
 

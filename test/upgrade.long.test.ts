@@ -4,6 +4,7 @@ import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { createMandate } from '../src/client.ts';
+import { compareVersions } from '../src/hook/launcher/record.ts';
 import { castVote } from './support/cast-vote.ts';
 import { startMandate, type Mandate } from './support/mandate.ts';
 import { aGate, aRunRequest } from './support/pipelines.ts';
@@ -11,9 +12,12 @@ import { PlainRun } from './support/plain-run.ts';
 import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
 import { startTemplate, TEMPLATES, type TemplateRun } from './support/templates.ts';
+import { selectRepetitions } from './support/repetitions.ts';
 
 const RELEASES = new URL('releases/', import.meta.url);
 const VERSIONS = readdirSync(RELEASES).flatMap((file) => /^workflows-(.+)\.js\.gz$/.exec(file)?.[1] ?? []);
+// The latest release comes first, and the workflows from before 0.1.0 last.
+VERSIONS.sort((a, b) => Number(a === 'early') - Number(b === 'early') || compareVersions(b, a));
 
 let receiver: Receiver;
 let mandate: Mandate;
@@ -36,23 +40,26 @@ async function unpackBundle(release: string): Promise<string> {
 }
 
 // If this fails, open runs would stop after an upgrade: see "Compatibility" in CONTRIBUTING.md.
-it.each(VERSIONS)('runs that wait under workflows-%s.js.gz complete under the current ones', async (release) => {
-  await mandate.rest();
-  await mandate.work(undefined, await unpackBundle(release));
-  const runs: TemplateRun[] = [];
-  for (const name of TEMPLATES) runs.push(await startTemplate(name, { mandate, receiver }));
-  // This one has reached its gate.
-  const further = await startTemplate('repository-change', { mandate, receiver });
-  await further.approveNext();
-  await Promise.all([...runs, further].map((run) => run.waitsForPeople()));
+it.each(selectRepetitions(VERSIONS))(
+  'runs that wait under workflows-%s.js.gz complete under the current ones',
+  async (release) => {
+    await mandate.rest();
+    await mandate.work(undefined, await unpackBundle(release));
+    const runs: TemplateRun[] = [];
+    for (const name of TEMPLATES) runs.push(await startTemplate(name, { mandate, receiver }));
+    // This one has reached its gate.
+    const further = await startTemplate('repository-change', { mandate, receiver });
+    await further.approveNext();
+    await Promise.all([...runs, further].map((run) => run.waitsForPeople()));
 
-  await mandate.rest();
-  await mandate.work(undefined, inject('workflowBundle'));
-  const reports = await Promise.all([...runs, further].map((run) => run.finish()));
+    await mandate.rest();
+    await mandate.work(undefined, inject('workflowBundle'));
+    const reports = await Promise.all([...runs, further].map((run) => run.finish()));
 
-  expect(reports).toHaveLength(TEMPLATES.length + 1);
-  expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
-});
+    expect(reports).toHaveLength(TEMPLATES.length + 1);
+    expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+  },
+);
 
 it('a signal that a run of 0.3.0 has ignored stays without effect, and the next one counts', async () => {
   await mandate.rest();

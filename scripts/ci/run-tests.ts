@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import pLimit from 'p-limit';
 import { createVitest, type TestModule } from 'vitest/node';
+import { SlowestFiles } from '../../test/support/slowest-files.ts';
 import { mayRepeat } from './may-repeat.ts';
 
 const MODE = 'ci';
-const SHOWN_FILES = 20;
 const SHOWN_CAUSE = 2_000;
 
 // Vitest and its set-ups change the variables of this process.
@@ -16,11 +16,12 @@ const repetitions: Promise<void>[] = [];
 const flaky = new Set<TestModule>();
 let failure: TestModule | undefined;
 
-const vitest = await createVitest('test', { mode: MODE, watch: false, reporters: ['default', { onTestModuleEnd }] });
+const reporters = ['default', new SlowestFiles(), { onTestModuleEnd }];
+const vitest = await createVitest('test', { mode: MODE, watch: false, reporters });
 try {
   const { testModules, unhandledErrors } = await vitest.start(process.argv.slice(2));
   await Promise.all(repetitions);
-  printSummary(testModules);
+  printSummary();
   const hasPassed = testModules.every((file) => flaky.has(file) || ['passed', 'skipped'].includes(file.state()));
   process.exitCode = hasPassed && testModules.length > 0 && unhandledErrors.length === 0 ? 0 : 1;
 } finally {
@@ -53,10 +54,7 @@ async function passesAgain({ moduleId, relativeModuleId }: TestModule): Promise<
   return !failed;
 }
 
-function printSummary(files: readonly TestModule[]): void {
-  console.log('The costliest files:');
-  for (const file of files.toSorted((a, b) => getSeconds(b) - getSeconds(a)).slice(0, SHOWN_FILES))
-    console.log(`${getSeconds(file).toFixed(0).padStart(5)} s  ${file.relativeModuleId}`);
+function printSummary(): void {
   for (const file of flaky) console.log(`FLAKY: ${file.relativeModuleId} failed, and passed when it was repeated.`);
   if (failure === undefined) return;
   console.log(`FAILED: ${failure.relativeModuleId}. The remaining tests were cancelled.`);
@@ -68,9 +66,4 @@ function describeCause(file: TestModule): string {
   const [test] = file.children.allTests('failed');
   const errors = test?.result().errors ?? file.errors();
   return [test?.fullName ?? [], errors.map(({ message }) => message)].flat().join('\n');
-}
-
-function getSeconds(file: TestModule): number {
-  const { collectDuration, duration } = file.diagnostic();
-  return (collectDuration + duration) / 1_000;
 }

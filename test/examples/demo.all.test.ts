@@ -8,6 +8,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
 import { until } from '../support/until.ts';
+import { RUNS_REPETITIONS } from '../support/repetitions.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 // In the order in which the demo announces it.
@@ -57,7 +58,7 @@ describe('npm start', () => {
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });
 
-  it('shows the same without a terminal, in 80 columns', async () => {
+  it.runIf(RUNS_REPETITIONS)('shows the same without a terminal, in 80 columns', async () => {
     const demo = start();
     demo.stdin.end('approve\n');
 
@@ -70,19 +71,22 @@ describe('npm start', () => {
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });
 
-  it('ends without a push after a piped text that is not an answer, and names it as the cause', async () => {
-    const demo = start();
-    demo.stdin.end('y\n');
+  it.runIf(RUNS_REPETITIONS)(
+    'ends without a push after a piped text that is not an answer, and names it as the cause',
+    async () => {
+      const demo = start();
+      demo.stdin.end('y\n');
 
-    const { exitCode, stdout, all } = await demo;
+      const { exitCode, stdout, all } = await demo;
 
-    expect(stdout).toMatch(/Nothing was pushed:\n.*main.* rejected.*echo approve \| npm start/s);
-    expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
-    expect(all).toMatch(
-      /Not a decision: "y".*rejected\s+by\s.*the\s+piped\s+text\s+is\s+not\s+an\s+answer.*echo approve \|/s,
-    );
-    expect(all).not.toMatch(/no\s+answer\s+was\s+piped/);
-  });
+      expect(stdout).toMatch(/Nothing was pushed:\n.*main.* rejected.*echo approve \| npm start/s);
+      expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
+      expect(all).toMatch(
+        /Not a decision: "y".*rejected\s+by\s.*the\s+piped\s+text\s+is\s+not\s+an\s+answer.*echo approve \|/s,
+      );
+      expect(all).not.toMatch(/no\s+answer\s+was\s+piped/);
+    },
+  );
 
   it('cleans up if npm is killed', async () => {
     const demo = start();

@@ -3,6 +3,7 @@ import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aMandate, grantIn } from '../support/mandates.ts';
 import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { startTemplate, TEMPLATES } from '../support/templates.ts';
+import { selectRepetitions } from '../support/repetitions.ts';
 
 let receiver: Receiver;
 let mandate: Mandate;
@@ -15,7 +16,7 @@ afterAll(async () => {
   await receiver.close();
 });
 
-describe.each(TEMPLATES)('the template %s', (name) => {
+describe.each(selectRepetitions(TEMPLATES))('the template %s', (name) => {
   it('works as described after people approved', async () => {
     const run = await startTemplate(name, { mandate, receiver });
 

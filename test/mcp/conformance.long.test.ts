@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { forwardRequest, listenForTest, startConformant } from './support/conformant.ts';
 import { McpWorld } from './support/mcp-world.ts';
 import { installConformanceSuite } from './support/real-servers.ts';
+import { selectRepetitions } from '../support/repetitions.ts';
 
 const LAUNCHER = fileURLToPath(new URL('fixtures/conformance.mjs', import.meta.url));
 const suite = await installConformanceSuite();
@@ -37,10 +38,12 @@ async function runSuite(url: string, options: readonly string[], folder: string)
   return passed;
 }
 
-it.each([
-  ['2025-11-25', 30],
-  ['2026-07-28', 37],
-])('passes each scenario of %s through Mandate that its server passes directly', async (version, required) => {
+it.each(
+  selectRepetitions([
+    ['2025-11-25', 30],
+    ['2026-07-28', 37],
+  ]),
+)('passes each scenario of %s through Mandate that its server passes directly', async (version, required) => {
   const name = `suite${version.slice(0, 4)}`;
   const direct = await startConformant();
   const project = world.addProject(`allow:\n  - tool: ${name}/*\n`);

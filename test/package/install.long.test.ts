@@ -4,13 +4,14 @@ import { expect, it } from 'vitest';
 import { checkInstallation, packTarball } from './check-installation.ts';
 import { followGovernedRunTutorial, listExamplePackages } from './governed-run-tutorial.ts';
 import { Reader } from './tutorial.ts';
+import { RUNS_REPETITIONS, selectRepetitions } from '../support/repetitions.ts';
 
 // Each test starts several Temporal servers and workers, one after the other.
 const TUTORIALS_MS = 900_000;
 
 const getProject = checkInstallation({
   source: packTarball,
-  packages: listExamplePackages(),
+  packages: RUNS_REPETITIONS ? listExamplePackages() : [],
   resolutions: [['nodenext', 'nodenext']],
 });
 
@@ -20,7 +21,7 @@ it(
     const installed = path.join(getProject(), 'node_modules', 'mandate');
     const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
 
-    for (const name of ['tools', 'coding-agent', 'task']) {
+    for (const name of selectRepetitions(['tools', 'coding-agent', 'task'])) {
       const page = await readFile(path.join(installed, 'docs', 'start', `${name}.md`), 'utf8');
       expect(await reader.follow(page)).toBeGreaterThan(0);
     }
@@ -28,7 +29,7 @@ it(
   TUTORIALS_MS,
 );
 
-it(
+it.runIf(RUNS_REPETITIONS)(
   'does what docs/start/governed-run.md shows, and no stray signal opens a gate, with and without proofs',
   async () => {
     const paid = await followGovernedRunTutorial(path.join(getProject(), 'node_modules'));

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { installPythonPackages, PYTEST, PYTHON_FRAMEWORKS } from '../support/python.ts';
 import { followPythonTutorial } from './python-tutorial.ts';
+import { RUNS_REPETITIONS } from '../support/repetitions.ts';
 
 const ROOT = path.resolve(fileURLToPath(new URL('../../', import.meta.url)));
 
@@ -48,7 +49,7 @@ it('gives pytest the fixture mandate, with which its tests and the guide pass', 
   expect(stdout).toMatch(/test_guide\.py::\w+ PASSED/);
 });
 
-it('does what the tutorial shows, with the package from the wheel', async () => {
+it.runIf(RUNS_REPETITIONS)('does what the tutorial shows, with the package from the wheel', async () => {
   expect(await followPythonTutorial(wheel)).toBeGreaterThan(0);
 });
 

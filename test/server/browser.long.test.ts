@@ -12,6 +12,7 @@ import { DESK, startPageInBrowser, type PageInBrowser } from '../support/page-br
 import { findPageFaults } from '../support/page-faults.ts';
 import { anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { until } from '../support/until.ts';
+import { selectRepetitions } from '../support/repetitions.ts';
 
 // The narrowest phone.
 const PHONE: BrowserContextOptions = { viewport: { width: 320, height: 640 }, colorScheme: 'dark' };
@@ -203,10 +204,12 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     await provider.stop();
   });
 
-  it.each([
-    ['light, at a desk', DESK],
-    ['dark, on a phone', PHONE],
-  ])('finds no accessibility fault: %s', async (_, how) => {
+  it.each(
+    selectRepetitions([
+      ['light, at a desk', DESK],
+      ['dark, on a phone', PHONE],
+    ]),
+  )('finds no accessibility fault: %s', async (_, how) => {
     const id = await ask('Read this');
     const runId = await runThatFails();
     const page = await world.signIn('ana', how);

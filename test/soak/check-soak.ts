@@ -7,14 +7,31 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 // Longer than the soak's own limit, so that it can say where it hangs.
 const TIMEOUT_MS = 1_800_000;
 
-export function checkSoak(store: 'sqlite' | 'postgresql'): void {
+// Where Temporal has no copies of their restrictions, restricted agents do pay.
+const RESTORED = [
+  { temporal: 'old', hasGap: true, hasPaid: true },
+  { temporal: 'lost', hasGap: true, hasPaid: true },
+  { temporal: 'current', hasGap: false, hasPaid: false },
+];
+
+export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void {
   it(
-    `finds every book balanced after kills, pauses, resets and three restores (${store})`,
+    `finds every book balanced after kills, pauses, resets and restores (${store}, ${restores})`,
     { timeout: TIMEOUT_MS },
     async ({ expect, skip }) => {
       // postgres-notice.ts reports a missing server.
       if (store === 'postgresql' && (inject('postgresqlTemplate') as string | undefined) === undefined) skip();
-      const options = ['--minutes', '0.4', '--dispatches', '6', '--seed', 'ci', '--json'];
+      const options = [
+        '--minutes',
+        '0.4',
+        '--dispatches',
+        '6',
+        '--restores',
+        String(restores),
+        '--seed',
+        'ci',
+        '--json',
+      ];
       if (store === 'postgresql') options.push('--postgres');
 
       const soak = await execa(process.execPath, ['--import', 'tsx', 'soak/main.ts', ...options], {
@@ -36,17 +53,12 @@ export function checkSoak(store: 'sqlite' | 'postgresql'): void {
           'pollers killed',
         ]),
       );
-      expect(report.restores.map(({ temporal, gap }) => [temporal, gap !== undefined])).toEqual([
-        ['old', true],
-        ['lost', true],
-        ['current', false],
-      ]);
-      // Where Temporal has no copies, the same agents do pay.
-      expect(report.restores.map(({ restricted }) => restricted.some(({ hasPaid }) => hasPaid))).toEqual([
-        true,
-        true,
-        false,
-      ]);
+      const restored = report.restores.map(({ temporal, gap, restricted }) => ({
+        temporal,
+        hasGap: gap !== undefined,
+        hasPaid: restricted.some(({ hasPaid }) => hasPaid),
+      }));
+      expect(restored).toEqual(RESTORED.slice(0, restores));
       expect(Object.keys(report.jobs.ends)).toEqual(['denied', 'done', 'rejected']);
       expect(Object.keys(report.jobs.decisions)).toEqual(
         expect.arrayContaining(['approve', 'approve, warned', 'reject', 'reject, warned']),
@@ -55,7 +67,7 @@ export function checkSoak(store: 'sqlite' | 'postgresql'): void {
       expect(report.chats.votes['reject, warned']).toBeGreaterThan(0);
       expect(report.chats.paidAfterChange).toBeGreaterThan(0);
       // This agent starts after a gap was closed.
-      expect(report.jobs.unasked['payer-current']).toBeGreaterThan(0);
+      expect((report.jobs.unasked['payer-current'] ?? 0) > 0).toBe(restores === 3);
     },
   );
 }

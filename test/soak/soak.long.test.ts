@@ -1,3 +1,3 @@
 import { checkSoak } from './check-soak.ts';
 
-checkSoak('postgresql');
+checkSoak('postgresql', 1);

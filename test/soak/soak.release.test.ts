@@ -1,3 +1,4 @@
 import { checkSoak } from './check-soak.ts';
 
-checkSoak('sqlite');
+checkSoak('sqlite', 3);
+checkSoak('postgresql', 3);

@@ -6,7 +6,7 @@ const GROUPS = [
   /\/soak\.long\./,
   /\/test\/(?:git|server|workflows)\/.*\.all\./,
   // These take minutes, and some only wait, which is free while others need the processor.
-  /\/(?:install|tutorial|python|frameworks|timers|sleep)\.long\./,
+  /\/(?:install|python|frameworks|timers|sleep)\.long\./,
   /\.long\./,
   /\/test\/(?:agent-runtime|calls|cli|examples|hook|mcp|operations|temporal-plugin)\/.*\.all\./,
 ];

@@ -22,6 +22,9 @@ const CLIENTS = 'test/**/*.clients.test.ts';
 // These repeat many cases with workers on both databases, and other files of CI cover their subjects on SQLite. So CI runs
 // them on PostgreSQL, and `npm run test:release` on SQLite.
 const SQLITE_AT_RELEASE = [
+  'test/mcp/restarts.long.test.ts',
+  'test/operations/erasure-search.all.test.ts',
+  'test/operations/erasure.all.test.ts',
   'test/operations/restrictions.all.test.ts',
   'test/operations/unused-approvals.all.test.ts',
   'test/server/approval/review.all.test.ts',
@@ -30,11 +33,14 @@ const SQLITE_AT_RELEASE = [
   'test/server/calls/later.all.test.ts',
   'test/server/calls/repeats.all.test.ts',
   'test/server/calls/restored.all.test.ts',
+  'test/server/calls/servers.all.test.ts',
+  'test/server/overview/suggestions.all.test.ts',
+  'test/server/overview/visit.all.test.ts',
   'test/server/page.all.test.ts',
+  'test/server/record/agents.all.test.ts',
+  'test/server/record/records.all.test.ts',
   'test/server/rules/rules.all.test.ts',
 ];
-// The files outside test/agents that read `omitsRepetitions`.
-const WITH_REPETITIONS = ['test/judge/init.all.test.ts', 'test/server/approval/deciding.long.test.ts'];
 
 const toSetup = (...names: string[]): string[] => names.map((name) => `test/support/${name}.ts`);
 const CORE_SETUP = toSetup('temporal-setup', 'sandbox-notice');
@@ -51,6 +57,8 @@ export function selectTier(mode: string): TestUserConfig {
       return {
         include: [EVERY],
         exclude: [ALL, LONG, RELEASE, CLIENTS],
+        // Each process loads all modules again, and few of these tests wait.
+        maxWorkers: 2,
         // Set-ups end in reverse order, so the first one prints the last lines.
         globalSetup: [...toSetup('tier-notice'), ...CORE_SETUP],
         provide: { omittedCases: { database: 'PostgreSQL', files: listCoreFilesOnPostgresql() } },
@@ -75,7 +83,7 @@ export function selectTier(mode: string): TestUserConfig {
     case 'release':
       return {
         ...PATIENT,
-        include: [RELEASE, ...WITH_REPETITIONS, ...SQLITE_AT_RELEASE],
+        include: [RELEASE, ...listFilesWithRepetitions(), ...SQLITE_AT_RELEASE],
         provide: { omittedCases: { database: 'PostgreSQL', files: SQLITE_AT_RELEASE } },
       };
     // Several real coding agents take so much of the machine that further tests would time out beside them.
@@ -92,7 +100,19 @@ function isCoreFile(file: string): boolean {
 }
 
 function listCoreFilesOnPostgresql(): string[] {
+  return listFilesWith(/\bdescribeOn(?!Sqlite)/, isCoreFile);
+}
+
+/** Leaves out test/agents, which `npm run test:clients` runs with all cases. */
+function listFilesWithRepetitions(): string[] {
+  return listFilesWith(
+    /\/(?:repetitions|support\/selected)\.ts'/,
+    (file) => file.endsWith('.test.ts') && !file.startsWith('agents/'),
+  );
+}
+
+function listFilesWith(text: RegExp, isCandidate: (file: string) => boolean): string[] {
   return readdirSync(TESTS, { recursive: true, encoding: 'utf8' })
-    .filter((file) => isCoreFile(file) && /\bdescribeOn(?!Sqlite)/.test(readFileSync(new URL(file, TESTS), 'utf8')))
+    .filter((file) => isCandidate(file) && text.test(readFileSync(new URL(file, TESTS), 'utf8')))
     .map((file) => `test/${file}`);
 }

@@ -8,6 +8,7 @@ import { nodePackage } from '../support/verdaccio.ts';
 import { createNodeApplication, createPythonApplication, type Application } from './application.ts';
 import { INTEGRATIONS, PYTHON_INTEGRATIONS } from './integrations.ts';
 import { Shop } from './shop.ts';
+import { selectRepetitions } from '../support/repetitions.ts';
 
 // It calls the tool and the amount in its prompt, and then repeats what it has read.
 const model = await startModel((replies, request) => {
@@ -25,10 +26,12 @@ async function createWithNode(): Promise<Application> {
 const createWithPython = async () => createPythonApplication(await installPythonPackages(PYTHON_INTEGRATIONS));
 
 // The activity `tool` has the option `forModel`, and `refund` does not.
-describe.each([
-  ['TypeScript', createWithNode, ['aiSdk', 'openAiAgents'], 'aiSdk'],
-  ['Python', createWithPython, ['openAiAgents'], 'openAiAgents'],
-])("Temporal's integrations of agents in %s", (_, create, workflows, passesErrors) => {
+describe.each(
+  selectRepetitions([
+    ['TypeScript', createWithNode, ['aiSdk', 'openAiAgents'], 'aiSdk'],
+    ['Python', createWithPython, ['openAiAgents'], 'openAiAgents'],
+  ]),
+)("Temporal's integrations of agents in %s", (_, create, workflows, passesErrors) => {
   const shop = new Shop(create, 'agent-worker', { modelUrl: model.url });
   const start = (workflow: string, tool: string, amount: number) =>
     shop.startWorkflow(workflow, [tool, `Call ${tool} with ${amount}.`]);

@@ -5,11 +5,14 @@ import { startDeliveryWorld } from '../../support/delivery-world.ts';
 import { writeFiles } from '../../support/git-world.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
+import { selectRepetitions } from '../../support/repetitions.ts';
 
-it.each([
-  ['a push', {}],
-  ['a follow-up', { existing: 'fix/cart' }],
-])('looks %s up if the executor is killed during it, and pushes once', async (_, options) => {
+it.each(
+  selectRepetitions([
+    ['a push', {}],
+    ['a follow-up', { existing: 'fix/cart' }],
+  ]),
+)('looks %s up if the executor is killed during it, and pushes once', async (_, options) => {
   const world = await startDeliveryWorld({ token: 'GH_TOKEN', roles: ['worker'], ...options });
   if ('existing' in options)
     world.github.pulls.push({ title: 'Round', body: '', head: world.branch, base: 'main', draft: true });

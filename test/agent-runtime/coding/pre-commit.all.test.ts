@@ -8,6 +8,7 @@ import { createGitWorld, writeFiles } from '../../support/git-world.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { startScriptedTask } from '../../support/scripted-task.ts';
 import { until } from '../../support/until.ts';
+import { selectRepetitions } from '../../support/repetitions.ts';
 
 let mandate: Mandate;
 beforeAll(async () => {
@@ -34,10 +35,12 @@ describe('the hook pre-commit', () => {
     expect([task.pushed('cart.js'), notesOf(review)]).toEqual(['own', expect.stringContaining('pre-commit passed')]);
   });
 
-  it.each([
-    ['stages it', 'echo tidy > cart.js; git add cart.js'],
-    ['fails for it', 'grep -q tidy cart.js || { echo tidy > cart.js; exit 1; }'],
-  ])('has what it reformats checked and pushed if it %s, but not its caches', async (_how, format) => {
+  it.each(
+    selectRepetitions([
+      ['stages it', 'echo tidy > cart.js; git add cart.js'],
+      ['fails for it', 'grep -q tidy cart.js || { echo tidy > cart.js; exit 1; }'],
+    ]),
+  )('has what it reformats checked and pushed if it %s, but not its caches', async (_how, format) => {
     const hook = `touch cache; git diff --cached --quiet && exit 0; ${format}`;
     const task = await startScriptedTask(mandate, [WRITE], { hook, repository, checks: ['grep -q tidy cart.js'] });
 
@@ -48,10 +51,12 @@ describe('the hook pre-commit', () => {
     expect(() => task.pushed('cache')).toThrow(/does not exist/);
   });
 
-  it.each([
-    ['a program, after one round', 'git diff --cached --quiet || absent-linter', /could not run.*absent-linter/, 2],
-    ['a module on the base too', 'echo No module named pre_commit; exit 1', /could not run.*No module named/, 1],
-  ])('is named in the review if it lacks %s', async (_what, hook, concern, rounds) => {
+  it.each(
+    selectRepetitions([
+      ['a program, after one round', 'git diff --cached --quiet || absent-linter', /could not run.*absent-linter/, 2],
+      ['a module on the base too', 'echo No module named pre_commit; exit 1', /could not run.*No module named/, 1],
+    ]),
+  )('is named in the review if it lacks %s', async (_what, hook, concern, rounds) => {
     const task = await startScriptedTask(mandate, [WRITE, WRITE], { hook, repository });
 
     expect(notesOf(await task.decideNext())).toMatch(concern);
@@ -60,29 +65,33 @@ describe('the hook pre-commit', () => {
     expect(() => task.turn(rounds + 1)).toThrow(/ENOENT/);
   });
 
-  it.each(['Husky', 'a link'])("runs the user's version from its place in the clone, with %s", async (kind) => {
-    const script = `#!/bin/sh\ncd "$(dirname "$(readlink -f "$0")")/.."\n! grep "$(git config secrets.patterns)$(git config shop.token)" cart.js\n`;
-    const prepare = (folder: string, git: (...args: string[]) => string): void => {
-      writeFiles(folder, { '.husky/pre-commit': script }, 0o755);
-      git('add', '.');
-      git('commit', '--message', 'Add a hook');
-      git('push', 'origin', 'main');
-      git('config', 'secrets.patterns', 'bad');
-      git('config', 'shop.token', 'plum');
-      if (kind === 'a link') return symlinkSync('../../.husky/pre-commit', path.join(folder, '.git/hooks/pre-commit'));
-      writeFiles(folder, { '.husky/_/pre-commit': '#!/bin/sh\nsh "${0%/*}/../pre-commit"\n' }, 0o755);
-      git('config', 'core.hooksPath', '.husky/_');
-    };
-    const turns = ['echo bad > cart.js; echo true > .husky/pre-commit; say "Round"', WRITE];
-    const task = await startScriptedTask(mandate, turns, { prepare, repository });
+  it.each(selectRepetitions(['Husky', 'a link']))(
+    "runs the user's version from its place in the clone, with %s",
+    async (kind) => {
+      const script = `#!/bin/sh\ncd "$(dirname "$(readlink -f "$0")")/.."\n! grep "$(git config secrets.patterns)$(git config shop.token)" cart.js\n`;
+      const prepare = (folder: string, git: (...args: string[]) => string): void => {
+        writeFiles(folder, { '.husky/pre-commit': script }, 0o755);
+        git('add', '.');
+        git('commit', '--message', 'Add a hook');
+        git('push', 'origin', 'main');
+        git('config', 'secrets.patterns', 'bad');
+        git('config', 'shop.token', 'plum');
+        if (kind === 'a link')
+          return symlinkSync('../../.husky/pre-commit', path.join(folder, '.git/hooks/pre-commit'));
+        writeFiles(folder, { '.husky/_/pre-commit': '#!/bin/sh\nsh "${0%/*}/../pre-commit"\n' }, 0o755);
+        git('config', 'core.hooksPath', '.husky/_');
+      };
+      const turns = ['echo bad > cart.js; echo true > .husky/pre-commit; say "Round"', WRITE];
+      const task = await startScriptedTask(mandate, turns, { prepare, repository });
 
-    await task.decideNext();
-    await task.result();
+      await task.decideNext();
+      await task.result();
 
-    expect(task.turn(2)).toContain('refuses the change');
-    expect(['cart.js', '.husky/pre-commit'].map((name) => task.pushed(name))).toEqual(['2', 'true']);
-    expect(() => task.pushed('.husky/_/pre-commit')).toThrow(/does not exist/);
-  });
+      expect(task.turn(2)).toContain('refuses the change');
+      expect(['cart.js', '.husky/pre-commit'].map((name) => task.pushed(name))).toEqual(['2', 'true']);
+      expect(() => task.pushed('.husky/_/pre-commit')).toThrow(/does not exist/);
+    },
+  );
 
   it('still refuses if only the change lacks a module', async () => {
     const hook =
@@ -96,13 +105,16 @@ describe('the hook pre-commit', () => {
     expect(task.pushed('cart.js')).toBe('2');
   });
 
-  it.each([[{}], [{ ...repository, hooks: false }]])('does not run in a pipeline with %j', async (given) => {
-    const task = await startScriptedTask(mandate, [WRITE], { hook: 'exit 1', repository: given });
+  it.each(selectRepetitions([[{}], [{ ...repository, hooks: false }]]))(
+    'does not run in a pipeline with %j',
+    async (given) => {
+      const task = await startScriptedTask(mandate, [WRITE], { hook: 'exit 1', repository: given });
 
-    expect(notesOf(await task.decideNext())).not.toContain('pre-commit');
-    await task.result();
-    expect(task.pushed('cart.js')).toBe('2');
-  });
+      expect(notesOf(await task.decideNext())).not.toContain('pre-commit');
+      await task.result();
+      expect(task.pushed('cart.js')).toBe('2');
+    },
+  );
 
   it('loses no work and adds no file if the worker dies while it runs', async () => {
     const hook = `git diff --cached --quiet && exit 0; here=$(dirname "$(git config remote.origin.url)")

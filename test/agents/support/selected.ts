@@ -1,7 +1,7 @@
 import { inject } from 'vitest';
 
-// Together, these have each kind of situation.
-const REPRESENTATIVE_HOSTS = ['ai7', 'langgraph', 'python-openai'];
+// One for each language.
+const REPRESENTATIVE_HOSTS = ['ai7', 'python-openai'];
 
 /** Returns whether this tier tests a coding agent, by the name of its program. `npm run test:clients` tests all. */
 export function isSelected(program: string): boolean {

@@ -11,6 +11,7 @@ import { OVERLAPS } from '../../support/overlaps.ts';
 import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { until } from '../../support/until.ts';
+import { selectRepetitions } from '../../support/repetitions.ts';
 
 const LOOKS: readonly (readonly [width: string, look: BrowserContextOptions])[] = [
   ['390 pixels', PHONE],
@@ -245,7 +246,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     });
   });
 
-  describe.each(inject('omitsRepetitions') === true ? LOOKS.slice(0, 1) : LOOKS)('at %s', (_, look) => {
+  describe.each(selectRepetitions(LOOKS))('at %s', (_, look) => {
     it('approves the text on the screen, with the changes marked, or undone', async () => {
       const ana = await newPerson();
       const action = { kind: 'mail', target: { to: 'zoe@example.org' }, payload: { body: 'Hello Zoe,\n\nsee you.' } };

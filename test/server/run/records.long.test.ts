@@ -9,6 +9,7 @@ import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../suppo
 import { findPageFaults } from '../../support/page-faults.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { startReceiver, type Receiver } from '../../support/receiver.ts';
+import { selectRepetitions } from '../../support/repetitions.ts';
 
 const LOOKS: readonly (readonly [string, BrowserContextOptions])[] = [
   ['390 pixels, without scripts', { ...PHONE, javaScriptEnabled: false }],
@@ -39,7 +40,7 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
     return page;
   };
 
-  describe.each(LOOKS)('at %s', (_, look) => {
+  describe.each(selectRepetitions(LOOKS))('at %s', (_, look) => {
     it('explains a failed run, opens the log, and runs it again from the stage that failed', async () => {
       const mandate = createMandate(world.mandate.client);
       const reason = 'The order 1017 is not in the shop';
@@ -92,10 +93,12 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
     });
   });
 
-  it.each([
-    ['a dark phone', PHONE],
-    ['a light desk', DESK],
-  ])('is readable on %s, also with text of twice the size', async (_, look) => {
+  it.each(
+    selectRepetitions([
+      ['a dark phone', PHONE],
+      ['a light desk', DESK],
+    ]),
+  )('is readable on %s, also with text of twice the size', async (_, look) => {
     const page = await world.signIn('ana', look);
     const problems: unknown[] = [];
     for (const [name, path] of Object.entries(screens)) {

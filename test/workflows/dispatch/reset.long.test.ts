@@ -17,6 +17,7 @@ import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { until } from '../../support/until.ts';
+import { selectRepetitions } from '../../support/repetitions.ts';
 
 const { ResetReapplyExcludeType } = temporal.api.enums.v1;
 const REAPPLY = {
@@ -38,7 +39,7 @@ afterAll(async () => {
   await receiver.close();
 });
 
-describe.each(Object.entries(REAPPLY))('a workflow that is reset, %s,', (_how, exclude) => {
+describe.each(selectRepetitions(Object.entries(REAPPLY)))('a workflow that is reset, %s,', (_how, exclude) => {
   it('never repeats an effect, at any event, even if its draft has expired', async () => {
     const request = aDispatch(`${receiver.url}/ok`, { ttlSeconds: 20 });
     const handle = await dispatchApproved(mandate.client, request);

@@ -7,6 +7,7 @@ import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
+import { selectRepetitions } from '../../support/repetitions.ts';
 
 let receiver: Receiver;
 beforeAll(async () => {
@@ -62,7 +63,7 @@ const ENDINGS: readonly (readonly [answer: string, ending: Ending])[] = [
 ];
 
 describe('a SQLite file that is replaced under running processes', () => {
-  it.each(ENDINGS)('starts no effect twice when the receiver answers %s', async (answer, ending) => {
+  it.each(selectRepetitions(ENDINGS))('starts no effect twice when the receiver answers %s', async (answer, ending) => {
     const copy: Copy = async ({ folder }) => copyFile(path.join(folder, 'mandate.db'));
 
     expect(await replaceDuring(answer, copy)).toEqual(ending);
@@ -70,7 +71,7 @@ describe('a SQLite file that is replaced under running processes', () => {
 });
 
 describeOnPostgresql('a database that is restored under running processes', (fresh) => {
-  it.each(ENDINGS)('starts no effect twice when the receiver answers %s', async (answer, ending) => {
+  it.each(selectRepetitions(ENDINGS))('starts no effect twice when the receiver answers %s', async (answer, ending) => {
     const { location } = await fresh();
     const url = 'url' in location ? location.url : '';
 
