@@ -45,11 +45,19 @@ it('lets the agent delete ignored output, untracked packages and caches, and cha
   expect(listMisjudged(project, 'allow', commands)).toEqual([]);
 });
 
-it("lets the project's own script delete its committed output", () => {
-  const project = createRepository({ 'dist/a.js': 'one\n', 'package.json': { scripts: { clean: 'rm -rf dist' } } });
-  writeFiles(project, { 'dist/a.js': 'two\n' });
+it("lets the project's own script delete untracked output, but no change to a tracked file", () => {
+  const scripts = { clean: 'rm -rf dist', purge: 'rm -rf build' };
+  const project = createRepository({ 'build/release.sh': 'one\n', 'package.json': { scripts } });
+  writeFiles(project, { 'dist/a.js': 'built\n', 'build/release.sh': 'two\n' });
 
   expect(judgeIn(project, 'npm run clean').verdict).toBe('allow');
+  expect(judgeIn(project, 'npm run purge').verdict).toBe('ask');
+});
+
+it('protects sources next to the marker of a Python environment', () => {
+  const project = writeFiles(createRepository({ 'api/a.py': 'a\n' }), { 'api/pyvenv.cfg': 'a\n', 'api/new.py': 'a\n' });
+
+  expect(judgeIn(project, 'rm api/new.py').verdict).toBe('ask');
 });
 
 it('goes by the name of a folder where there is no git', () => {

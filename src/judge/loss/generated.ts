@@ -86,22 +86,15 @@ export function isIgnoredOutput(path: string, root: string, context: Context): b
 }
 
 /** Returns whether a tool has marked a folder as a cache, or as an environment of Python. */
-function isMarkedAsCache(folder: string, { exists }: Context): boolean {
+export function isMarkedAsCache(folder: string, { exists }: Context): boolean {
   return ['CACHEDIR.TAG', 'pyvenv.cfg'].some((name) => exists?.(`${folder}/${name}`) === true);
 }
 
-const MARKED_FOLDERS = new WeakMap<Context, Map<string, boolean>>();
-
-/** Returns whether a path, or a folder between it and the root, is marked as a cache. */
-export function isInMarkedCache(path: string, root: string, context: Context): boolean {
-  if (path.length <= root.length) return false;
-  // Git lists each file of an untracked folder, and there may be thousands.
-  const known = MARKED_FOLDERS.get(context) ?? new Map<string, boolean>();
-  MARKED_FOLDERS.set(context, known);
-  const isMarked =
-    known.get(path) ?? (isInMarkedCache(posix.dirname(path), root, context) || isMarkedAsCache(path, context));
-  known.set(path, isMarked);
-  return isMarked;
+/** Returns whether a path is in a build folder that a tool has marked as its cache, as Cargo does with `target`. */
+export function isInMarkedBuildFolder(path: string, root: string, context: Context): boolean {
+  const name = path.replace(root, '');
+  const found = BUILD_FOLDER.exec(name);
+  return found !== null && isMarkedAsCache(root + name.slice(0, found.index + found[0].length), context);
 }
 
 let outputName: RegExp | undefined;

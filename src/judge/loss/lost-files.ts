@@ -4,7 +4,14 @@ import { findReach, type Reach } from '../detect/removals.ts';
 import { findCheckout } from '../git/checkout.ts';
 import { readGitStatus, STATES, type Loss, type StatusEntry } from '../git/status.ts';
 import { resolvePath, type Checkout, type Scope } from '../shell/scope.ts';
-import { isGeneratedFile, isIgnoredOutput, isInBuildFolder, isInMarkedCache, isInToolFolder } from './generated.ts';
+import {
+  isGeneratedFile,
+  isIgnoredOutput,
+  isInBuildFolder,
+  isInMarkedBuildFolder,
+  isMarkedAsCache,
+  isInToolFolder,
+} from './generated.ts';
 
 /*
  * The one answer to "what would this lose?", for git's commands and for all others. A file is lost if git has no copy
@@ -165,7 +172,8 @@ function isOutput({ path, state, isWithoutGit }: LostFile, root: string, context
   if (isInToolFolder(path, root)) return true;
   if ((state === 'ignored' || isWithoutGit === true) && isInBuildFolder(path, root)) return true;
   if (path === root || state === 'changed') return false;
-  return (state === 'ignored' && isIgnoredOutput(path, root, context)) || isInMarkedCache(path, root, context);
+  if (state === 'ignored' && isIgnoredOutput(path, root, context)) return true;
+  return isMarkedAsCache(path, context) || isInMarkedBuildFolder(path, root, context);
 }
 
 /** A project that doesn't ignore `dist` must still let the agent remove what its build has just written there. */

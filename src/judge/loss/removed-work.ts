@@ -73,9 +73,9 @@ function findOwningRoot(top: string, project: string, { findRepository }: Contex
 }
 
 function isProtected(file: LostFile, root: string, { isInFile }: Scope, context: Context): boolean {
-  // `npm run clean` deletes ignored output under any name, and `dist` even if git doesn't ignore it.
+  // `npm run clean` deletes ignored output under any name, and an untracked `dist`.
   if (isInFile && file.state === 'ignored' && !isDataFile(file.path, root)) return false;
-  if (isInFile && isInBuildFolder(file.path, root)) return false;
+  if (isInFile && file.state === 'new' && isInBuildFolder(file.path, root)) return false;
   if (context.session === undefined) return !isInFile && file.state !== 'changed' && isSettingsFile(file.path);
   return findFileAuthor(file, context) === 'person';
 }
