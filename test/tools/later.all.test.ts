@@ -170,10 +170,10 @@ describe('runApproved', () => {
 
 describe("the context of a later call's run", () => {
   const inputSchema = z.object({ amount: z.number() });
-  async function runApprovedWith(execute: (input: Input, options: Input) => unknown, context: unknown) {
+  async function runApprovedWith(execute: (input: Input, options: Input) => unknown, context: unknown, more = {}) {
     const tool = govern({ inputSchema, execute }, optionsOf());
     await approve(await idOf(tool.execute({ amount: 250 }, { toolCallId: 'call-1', context })));
-    return (await runPass(tool)).delivered;
+    return (await runPass(tool, more)).delivered;
   }
 
   it.each([
@@ -184,6 +184,14 @@ describe("the context of a later call's run", () => {
     const delivered = await runApprovedWith((_input, options) => read(options), context);
 
     expect(delivered).toMatchObject([{ status: 'unknown', error: expect.stringContaining('runtime') }]);
+  });
+
+  it('throws if runtime returns other members than the one that the tool reads', async () => {
+    const read = (_input: Input, { context }: Input) => (context as Input | undefined)?.['tenant'];
+
+    const delivered = await runApprovedWith(read, { tenant: 'acme' }, { runtime: () => ({ tenant: 'acme' }) });
+
+    expect(delivered).toMatchObject([{ status: 'unknown' }]);
   });
 
   it('is not needed by a tool that only passes its options on', async () => {
@@ -207,6 +215,22 @@ describe("the context of a later call's run", () => {
 
     expect(warnings).toEqual([expect.stringMatching(/reading .* pass runtime/)]);
   });
+});
+
+it('keeps an approval usable if validating its edit outlasts the permission to start', async () => {
+  const execute = aSpy();
+  let isSlow = true;
+  const validate = (value: unknown) =>
+    isSlow && (value as Input)['amount'] === 200 ? new Promise(() => undefined) : { value };
+  const tool = govern({ inputSchema: { '~standard': { validate } }, execute }, { ...optionsOf(), timeoutSeconds: 1 });
+  await approve(await idOf(tool.execute({ amount: 250 }, {})), { edits: { amount: 200 } });
+
+  expect((await errorOf(tool.execute({ amount: 250 }, {}) as Promise<unknown>)).status).toBe('failed');
+  expect(execute).not.toHaveBeenCalled();
+
+  isSlow = false;
+  await until('the execution', async () => (await runPass(tool)).delivered.length > 0);
+  expect(execute.mock.calls.map(([input]) => input)).toEqual([{ amount: 200 }]);
 });
 
 describe('the arguments of a later call', () => {

@@ -112,11 +112,17 @@ async function checkJsonSchema(tool: Fields, input: unknown): Promise<string | u
 }
 
 const INTERNAL_SETTING = /^(?:__|checkpoint_|thread_id$|ls_)/;
+const INTERNAL_STATE = /^(?:_|messages$|jumpTo$|structuredResponse$)/;
 
-function listLangChainContext({ context, configurable }: Fields): ContextMembers | undefined {
-  const settings = Object.entries(configurable ?? {}).filter(([name]) => !INTERNAL_SETTING.test(name));
-  const byPath = settings.map(([name, value]): [string, unknown] => [`configurable.${name}`, value]);
-  return listContextMembers({ context, ...Object.fromEntries(byPath) });
+function listLangChainContext({ context, configurable, state }: Fields): ContextMembers | undefined {
+  const hasOwnState = Object.keys(state ?? {}).some((name) => !INTERNAL_STATE.test(name));
+  const values: Record<string, unknown> = { context, state: hasOwnState ? state : undefined };
+  for (const [name, value] of Object.entries(configurable ?? {})) {
+    if (INTERNAL_SETTING.test(name)) continue;
+    // LangChain itself reads `model`, which is harmless for an object.
+    values[`configurable.${name}`] = name === 'model' ? { value } : value;
+  }
+  return listContextMembers(values);
 }
 
 /** A generator yields events, and returns its result. */

@@ -58,7 +58,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     schema: tool['inputSchema'],
     findError: findMastraError,
     options,
-    needsContext: tool['requestContextSchema'] !== undefined,
+    requiredMember: tool['requestContextSchema'] === undefined ? undefined : 'requestContext',
     prepare({ session, callId }, given) {
       const ownThread = options.session === undefined ? { threadId: session } : {};
       const agent: Fields = { messages: [], ...ownThread, ...(field(given, 'agent') as Fields), toolCallId: callId };
@@ -77,9 +77,10 @@ const INTERNAL_KEY = /^(?:__|mastra(?!__(?:resourceId|authToken|normalizedUser|s
 function listMastraContext({ requestContext, agent }: Fields): ContextMembers | undefined {
   const keys = Object.keys(field(requestContext, 'all') ?? {});
   const hasOwnKeys = keys.some((key) => !INTERNAL_KEY.test(key));
-  const members = listContextMembers({ requestContext: hasOwnKeys ? requestContext : undefined });
-  // Mastra copies `agent`, which would drop the getter that stands in for a plain value.
-  return field(agent, 'resourceId') === undefined ? members : { ...members, 'agent.resourceId': 'object' };
+  return listContextMembers({
+    requestContext: hasOwnKeys ? requestContext : undefined,
+    'agent.resourceId': field(agent, 'resourceId'),
+  });
 }
 
 /** Mastra returns what fails a schema. Only the input and the request context are checked before the tool runs. */

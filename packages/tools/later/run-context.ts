@@ -21,24 +21,56 @@ export function listContextMembers(values: Readonly<Record<string, unknown>>): C
   return members;
 }
 
-/** Makes each member throw when it's read. */
-export function withholdContext(tool: string, runtime: Fields, members: ContextMembers): void {
+/** Makes each member that `runtime` lacks throw when it's read. Returns their paths. */
+export function withholdContext(tool: string, runtime: Fields, members: ContextMembers): string[] {
   const fail = (): never => {
     throw explainMissingRuntime(tool);
   };
-  for (const [path, kind] of Object.entries(members)) {
-    const dot = path.indexOf('.');
-    const owner = dot === -1 ? runtime : field(runtime, path.slice(0, dot));
-    if (!isObject(owner)) continue;
-    const name = path.slice(dot + 1);
-    // Frameworks copy their context with a spread, which would call an enumerable getter.
-    if (kind === 'value') Object.defineProperty(owner, name, { get: fail });
-    else owner[name] = createUnreadable(fail);
+  const missing = Object.keys(members).filter((path) => readMember(runtime, path) === undefined);
+  for (const path of missing) {
+    const [holder, name] = splitPath(path);
+    const owner = holder === undefined ? runtime : (runtime[holder] as Fields);
+    if (members[path] === 'object') owner[name] = createUnreadable(fail);
+    else if (holder === undefined) Object.defineProperty(owner, name, { get: fail });
+    else runtime[holder] = withholdValue(owner, name, fail);
   }
+  return missing;
+}
+
+function splitPath(path: string): [holder: string | undefined, name: string] {
+  const dot = path.indexOf('.');
+  return [dot === -1 ? undefined : path.slice(0, dot), path.slice(dot + 1)];
+}
+
+function readMember(runtime: Fields, path: string): unknown {
+  const [holder, name] = splitPath(path);
+  return field(holder === undefined ? runtime : runtime[holder], name);
+}
+
+/**
+ * Reading the value throws. Frameworks also copy its owner, which must work, so a copy gets a stand-in that throws when
+ * it's used. A spread can be told from a read, because it asks for the property's descriptor first.
+ */
+function withholdValue(owner: Fields, name: string, fail: () => never): Fields {
+  owner[name] = createUnreadable(fail);
+  let isCopying = false;
+  return new Proxy(owner, {
+    getOwnPropertyDescriptor(target, key) {
+      if (key === name) isCopying = true;
+      return Reflect.getOwnPropertyDescriptor(target, key);
+    },
+    get(target, key) {
+      if (key === name && !isCopying) fail();
+      if (key === name) isCopying = false;
+      return target[key];
+    },
+  });
 }
 
 export function explainMissingRuntime(tool: string): Error {
-  return new Error(`${tool} reads the context of its run, which has ended. Pass runtime to runApproved.`);
+  return new Error(
+    `${tool} reads the context of its run, which has ended. Pass runtime to runApproved, and return that context.`,
+  );
 }
 
 export function warnAboutContext(tool: string): void {

@@ -62,11 +62,11 @@ function prepareCall(runner: Runner, due: Omit<ApprovedCall, 'input'> & { input:
   const prepared = runner.prepare(due, given);
   requireSession(runner.options, due.session, prepared.runtime, prepared.thread);
   const members = due.hints?.contextMembers;
-  if (members === undefined || (given !== undefined && given !== null)) return prepared;
+  if (members === undefined) return prepared;
 
-  if (runner.needsContext === true) throw explainMissingRuntime(due.tool);
-  const guarded = runner.prepare(due, {});
-  withholdContext(due.tool, guarded.runtime as Fields, members);
+  const guarded = runner.prepare(due, given ?? {});
+  const missing = withholdContext(due.tool, guarded.runtime as Fields, members);
+  if (missing.some((path) => path === runner.requiredMember)) throw explainMissingRuntime(due.tool);
   return guarded;
 }
 

@@ -9,8 +9,8 @@ export const RUNNER = Symbol.for('mandate-tools.runner');
 /** Executes a tool without a run of its framework, which would parse the arguments again and hide errors. */
 export interface Runner extends Pick<Call, 'tool' | 'schema' | 'findError'> {
   readonly options: GovernOptions;
-  /** Set if the framework itself reads the application's context before it calls the tool. */
-  readonly needsContext?: boolean;
+  /** A member of the run's context that the framework itself reads before it calls the tool. */
+  readonly requiredMember?: string | undefined;
   /** `runtime` is what the application has given for the session, if anything. */
   prepare(due: { session: string; callId: string; input: unknown }, runtime: unknown): Prepared;
 }

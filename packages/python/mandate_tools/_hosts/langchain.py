@@ -26,6 +26,8 @@ from .results import add_note, explain_refusal, find_own_error
 from .run_context import build_context, is_run_context
 from .support import require_members, require_undecorated
 
+_INTERNAL_SETTINGS = ("__", "checkpoint_", "thread_id", "ls_")
+
 # The model's arguments and its id of the call, which LangChain passes to `run` and not to `_run`.
 _tool_call: ContextVar[tuple[Any, str | None]] = ContextVar("mandate_tool_call")
 
@@ -183,7 +185,7 @@ class _LangChainCall:
             self.tool.name,
             self.first,
             self._parse,
-            lambda: self._describe_run(context),
+            lambda: self._describe_run(context, settings),
             call_id=self.call_id,
             runtime=SimpleNamespace(config=config, context=context, tool_call_id=self.call_id),
             thread=settings.get("thread_id"),
@@ -192,17 +194,20 @@ class _LangChainCall:
             due=due,
         )
 
-    def _describe_run(self, context: object) -> Arguments:
+    def _describe_run(self, context: object, settings: Arguments) -> Arguments:
         filled = {name: value for name, value in self.first.raw.items() if name in self.injected}
         runtimes = [name for name, value in filled.items() if is_run_context(value)]
         for name, value in filled.items():
             is_call_id = isinstance(value, str) and value == self.call_id
             if name not in runtimes and not is_call_id:
                 raise ValueError(f"{name} is injected. Let the tool read it from a ToolRuntime")
+        has_own_settings = any(not name.startswith(_INTERNAL_SETTINGS) for name in settings)
+        find_config = import_module("langchain_core.tools.base")._get_runnable_config_param
+        takes_config = bool(runtimes) or find_config(_get_function(self.tool) or self.tool._run) is not None
         hints = {
             "runtimes": runtimes,
             # Any tool can read the context, with `get_runtime`.
-            "needsRuntime": context is not None,
+            "needsRuntime": context is not None or (has_own_settings and takes_config),
             "isText": isinstance(self.raw, str),
             "isAsync": self.is_async,
         }
