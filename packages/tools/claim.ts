@@ -37,6 +37,9 @@ interface Action {
   readonly edits?: Fields;
 }
 
+const TOO_SLOW = Symbol('too slow');
+const SLOW_VALIDATION = "validating an approver's changes took too long. Make the same call again.";
+
 const AFTER_ERROR =
   'If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.';
 
@@ -82,8 +85,9 @@ async function withdrawIfAborted({ options, call, described, actionId }: Asking)
 async function accept(asking: Asking, answer: RunAnswer): Promise<Claim> {
   const { options, call } = asking;
   const { id, edits } = answer;
-  const badEdit = (await checkEdits(call, edits)) ?? checkEditedKey(options, call, edits);
-  const obstacle = findObstacle(asking, answer);
+  const validation = await checkEditsInTime(call, answer);
+  const badEdit = validation === TOO_SLOW ? undefined : (validation ?? checkEditedKey(options, call, edits));
+  const obstacle = findObstacle(asking, answer) ?? (validation === TOO_SLOW ? SLOW_VALIDATION : undefined);
   if (obstacle !== undefined) {
     await report(asking, answer, { outcome: 'failed', unstarted: true, error: obstacle });
     await withdrawIfAborted(asking);
@@ -101,6 +105,19 @@ async function accept(asking: Asking, answer: RunAnswer): Promise<Claim> {
     finishUnstored: () => report(asking, answer, { outcome: 'happened' }),
     fail: (cause, isSilent = false) => fail(asking, answer, cause, isSilent),
   };
+}
+
+/** A slow validator must not start the tool after its permission has run out. */
+async function checkEditsInTime(
+  call: Call,
+  { edits, startWithinMs }: RunAnswer,
+): Promise<string | undefined | typeof TOO_SLOW> {
+  if (edits === undefined) return undefined;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const expiry = new Promise<typeof TOO_SLOW>((resolve) => {
+    timer = setTimeout(() => resolve(TOO_SLOW), startWithinMs);
+  });
+  return Promise.race([checkEdits(call, edits), expiry]).finally(() => clearTimeout(timer));
 }
 
 /** An edit from order 1 to order 2 would be recorded under the key of order 1, and order 2 could run again. */

@@ -1,5 +1,6 @@
 import { applyEdits, toArguments } from './arguments.ts';
 import type { Call } from './call.ts';
+import { findBrokenConstraint } from './constraints.ts';
 import { parseWithSchema, type Validation } from './schema.ts';
 import { field, toText, type Fields } from './values.ts';
 
@@ -8,13 +9,17 @@ type Issue = NonNullable<Validation['issues']>[number];
 /** Returns why the tool must not get an approver's edits. They pass the same validation as the model's arguments. */
 export async function checkEdits(call: Call, edits: Fields | undefined): Promise<string | undefined> {
   if (edits === undefined) return undefined;
-  let problem: string | undefined;
+  const explain = (what: string, why: string): string =>
+    `an approver's changes ${JSON.stringify(edits)} ${what}: ${why.replace(/\.$/, '')}.`;
   try {
-    problem = (await findSchemaIssue(call, edits))?.message ?? (await call.validateEdits?.(edits));
+    const problem =
+      (await findSchemaIssue(call, edits))?.message ??
+      (await call.validateEdits?.(edits)) ??
+      (await findBrokenConstraint(call.schema, edits));
+    return problem && explain('are invalid', problem);
   } catch (error) {
-    problem = toText(error);
+    return explain('could not be validated', toText(error));
   }
-  return problem && `an approver's changes ${JSON.stringify(edits)} are invalid: ${problem.replace(/\.$/, '')}.`;
 }
 
 async function findSchemaIssue({ input, schema }: Call, edits: Fields): Promise<Issue | undefined> {

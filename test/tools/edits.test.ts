@@ -30,3 +30,15 @@ it('refuses an edit if the schema throws', async () => {
 
   expect(await check(schema, { amount: 450 }, { amount: 400 })).toContain('the limit is unknown');
 });
+
+it.each([
+  [{ type: 'number', maximum: 500 }, 400, 4000],
+  [{ type: 'number', exclusiveMinimum: 0 }, 1, 0],
+  [{ type: 'string', enum: ['EUR', 'USD'] }, 'USD', 'CHF'],
+  [{ type: 'string', pattern: '^A-' }, 'A-2', 'B-2'],
+])('checks an edit against %j in a plain JSON schema', async (property, valid, invalid) => {
+  const schema = { type: 'object', properties: { value: property } };
+
+  expect(await check(schema, { value: valid }, { value: valid })).toBeUndefined();
+  expect(await check(schema, { value: valid }, { value: invalid })).toContain('are invalid');
+});

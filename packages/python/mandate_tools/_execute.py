@@ -82,6 +82,7 @@ class _Execution:
         self.action_id = ""
         self.is_reversible = False
         self.edits: Arguments | None = None
+        self.start_within_seconds = 0.0
         self.result: Any = None
         self.notes: list[str] = []
         # Set while the outcome is unknown.
@@ -116,13 +117,17 @@ class _Execution:
         bad_edit = self._edit(answer.get("edits"))
         obstacle = self._find_obstacle(answer)
         if obstacle:
-            # The approval stays usable.
-            self._report(outcome="failed", error=obstacle, unstarted=True)
-            raise CallError("failed", f"Not executed: {obstacle}", self.action_id)
+            self._give_back(obstacle)
         if bad_edit:
             self._refuse_edit(bad_edit)
         self.edits = answer.get("edits")
+        self.start_within_seconds = answer["startWithinMs"] / 1000
         self.is_reversible = answer.get("reversible", False)
+
+    def _give_back(self, obstacle: str) -> None:
+        """The approval stays usable."""
+        self._report(outcome="failed", error=obstacle, unstarted=True)
+        raise CallError("failed", f"Not executed: {obstacle}", self.action_id)
 
     def _refuse_edit(self, reason: str) -> None:
         self._report(outcome="failed", error=reason)
@@ -133,7 +138,12 @@ class _Execution:
         if validate is None or not self.edits:
             return
         try:
-            await validate(self.arguments)
+            await asyncio.wait_for(validate(self.arguments), self.start_within_seconds)
+        except asyncio.TimeoutError:
+            # A slow validator must not start the tool after its permission has run out.
+            await in_thread(
+                self._give_back, "validating an approver's changes took too long. Make the same call again."
+            )
         except asyncio.CancelledError:
             # The approval stays usable.
             start_thread(lambda: self._report(outcome="failed", unstarted=True, error="the call was cancelled."))

@@ -263,7 +263,10 @@ const HOSTS = {
       middleware: run.application === 'hides errors' ? [hiding] : asksItself(run) ? [asking] : [],
       checkpointer: new MemorySaver(),
     });
-    const config = { configurable: { thread_id: run.prompt, ...contextOf(run) }, signal: run.aborting.signal };
+    const config = {
+      configurable: { thread_id: run.prompt, model: 'scripted', ...contextOf(run) },
+      signal: run.aborting.signal,
+    };
     let result = await agent.invoke({ messages: [run.prompt] }, config);
     if (result.__interrupt__ !== undefined) {
       await run.paused();

@@ -27,6 +27,7 @@ import pydantic_ai
 import released
 from agents.items import ModelResponse as OpenAiResponse
 from langchain_core.messages import AIMessage, ToolMessage
+from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import BaseTool, InjectedToolArg, ToolException, tool
 from langchain_core.tools import Tool as SimpleTool
 from langgraph.graph import MessagesState, StateGraph
@@ -382,6 +383,20 @@ class EachHost:
 
 class InLangChain(EachHost, Case):
     host = LangChain
+
+    async def test_a_later_call_that_reads_its_config_waits_for_a_runtime(self):
+        def wire(wanted: str, config: RunnableConfig):
+            return self.pay(config["configurable"].get("tenant"))
+
+        made = self.make(wire, later=True)
+        call = {"type": "tool_call", "name": "wire", "args": {"wanted": "{}"}, "id": new_id()}
+        await made.ainvoke(call, {"configurable": {"tenant": "acme"}})
+        self.assertIn("Pass runtime", await self.next_error(made))
+
+        config = {"configurable": {"tenant": "acme"}}
+        runtime = ToolRuntime(state={}, context=None, config=config, stream_writer=id, tool_call_id=None, store=None)
+        await self.next_pass(made, runtime=lambda _: runtime)
+        self.assertEqual(self.runs, [("acme",)])
 
     def tool_call(self, made, arguments):
         return made.invoke({"type": "tool_call", "name": made.name, "args": arguments, "id": new_id()})

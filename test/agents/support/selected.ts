@@ -1,7 +1,7 @@
 import { inject } from 'vitest';
 
-// One for each language.
-const REPRESENTATIVE_HOSTS = ['ai7', 'python-openai'];
+// python-hosts.long.test.ts covers the frameworks of Python in CI.
+const REPRESENTATIVE_HOSTS = ['ai7', 'langgraph'];
 
 /** Returns whether this tier tests a coding agent, by the name of its program. `npm run test:clients` tests all. */
 export function isSelected(program: string): boolean {
