@@ -6,7 +6,7 @@ import type { InboxItem } from '../../src/contract/approval/request.ts';
 import { readDirectly } from '../../src/contract/read-activities.ts';
 import type { Environment } from '../environment.ts';
 import { isAttemptOver } from '../reconciler.ts';
-import type { Vote } from './consistency.ts';
+import type { ChatAnswer, Vote } from './consistency.ts';
 import { REFUND } from './plan.ts';
 import type { Shop } from './shop.ts';
 
@@ -23,7 +23,7 @@ export function createDirectReader({ store }: Environment): Reader {
 /** Decides about the calls of chats, and settles their unknown outcomes. Adds what she has seen and said to `votes`. */
 export async function approveRefunds(
   environment: Environment,
-  { shop, votes }: { readonly shop: Shop; readonly votes: Vote[] },
+  { shop, answers, votes }: { readonly shop: Shop; readonly answers: readonly ChatAnswer[]; readonly votes: Vote[] },
   leaving: AbortSignal,
 ): Promise<void> {
   const { client, calls, store } = environment;
@@ -34,6 +34,7 @@ export async function approveRefunds(
     if (request?.status !== 'pending') return;
     const { chatId, reason } = identifyCall(request);
     const { chat, account } = shop.readChat(chatId);
+    if (chat.isDecidedLater && !answers.some((each) => each.chatId === chatId)) return;
     if (chat.changesAccount && account === 'first') shop.saveChat(chat, 'second');
     const seen = {
       account: request.facts?.context['account'],

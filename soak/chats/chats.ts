@@ -83,7 +83,7 @@ export async function runChats(environment: Environment, { random, tally, leavin
     env: () => ({ MANDATE_AGENT_KEY: agentKey }),
   });
   pollers.start();
-  const approving = approveRefunds(environment, { shop, votes }, ended.signal);
+  const approving = approveRefunds(environment, { shop, answers, votes }, ended.signal);
   const killing = killPollers(pollers, { random: random.fork('kills'), tally, leaving });
   try {
     // A round begins when the last one has ended, so that a slow machine collects no backlog.

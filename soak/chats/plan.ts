@@ -16,6 +16,8 @@ export interface Chat {
   /** What the approver says to the call with the first reason, and to a rewording. */
   readonly verdict: 'approve' | 'reject';
   readonly repeatVerdict: 'approve' | 'reject';
+  /** Whether the approver waits until the model has its answer. Otherwise the answer may already contain the verdict. */
+  readonly isDecidedLater: boolean;
   /** Whether the customer names another account while the approver reads the request. */
   readonly changesAccount: boolean;
   /** Whether the pollers lack the tool, as after a renaming. */
@@ -29,7 +31,7 @@ const REWORDED = ['wet box', 'damaged items'];
 export function planChats(random: Random): Chat[] {
   const small = random.int(1, ALLOWED_AMOUNT);
   const sorts: Partial<Chat>[] = [
-    { verdict: 'reject' },
+    { verdict: 'reject', isDecidedLater: true },
     { amount: DENIED_ABOVE + 1 },
     { isToolMissing: true },
     { changesAccount: true },
@@ -49,6 +51,7 @@ export function planChats(random: Random): Chat[] {
     isParallel: false,
     verdict: 'approve',
     repeatVerdict: 'reject',
+    isDecidedLater: false,
     changesAccount: false,
     isToolMissing: false,
     ...sort,
