@@ -139,14 +139,16 @@ export async function createTask(
     },
     /** Waits for the next request, which must be of this kind. */
     async request(kind: string) {
-      const { requestId } = await until(`a request of the kind ${kind}`, async () => {
+      const findRequest = async () => {
         const { error, revocation } = (await record()) ?? {};
         if (error ?? revocation)
           throw new Error(
             `${error ?? revocation?.reason}\n${await mandate.store.agentLogs.get(agentWorkflowId(runId, 'work'))}`,
           );
         return (await client.inbox({ run: runId }))[0];
-      });
+      };
+      // The agent does all its work before it asks to push.
+      const { requestId } = await until(`a request of the kind ${kind}`, findRequest, 150);
       const { question } = (await mandate.store.requests.get(requestId))!.state;
       const { action } = question!.approval;
       if (action.kind !== kind)
