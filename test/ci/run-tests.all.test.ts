@@ -35,7 +35,7 @@ it.each([
     "it('passes', async () => { Promise.reject(new Error()); await fs.promises.stat('.'); });",
   ],
 ])('fails with %s', async (_, page) => {
-  expect(await runTests({ page })).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('FAILED') });
+  expect(await runTests({ page })).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('slowest') });
 });
 
 it('stops after the first failure of the soak', async () => {

@@ -5,7 +5,7 @@ const SHOWN_FILES = 10;
 /** Ends a run with its slowest files, so that a new slow one is noticed. */
 export class SlowestFiles implements Reporter {
   onTestRunEnd(files: readonly TestModule[]): void {
-    if (files.length < 2) return;
+    if (files.length === 0) return;
     const slowest = files.toSorted((a, b) => getSeconds(b) - getSeconds(a)).slice(0, SHOWN_FILES);
     const lines = slowest.map((file) => `${getSeconds(file).toFixed(1).padStart(7)} s  ${file.relativeModuleId}`);
     process.stdout.write(`The slowest files:\n${lines.join('\n')}\n`);
