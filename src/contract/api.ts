@@ -129,7 +129,7 @@ function toOperation(row: OrderRow): OrderOperation {
 /** All operations. The routes, the documentation and the client are derived from this table. */
 export const OPERATIONS = {
   me: defineGet('/me', {
-    what: 'show your user id, groups and role',
+    what: 'show your user ID, groups and role',
     answer: z.object({
       id: z.string(),
       groups: z.array(z.string()).readonly(),
@@ -138,7 +138,7 @@ export const OPERATIONS = {
   }),
 
   findIds: defineGet('/ids', {
-    what: 'find runs, requests, actions, sessions and standing approvals by the start of their id',
+    what: 'find runs, requests, actions, sessions and standing approvals by ID prefix',
     input: z.strictObject({ prefix: Line.max(1_000), kind: IdKind.optional() }),
     answer: z.array(FoundId).readonly(),
   }),
@@ -159,12 +159,12 @@ export const OPERATIONS = {
     answer: createPageSchema(InboxRow),
   }),
   ask: definePost('/requests', {
-    what: 'request an approval of one exact action',
+    what: 'request approval for one specific action',
     input: ApprovalRequest.partial(BY_CALLER).extend({ requestId: Id.optional() }),
     answer: Asked,
   }),
   inboxEvents: defineGet('/requests/events', {
-    what: 'stream the events of requests, starting now or after the event in Last-Event-ID',
+    what: 'stream request events, starting now or after the event in Last-Event-ID',
     answer: Event.extend({ run: z.string() }),
     streams: 'events',
   }),
@@ -191,13 +191,13 @@ export const OPERATIONS = {
     operators: true,
   }),
   run: defineGet('/runs/{runId}', { what: 'show the status of a run', answer: RunView }),
-  report: defineGet('/runs/{runId}/report', { what: 'return the report of an ended run', answer: RunReport }),
+  report: defineGet('/runs/{runId}/report', { what: 'return the report of a finished run', answer: RunReport }),
   log: defineGet('/runs/{runId}/stages/{stage}/log', {
-    what: "return the last 64 KiB of an agent's log, also while the agent is working",
+    what: "return the last 64 KiB of an agent's log, even while the agent is working",
     answer: z.object({ log: z.string() }),
   }),
   runEvents: defineGet('/runs/{runId}/events', {
-    what: 'stream the events of a run until it ends, from the start or after the event in Last-Event-ID',
+    what: "stream a run's events until it finishes, from the start or after the event in Last-Event-ID",
     answer: Event,
     streams: 'events',
   }),
@@ -228,72 +228,72 @@ export const OPERATIONS = {
   }),
 
   agents: defineGet('/agents', {
-    what: 'list agents, sorted by id',
+    what: 'list agents, sorted by ID',
     input: z.strictObject(PAGE),
     answer: createPageSchema(ListedAgent),
   }),
   agent: defineGet('/agents/{agent}', { what: 'show an agent with its trust tier and history', answer: AgentView }),
   promote: definePost('/agents/{agent}/promotions', {
-    what: 'request another trust tier for an agent',
+    what: 'request a different trust tier for an agent',
     input: Promotion.omit({ agent: true }).extend({ approval: ApprovalSettings, requester: PrincipalId.optional() }),
     answer: Asked,
     operators: true,
   }),
 
   agentSessions: defineGet('/agent-sessions', {
-    what: 'list sessions of coding agents, newest first',
+    what: 'list coding agent sessions, newest first',
     input: z.strictObject(PAGE),
     answer: createPageSchema(AgentSession),
   }),
   agentSession: defineGet('/agent-sessions/{sessionId}', {
-    what: 'show a session of a coding agent with its denied calls and requests',
+    what: 'show a coding agent session with its denied calls and requests',
     answer: AgentSessionView,
   }),
 
   call: definePost('/calls', {
-    what: 'ask whether a tool may run, and claim the call once it may; can be repeated',
+    what: 'check whether a tool call may run, and claim it once it may; safe to retry',
     input: ToolCall,
     answer: CallAnswer,
     agents: { maxBytes: MAX_CALL_BYTES + MAX_CONTEXT_BYTES },
   }),
   watchCall: definePost('/calls/watched', {
-    what: 'record a call that ran without permission, and what the rules would have done; can be repeated',
+    what: 'record a call that ran without permission, and what the rules would have done; safe to retry',
     input: WatchedCall,
     answer: WatchAnswer,
     agents: { maxBytes: MAX_CALL_BYTES + MAX_CONTEXT_BYTES },
   }),
   reportCall: definePost('/calls/{actionId}/outcome', {
-    what: 'report the outcome of a claimed call; can be repeated',
+    what: 'report the outcome of a claimed call; safe to retry',
     input: CallOutcome,
     answer: OutcomeAnswer,
     agents: { maxBytes: MAX_REPORT_BYTES },
   }),
   withdrawCall: definePost('/calls/{actionId}/withdraw', {
-    what: "withdraw the agent's own request, unless its call is claimed; can be repeated",
+    what: "withdraw the agent's own request, unless its call has been claimed; safe to retry",
     input: Withdrawal,
     answer: WithdrawalAnswer,
     agents: { maxBytes: MAX_CALL_BYTES },
   }),
   dueCalls: definePost('/calls/due', {
-    what: "list the agent's calls with later that can run now, or whose outcome is not delivered",
+    what: "list the agent's calls made with the later option that can run now, or whose outcome has not been delivered",
     input: DueQuery,
     answer: DuePage,
     agents: { maxBytes: MAX_CALL_BYTES },
   }),
   leaseCall: definePost('/calls/due/{dueId}/lease', {
-    what: 'keep other pollers away from a due call, and read its arguments or its outcome; can be repeated',
+    what: 'lease a due call so that other pollers skip it, and read its arguments or outcome; safe to retry',
     input: Lease,
     answer: LeaseAnswer,
     agents: { maxBytes: MAX_CALL_BYTES },
   }),
   releaseCall: definePost('/calls/due/{dueId}/release', {
-    what: 'end the lease of a due call, and say whether its outcome is delivered; can be repeated',
+    what: 'release the lease on a due call, and report whether its outcome was delivered; safe to retry',
     input: Release,
     answer: ReleaseAnswer,
     agents: { maxBytes: MAX_CALL_BYTES },
   }),
   hook: definePost('/hook', {
-    what: "pass on a coding agent's call that its hook has judged; used by the hooks of mandate init",
+    what: "forward a coding agent's call after its hook has judged it; used by the hooks that mandate init installs",
     input: HookMessage,
     answer: HookAnswer,
     agents: { maxBytes: MAX_CALL_BYTES },
@@ -304,7 +304,7 @@ export const OPERATIONS = {
     answer: z.array(DispatchOutcome).readonly(),
   }),
   unusedApprovals: defineGet('/unused-approvals', {
-    what: 'list approved tool calls that no program has run for ten minutes',
+    what: 'list approved tool calls that no application has run within ten minutes',
     answer: UnusedApprovals,
   }),
   dispatch: definePost('/drafts', {
@@ -321,7 +321,7 @@ export const OPERATIONS = {
   }),
 
   mandates: defineGet('/mandates', {
-    what: 'list active standing approvals, or with all=true also those that ended',
+    what: 'list active standing approvals, or include inactive ones with all=true',
     input: z.strictObject({ all: z.stringbool().optional() }),
     answer: z.array(StandingApprovalRecord).readonly(),
   }),
@@ -343,20 +343,20 @@ export const OPERATIONS = {
     answer: z.array(LimitView).readonly(),
   }),
   pauses: defineGet('/pauses', {
-    what: 'list all pauses, with the command that ends each pause and the work that is still running',
+    what: 'list all pauses, with the command that lifts each pause and the work that is still running',
     answer: z.array(PauseView).readonly(),
   }),
 
   rules: defineGet('/rules', {
-    what: 'show the rules of the agents with a key: their sources, versions and texts',
+    what: 'show the rules for agents with a key, including their source, version and text',
     answer: RulesView,
   }),
   seenNames: defineGet('/rules/names', {
-    what: 'list the tools, arguments, people and groups against which rules are checked for typing errors',
+    what: 'list the tools, arguments, people and groups that are used to check rules for typos',
     answer: SeenNames,
   }),
   pastCalls: defineGet('/rules/calls', {
-    what: 'list the recorded calls of tools and MCP servers with their facts and verdicts, oldest first',
+    what: 'list recorded calls to tools and MCP servers with their facts and verdicts, oldest first',
     input: PastCallsQuery,
     answer: PastCallsPage,
     operators: true,
@@ -381,7 +381,7 @@ export const OPERATIONS = {
   }),
 
   periodReport: defineGet('/report', {
-    what: 'count the decisions from since to before until (default: now), and list everything that is open',
+    what: 'count the decisions between since and until (exclusive, default: now), and list everything that is open',
     input: z.strictObject({ since: Time, until: Time.optional() }),
     answer: PeriodReport,
   }),
@@ -393,7 +393,7 @@ export const OPERATIONS = {
   }),
 
   standstill: defineGet('/standstill', {
-    what: 'show what a global stop has stopped, and which work of each run is still running',
+    what: 'show what a global stop has stopped, and what is still running in each run',
     answer: GlobalStopView,
   }),
 

@@ -66,7 +66,7 @@ export const ORDERS = {
    */
   takeBack: {
     path: '/requests/{requestId}/take-back',
-    what: 'take back your approval of a tool call that its agent has not claimed',
+    what: 'take back your approval of a tool call that its agent has not claimed yet',
     fields: { requestId: Id, reason: Title.exactOptional() },
     signed: { order: 'take back' },
     answer: Answer.extend({ outcome: z.enum(['accepted', 'unchanged', 'TooLate', 'NotAnApprover', 'Invalid']) }).meta({
@@ -95,7 +95,7 @@ export const ORDERS = {
    */
   orderAll: {
     path: '/standstill/orders',
-    what: 'stop everything, or resume the next part after a stop: decisions, then actions, then runs',
+    what: 'stop everything, or resume the next step after a stop: decisions, then actions, then runs',
     fields: { order: z.enum(['stop', 'start']), reason: Reason },
     signed: { everything: true },
     answer: Answer.meta({ id: 'StandstillAnswer' }),
@@ -121,7 +121,7 @@ export const ORDERS = {
   /** Resets limits, optionally only those of one kind or agent. `pause` and `resume` are those of `orderPause`. */
   orderLimits: {
     path: '/limits/orders',
-    what: 'reset limits, or pause or resume actions (optionally only those of one kind or agent)',
+    what: 'reset limits, or pause or resume actions (optionally for only one action kind or agent)',
     fields: { order: z.enum(['pause', 'resume', 'reset']), reason: Reason, ...ACTIONS },
     signed: { limits: true },
     answer: PauseAnswer,
@@ -132,7 +132,7 @@ export const ORDERS = {
   /** Stores the `text` of a rules file for one agent or for all, on all servers. `undo` removes it again. */
   orderRules: {
     path: '/rules/orders',
-    what: 'apply a rules file for one agent or for all, or undo that',
+    what: 'apply a rules file to one agent or all agents, or remove the applied rules',
     fields: {
       order: z.enum(['apply', 'undo']),
       reason: Reason.exactOptional(),

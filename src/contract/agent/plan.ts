@@ -32,6 +32,6 @@ export const ClarifiedPlan = z.strictObject({
   reason: z.string().describe('why the instructions were needed'),
   objective: z.string(),
   adjustments: z.string().describe('what the agent must do differently'),
-  scope: z.string().optional().describe('limits to respect'),
+  scope: z.string().optional().describe('limits that the agent must stay within'),
 });
 export type ClarifiedPlan = z.infer<typeof ClarifiedPlan>;

@@ -25,11 +25,15 @@ export const AgentPacket = z.strictObject({
   tier: Tier.optional(),
   actions: z
     .array(z.strictObject({ kind: z.string(), needsApproval: z.boolean() }))
-    .describe('the kinds of action that the agent may propose; other kinds are refused'),
+    .describe('the action kinds that the agent may propose; other kinds are refused'),
   turn: z.strictObject({
     attempt: z.int().min(1),
     deferred: z.string().optional().describe('why the previous turn was interrupted and has to be repeated'),
-    round: z.int().min(2).optional().describe('how often the agent has entered EXECUTE; missing in the first round'),
+    round: z
+      .int()
+      .min(2)
+      .optional()
+      .describe('how many times the agent has entered EXECUTE; omitted in the first round'),
   }),
   inputs: z.record(z.string(), JsonValue),
   artifacts: z.array(
@@ -37,7 +41,7 @@ export const AgentPacket = z.strictObject({
       name: z.string(),
       path: z.string().describe('absolute path of the artifact, which is a read-only file'),
       digest: z.string().describe('digest of the artifact, as sha256: and 64 lower-case hex digits'),
-      size: z.int().min(0).describe('bytes'),
+      size: z.int().min(0).describe('size in bytes'),
     }),
   ),
   question: z
@@ -60,7 +64,7 @@ export const AgentPacket = z.strictObject({
       message: z.string().describe("the end of the check's output, or the reviewer's text"),
     })
     .optional()
-    .describe('why the work has returned to the agent, in a stage with maxRounds'),
+    .describe('why the work was sent back to the agent, in a stage with maxRounds'),
   clarifiedPlans: z
     .array(ClarifiedPlan)
     .optional()
@@ -179,7 +183,7 @@ export const DecisionLine = z.strictObject({
   outcome: ProposalOutcome,
   reason: z.string().optional(),
   receipt: JsonObject.optional(),
-  edited: Action.optional().describe('the action as an approver changed it; the outcome is about this action'),
+  edited: Action.optional().describe('the action as edited by an approver; the outcome refers to this version'),
   note: z.string().optional().describe('a concern about the action, which was executed anyway'),
   correction: JsonObject.optional().describe(
     'sent in place of a result when nothing was executed: the reason and what to do',

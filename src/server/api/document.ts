@@ -94,7 +94,7 @@ export function createOpenApiDocument(): Schema {
     paths,
     components: {
       securitySchemes: {
-        agentKey: { type: 'http', scheme: 'bearer', description: 'The key that `mandate keys create` prints.' },
+        agentKey: { type: 'http', scheme: 'bearer', description: 'An agent key from `mandate keys create`.' },
         proof: {
           type: 'http',
           scheme: 'bearer',
@@ -130,7 +130,7 @@ function describeOperation(
     summary: capitalizeFirstLetter(what),
     ...(operators === true && { description: 'For operators.' }),
     ...(agents !== undefined && {
-      description: `For agents. The body may have ${agents.maxBytes} bytes.`,
+      description: `For agents. The body is limited to ${agents.maxBytes} bytes.`,
       security: [{ agentKey: [] }],
     }),
     parameters: [
@@ -141,7 +141,7 @@ function describeOperation(
     ...(method === 'post' && { requestBody: { required: true, content: { 'application/json': { schema: input } } } }),
     responses: {
       200: {
-        description: streams === undefined ? 'The answer' : 'A stream of answers',
+        description: streams === undefined ? 'The response' : 'A stream of responses',
         content: { [type]: { schema: answer } },
       },
       429: {
