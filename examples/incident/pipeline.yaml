@@ -1,11 +1,11 @@
-# An incident: a service has got worse after a release. Shall the release be taken back?
+# An incident: a service has degraded after a release. Should the release be rolled back?
 #
-#   1. Three agents look at different evidence at the same time: errors, latency, and a supplier that might be to blame.
-#   2. They vote. Unless two of the three are for it, the run ends here, and says why.
-#   3. One agent proposes to take the release back. Whoever is on call has 15 minutes to say no or yes; silence is a no.
-#   4. The deployment service is called once, by a signed web hook, and at no other address.
+#   1. Three agents examine different evidence in parallel: errors, latency, and a supplier that might be to blame.
+#   2. They vote. Unless two of the three are in favour, the run stops here and reports why.
+#   3. One agent proposes a rollback. Whoever is on call has 15 minutes to approve it, or it's rejected.
+#   4. Mandate calls the deployment service once, with a signed webhook. No other address is allowed.
 #
-# Try it with the evidence that lies here, and a deployment service that only prints what it is told:
+# Try it with the sample evidence, and a deployment service that only prints what it receives:
 #
 #   export MANDATE_WEBHOOK_URLS=http://127.0.0.1:8099/ MANDATE_WEBHOOK_SECRET=whsec_$(openssl rand -base64 24)
 #   node examples/incident/deployer.mjs &
@@ -26,7 +26,7 @@ inputs:
 stages:
   - kind: parallel
     name: investigate
-    # One that breaks off does not stop the others: it has no vote.
+    # If one agent fails, the others continue without its vote.
     mode: settleAll
     branches:
       - - kind: agent
@@ -70,7 +70,7 @@ stages:
     agent:
       id: operator
       adapter: command
-      # What speaks for it, for whoever decides.
+      # The evidence that the approver sees.
       command:
         - node
         - roll-back.mjs
@@ -78,9 +78,9 @@ stages:
         - '{{stages.latency.outputs.vote.reason}}'
         - '{{stages.supplier.outputs.vote.reason}}'
       objective: Take {{inputs.service}} back from {{inputs.release}} to {{inputs.previous}}.
-      # Its machine may start anew while people decide: a proposal counts once by its id.
+      # Safe to restart while it waits for approval, because proposals are deduplicated by ID.
       repeatable: true
-    # One remedy at a time, whoever else is at work on this service.
+    # Only one run at a time can change this service.
     task: deployment of {{inputs.service}}
     scope: [{ url: '{{inputs.deployer}}/**' }]
     actions:

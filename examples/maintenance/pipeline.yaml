@@ -1,7 +1,7 @@
-# Weekly maintenance: backs up each folder, checks the backup, and keeps it, without asking anybody every week.
+# Weekly maintenance: backs up each folder, checks the backup and stores it, without needing approval every week.
 #
-# People agree once, for a year, to exactly this: backups, by this agent, into this registry, at most 200 times. What lies
-# outside of that is asked about as ever, and so is everything once the standing approval is used up, over or withdrawn.
+# A standing approval covers up to 200 backups by this agent to this registry, for a year. Anything else still needs
+# approval, and so do the backups once the standing approval is used up, expires or is withdrawn.
 #
 #   mandate dev --detach
 #   mandate standing grant --kind deploy_publish_prevalidated_artifact --target registry=directory:backups \
@@ -9,7 +9,7 @@
 #   mandate approve ID --as ben
 #   mandate schedule examples/maintenance/pipeline.yaml --cron "0 3 * * SUN"
 #
-# `mandate run examples/maintenance/pipeline.yaml` does it now.
+# To run it now: mandate run examples/maintenance/pipeline.yaml
 name: maintenance
 description: Backs up folders every week, under a mandate.
 
@@ -27,7 +27,7 @@ stages:
     in: inputs.folders
     as: folder
     concurrency: 2
-    # One that fails does not keep the others from being made.
+    # If one backup fails, the others continue.
     mode: settleAll
     stages:
       - kind: agent
@@ -57,7 +57,7 @@ stages:
               approvers: [{ id: '{{inputs.owner}}' }]
               rule: { requesterMayDecide: true }
 
-  # The run fails, and operators hear of it, where a backup is missing.
+  # If a backup is missing, the run fails and operators are notified.
   - kind: gate
     name: all-kept
     condition: stages.keep.all(backup, backup.status == "completed")

@@ -1,6 +1,6 @@
-# One agent writes a greeting. Another proposes to publish it, and waits until you have decided.
+# One agent writes a greeting. Another proposes to publish it, and waits for your decision.
 #
-#   mandate check pipeline.yaml     finds mistakes
+#   mandate check pipeline.yaml     validates this file
 #   mandate run pipeline.yaml --input who=Ada
 name: new
 description: Publishes a greeting after a person has approved it.
@@ -13,7 +13,7 @@ stages:
     name: write
     agent: { id: writer, command: [node, write.mjs], objective: 'Hello, {{inputs.who}}!', repeatable: true }
     artifacts: [greeting.md]
-    # Only what a check has passed can be published.
+    # Only files that have passed a check can be published.
     verify:
       - { name: greets, command: [node, check.mjs, '{{artifacts.greeting.md}}'] }
 
@@ -23,7 +23,7 @@ stages:
     actions:
       - kind: deploy_publish_prevalidated_artifact
         approval:
-          # You alone, for now. With two others: [{ id: ana }, { id: ben }], and rule: { quorum: 2 }.
-          # On your own machine you can decide for each of them: mandate approve REQUEST --as ana
+          # Only you, for now. To require two others: [{ id: ana }, { id: ben }], and rule: { quorum: 2 }.
+          # Locally, you can decide as either of them: mandate approve REQUEST --as ana
           approvers: [{ id: '{{run.requester}}' }]
           rule: { requesterMayDecide: true }

@@ -1,4 +1,4 @@
-# One set of rules for tasks, coding agents, tools and MCP servers. A deny line always wins.
+# One set of rules for tasks, coding agents, tools and MCP servers. A deny rule always wins.
 version: 2
 extends: built-in
 

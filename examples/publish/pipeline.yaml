@@ -1,8 +1,8 @@
-# A release of documents: packed by one agent, checked, and published once a person has approved exactly these bytes.
+# A documentation release: one agent packs it, and it's checked and published once exactly these bytes are approved.
 #
 #   mandate run examples/publish/pipeline.yaml
 #
-# publishes the folder docs into a folder: see `mandate artifact` for what is in the archive before you approve it.
+# This publishes the docs folder to another folder. Use `mandate artifact` to inspect the archive before you approve it.
 name: publish
 description: Publishes a folder of documents to a registry, after a person has approved.
 
@@ -32,7 +32,7 @@ stages:
       adapter: command
       command: [node, pack.mjs, '{{inputs.source}}']
       objective: Pack the files of {{inputs.source}} into one archive and write release notes from what is in them.
-      # The same files give the same bytes.
+      # The same files always produce the same bytes.
       repeatable: true
     artifacts: [archive.tgz, notes.md]
     verify:
@@ -48,7 +48,7 @@ stages:
       adapter: command
       command: [node, publish.mjs, 'directory:releases', '{{inputs.name}}', '{{inputs.version}}']
       objective: Propose to publish the archive as {{inputs.name}}.
-      # A proposal counts once by its id, so a turn that was cut off may be taken again.
+      # Proposals are deduplicated by ID, so an interrupted turn is safe to retry.
       repeatable: true
     actions:
       - kind: deploy_publish_prevalidated_artifact
@@ -56,7 +56,7 @@ stages:
           approvers:
             - id: '{{inputs.approver}}'
           rule:
-            # On one's own machine one approves one's own run; drop this line where others answer for it.
+            # Lets you approve your own run locally. Remove this line if someone else must approve it.
             requesterMayDecide: true
           timeoutSeconds: 86400
           onTimeout: reject

@@ -1,7 +1,7 @@
-# Reviews a pull request, then asks a person. The run is a commit status that can block the merge: see docs/guides/github.md.
+# Reviews a pull request, then requests approval. The run is a commit status that can block the merge: see docs/guides/github.md.
 #
 #   1. The reviewer fetches the pull request into a local clone, reads its diff, and reports what it found.
-#   2. A person reads that and decides, on a phone, in Slack or on the page.
+#   2. An approver reads the report and decides, on a phone, in Slack or in the web UI.
 #
 # Try it without GitHub, on a clone of a repository that has the pull request:
 #
@@ -33,5 +33,5 @@ stages:
       risk: 'The reviewer votes to {{stages.review.outputs.vote.verdict}}: {{stages.review.outputs.vote.reason}}'
       # Pull requests often wait for days. Without this, the status would turn red after 24 hours.
       onTimeout: suspend
-      # Add others, such as { group: reviewers }, who decide about the owner's pull requests.
+      # Add others, such as { group: reviewers }, to approve the owner's own pull requests.
       approvers: [{ id: '{{inputs.owner}}' }]

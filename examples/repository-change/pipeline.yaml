@@ -1,16 +1,16 @@
-# A change to a repository: one agent makes it, another reviews it, and a person decides whether it is merged.
+# A change to a repository: one agent makes it, another reviews it, and an approver decides whether to merge it.
 #
-#   1. The writer plans which files it will change. A person accepts the plan.
+#   1. The writer plans which files it will change. An approver accepts the plan.
 #   2. It makes the change in a clone of its own, and leaves it as a patch. It cannot touch the branch itself.
 #   3. The reviewer looks at the patch in a clone of its own, and votes.
-#   4. A person sees the vote and the patch, and has it merged, or not.
+#   4. An approver sees the vote and the patch, and approves or rejects the merge.
 #
 # Try it on a copy of a repository, with the branch that is checked out there:
 #
 #   git clone . /tmp/site
 #   mandate run examples/repository-change/pipeline.yaml -i repository=/tmp/site -i branch=main -i old=colour -i new=color
 #
-# The writer here replaces a word. In its place goes any program that speaks the agent protocol (docs/reference/agent-protocol.md).
+# This writer only replaces a word. You can use any program that speaks the agent protocol (docs/reference/agent-protocol.md).
 name: repository-change
 description: Changes a repository after a plan, a review and a person's word.
 
@@ -53,11 +53,11 @@ stages:
     approval:
       title: '{{variables.change}} on {{inputs.branch}}?'
       approvers: [{ id: '{{inputs.owner}}' }]
-      # Leave this out if people may not approve what they have started.
+      # Remove this to stop users from approving their own runs.
       rule: { requesterMayDecide: true }
 
   - kind: agent
     name: merge
     agent: { id: merger, adapter: command, command: [node, merge.mjs], objective: Merge the patch that was accepted. }
-    # Two runs do not merge at the same time.
+    # Only one run at a time can merge.
     task: merging into {{inputs.repository}}

@@ -6,7 +6,7 @@ deny:
 allow:
   - { tool: refund, when: input.order != "hurry" && input.amount > 0 && input.amount <= 100 }
 ask:
-  # So short that you can watch it pass.
+  # Short enough that you can watch it expire.
   - { tool: refund, when: input.order == "hurry", deadline: 5s }
   - { tool: refund, when: input.order != "hurry", editable: [amount] }
 

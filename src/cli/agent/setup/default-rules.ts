@@ -14,19 +14,19 @@ export function planDefaultRules(project: string, isShadow: boolean): PlannedFil
 /** Returns the rules file that `mandate init` creates, which starts from the built-in rules. */
 export function createDefaultRulesText(isShadow: boolean): string {
   return `${SCHEMA_COMMENT}
-# Rules for coding agents in this repository. In any order: deny always wins, and ask applies unless an allow line is
-# a special case of it. Without a match, commands run, and wrapped MCP tools that change something ask.
+# Rules for coding agents in this repository. Order doesn't matter: deny always wins, and ask applies unless an allow
+# rule is a special case of it. If no rule matches, commands run, and wrapped MCP tools need approval unless read-only.
 # Test a call with: mandate judge 'COMMAND'
 version: 2
 extends: built-in
 ${`mode: ${isShadow ? 'shadow' : 'enforce'}`.padEnd(30)} # shadow: record only
 
-# A line is a command, a built-in rule, an MCP tool (tool:) or a file (write: or read:).
-deny:                          # at once
+# Each rule matches a command, a built-in rule, an MCP tool (tool:) or a file (write: or read:).
+deny:                          # never runs
   # - write: '*.lock'
   # - read: .env
 
-ask:                           # a person decides
+ask:                           # needs approval
   # - skip-checks
   # - run: npm run release
   #   because: it creates the release tag
