@@ -38,7 +38,7 @@ it('shows a handler that works as described, day and night', async () => {
   expect(await treatedAt(12)).toMatchObject({
     intervention: 'BLOCK',
     approval: true,
-    reason: expect.stringContaining('waits for the desk'),
+    reason: expect.stringContaining('needs review by the support desk'),
   });
   await rm(folder, { recursive: true });
 });
