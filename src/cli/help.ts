@@ -11,11 +11,11 @@ const WAYS_IN = [
 
 // Some commands share a line, so that the help fits a terminal. A command alone shows its own description.
 const EVERYDAY: readonly (string | readonly [names: string, description: string])[] = [
-  ['dev, open', 'start Mandate on this machine, and open its page'],
+  ['dev, open', 'start Mandate locally, and open the web UI'],
   'status',
   'inbox',
-  ['approve, reject', 'decide a request'],
-  ['runs, show', 'list runs and sessions, and show what one has done'],
+  ['approve, reject', 'approve or reject a request'],
+  ['runs, show', 'list runs and sessions, or show the details of one'],
   'report',
   'rules',
   'judge',

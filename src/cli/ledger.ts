@@ -19,7 +19,7 @@ interface VerifyOptions {
 }
 
 export function addLedgerCommands(program: Command): void {
-  const ledger = program.command('ledger').description('verify or export the audit log');
+  const ledger = program.command('ledger').description('verify or export the ledger (the audit log)');
   ledger
     .command('verify')
     .description('verify the hash chains and report the first broken entry')
@@ -40,7 +40,7 @@ export function addLedgerCommands(program: Command): void {
     .action(printVerification);
   ledger
     .command('export')
-    .description('print the entries of the audit log as JSON Lines')
+    .description('print the ledger entries as JSON Lines')
     .option('--run <run>', 'print only the entries of this run (default: all runs)')
     .option('--json', 'print JSON Lines (the default format)')
     .addHelpText('after', '\nExample:\n  mandate ledger export > ledger.jsonl')

@@ -31,12 +31,12 @@ const TOOLS_FILES: Readonly<Record<Language, Readonly<Record<string, string>>>> 
 export function addCreatePipelineCommand(program: Command): void {
   program
     .command('new')
-    .description('create a pipeline, a playground or a copy of govern')
+    .description('create a pipeline, a playground or a copy of govern()')
     .argument('[name]', 'path of the new folder, whose name becomes the name of the pipeline')
     .addOption(
       new Option(
         '--template <template>',
-        'playground: a repository with scripted agents; tools: a copy of govern, by default in the current folder',
+        'playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
       )
         .choices(['pipeline', 'playground', 'tools'])
         .default('pipeline'),

@@ -22,7 +22,7 @@ export interface OrderOptions {
 
 export function addOrderOptions(command: Command): Command {
   return command
-    .option('--reason <text>', 'record this reason in the audit log (default: none)')
+    .option('--reason <text>', 'record this reason in the ledger (default: none)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)');
 }
 

@@ -28,14 +28,14 @@ interface Options {
 export function addRestoredCommand(program: Command): void {
   program
     .command('restored')
-    .description('list results that a restored database lacks')
+    .description('list results that are missing from a restored database')
     .option('--accept', 'copy these results from the Temporal server into the database')
-    .option('--close-gap', 'let calls and actions run unasked again, after you have checked the time that is lost')
-    .option('--reason <text>', 'what you have checked, for the ledger (required with --close-gap)')
+    .option('--close-gap', 'return to the normal rules, once you have checked what happened during the gap')
+    .option('--reason <text>', 'record in the ledger what you checked (required with --close-gap)')
     .addOption(
       new Option(
         '--set-back-to <time>',
-        'record that other tools have restored the database to this time; run it before you start Mandate (default: compare with Temporal)',
+        'record that another tool restored the database to this time; run this before you start Mandate (default: compare with Temporal)',
       ).conflicts(['accept', 'closeGap']),
     )
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
@@ -45,7 +45,7 @@ export function addRestoredCommand(program: Command): void {
     )
     .addHelpText(
       'after',
-      '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nPauses, revocations and applied rules come back without --accept. The command lists them, and says from which moment some may be missing.\n\nA gap is a time that neither the database nor Temporal knows. Until it is closed, all calls and actions ask.\n\nExit codes: 0 the database is complete, or the change was made; 3 results are missing, or a gap is open',
+      '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nPauses, revocations and applied rules are recovered without --accept. The command lists them, along with the time after which some may be missing.\n\nA gap is a period that neither the database nor Temporal has a record of. Until you close it, all calls and actions need approval.\n\nExit codes: 0 the database is complete, or the change was made; 3 results are missing, or a gap is open',
     )
     .action(async (options: Options) =>
       options.setBackTo === undefined ? reportLostResults(options) : recordSetBack(options.setBackTo, options),

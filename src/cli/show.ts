@@ -21,8 +21,8 @@ export function addShowCommand(program: Command): void {
   program
     .command('show')
     .description('show a run, request, session or action')
-    .argument('<id>', 'the id or its start, from: mandate runs, mandate inbox, or the page')
-    .argument('[session]', 'the start of a session, after the name of its agent (default: none)')
+    .argument('<id>', 'ID or ID prefix, from: mandate runs, mandate inbox, or the web UI')
+    .argument('[session]', 'prefix of a session ID, if the first argument is an agent name (default: none)')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExamples:\n  mandate show 50627452\n  mandate show 3Vw9\n  mandate show claude c2830296')
     .action(async (id: string, session: string | undefined, { json = false }: { json?: boolean }) => {

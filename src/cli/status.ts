@@ -43,11 +43,11 @@ const NONE_UNUSED = { count: 0, oldest: [] };
 export function addStatusCommand(program: Command): void {
   program
     .command('status')
-    .description('show what runs, waits or is paused')
+    .description('show what is running, waiting or paused')
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nShows whether Mandate runs, its page, your open requests, unused approvals, working agents,\npauses, and the coding agents that are under rules in this folder. Starts nothing.\n\nExample:\n  mandate status\n\nExit codes: 0 it works, or is not running on this machine; 1 it has a problem, or does not answer',
+      '\nShows whether Mandate is running, the address of the web UI, your open requests,\nunused approvals, active agents, pauses, and the coding agents that are governed\nin this folder. It never starts Mandate.\n\nExample:\n  mandate status\n\nExit codes: 0 healthy, or not running locally; 1 unhealthy or not responding',
     )
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);

@@ -21,32 +21,32 @@ export function addAgentsCommands(program: Command): void {
   const agents = program.command('agents').description('manage agents and their trust tiers');
   agents
     .command('list', { isDefault: true })
-    .description('list agents with what they are doing and their trust tiers')
+    .description('list agents with their activity and trust tiers')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExample:\n  mandate agents --json')
     .action(printAgents);
   agents
     .command('show')
     .description('show an agent and its history')
-    .argument('<agent>', 'id of the agent in pipelines')
+    .argument('<agent>', 'ID of the agent, as used in pipelines')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExample:\n  mandate agents show packer')
     .action(printAgent);
   agents
     .command('promote')
-    .description('request another trust tier for an agent')
-    .argument('<agent>', 'id of the agent in pipelines')
+    .description('request a different trust tier for an agent')
+    .argument('<agent>', 'ID of the agent, as used in pipelines')
     .addArgument(new Argument('<tier>', 'new trust tier').choices(Tier.options))
     .option(
       '--until <when>',
-      'end the promotion after a duration such as 30d, or at a time in ISO 8601 (default: unlimited)',
+      'expire the promotion after a duration such as 30d, or at an ISO 8601 time (default: unlimited)',
     )
-    .requiredOption('--reason <text>', 'show this reason to approvers and in the audit log')
+    .requiredOption('--reason <text>', 'show this reason to approvers, and record it in the ledger')
     .option(
       '--approver <who...>',
       'ask these people or groups for approval, as PERSON or group:NAME (default: as in the configuration file)',
     )
-    .option('--quorum <n>', 'necessary approvals (default: 1)')
+    .option('--quorum <n>', 'require this many approvals (default: 1)')
     .option(
       '--as <user>',
       'request as this user if MANDATE_TOKEN is not set; this user cannot approve (default: your login name)',
@@ -59,7 +59,7 @@ export function addAgentsCommands(program: Command): void {
     )
     .action(promoteAgent);
   addAgentOrderCommand(agents, 'revoke', 'revoke an agent in all runs, until it is reinstated');
-  addAgentOrderCommand(agents, 'reinstate', 'reinstate a revoked agent with the trust tier of new agents');
+  addAgentOrderCommand(agents, 'reinstate', 'reinstate a revoked agent at the trust tier for new agents');
 }
 
 function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', description: string): void {
@@ -67,12 +67,12 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
     .command(order)
     .description(description)
     .argument('<agent>', 'name of the agent, or one session of a coding agent as CLIENT/ID')
-    .requiredOption('--reason <text>', 'record this reason in the audit log')
+    .requiredOption('--reason <text>', 'record this reason in the ledger')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {agent, outcome, message, goesOn}')
     .addHelpText(
       'after',
-      `\nExample:\n  mandate agents ${order} packer --reason "it went astray"\n\nExit codes: 0 done, 3 refused`,
+      `\nExample:\n  mandate agents ${order} packer --reason "incident 42"\n\nExit codes: 0 done, 3 refused`,
     )
     .action(async (given: string, { reason, as, json = false }: OrderOptions) => {
       const agent = await resolveAgentOrSession(given);

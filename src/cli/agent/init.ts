@@ -63,24 +63,29 @@ export function addInitCommand(program: Command): void {
         .choices(CLIENT_IDS)
         .conflicts('undo'),
     )
-    .option('--shadow', 'create rules that allow everything')
-    .option('--shared', "write the hook of Claude Code to the team's settings")
+    .option('--shadow', 'create the rules in shadow mode, which only records the calls of coding agents')
+    .option('--shared', 'add the Claude Code hook to the settings that your team shares')
     .addOption(
-      new Option('--ask-in <place>', 'choose where Claude Code asks you (default: as before, at first terminal)')
+      new Option(
+        '--ask-in <place>',
+        'choose where you approve calls from Claude Code (default: unchanged, initially terminal)',
+      )
         .choices(QUESTION_PLACES)
         .conflicts('undo'),
     )
     .option('--no-start', 'do not start Mandate in the background when a call needs the inbox')
-    .option('--no-team', "stop asking through a team's server, and delete its key")
-    .option('--notify', 'show a desktop notification when a call waits for approval (default: as before, at first on)')
-    .option('--no-notify', 'show no desktop notifications')
+    .option('--no-team', 'disconnect from the team server, and delete the saved key')
+    .option('--notify', 'show a desktop notification when a call waits for approval (default: unchanged, initially on)')
+    .option('--no-notify', 'turn off desktop notifications')
     .addOption(
-      new Option('--forget-rules', 'end the restrictions of a rules file that you have deleted').conflicts('undo'),
+      new Option('--forget-rules', 'stop enforcing the deny and ask rules of a rules file that you deleted').conflicts(
+        'undo',
+      ),
     )
     .option('--undo', 'remove the hooks and restore the changed files')
     .addHelpText(
       'after',
-      `\nCreates mandate.rules.yaml, and a copy of its schema for editors.\nAdds a hook to each installed client:\n${CLIENT_NAMES}.\nWith MANDATE_URL and MANDATE_AGENT_KEY, the hooks ask through that server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
+      `\nCreates mandate.rules.yaml, and a copy of its schema for editors.\nAdds a hook to each installed client:\n${CLIENT_NAMES}.\nIf MANDATE_URL and MANDATE_AGENT_KEY are set, the hooks use that team server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
     )
     .action(updateHooks);
 }

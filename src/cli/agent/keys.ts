@@ -35,7 +35,7 @@ interface Options {
 }
 
 export function addKeysCommands(program: Command): void {
-  const keys = program.command('keys').description('manage the keys with which agents ask');
+  const keys = program.command('keys').description('manage agent keys');
   keys
     .command('list', { isDefault: true })
     .description('list agent keys, without their secrets')
@@ -48,9 +48,9 @@ export function addKeysCommands(program: Command): void {
     .argument('<name>', 'name of the agent, which is added if it is new')
     .option(
       '--rules <file>',
-      "judge the agent's calls by this rules file (default: its earlier file, or this folder's)",
+      "use this rules file for the agent's calls (default: its previous file, or the one for this folder)",
     )
-    .option('--label <text>', 'show this purpose in the list of keys (default: none)')
+    .option('--label <text>', 'show this label in the list of keys (default: none)')
     .option(
       '--expires <time>',
       `expire the key after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d (default: never)`,
@@ -59,13 +59,13 @@ export function addKeysCommands(program: Command): void {
     .option('--json', 'print one JSON document: {key, url, id, agent, label, expiresAt, rules}')
     .addHelpText(
       'after',
-      '\nExamples:\n  export $(mandate keys create support)\n  mandate keys create ana-laptop --expires 90d --json\n\nA key can ask about calls and report their outcomes. It cannot decide, sign in or read requests.',
+      '\nExamples:\n  export $(mandate keys create support)\n  mandate keys create ana-laptop --expires 90d --json\n\nAn agent uses its key to submit calls and report their outcomes. A key cannot\nbe used to sign in, or to read, approve or reject requests.',
     )
     .action(createKey);
   keys
     .command('revoke')
     .description('revoke a key immediately')
-    .argument('<id>', 'id of the key, from: mandate keys; or the name of an agent, for all its keys')
+    .argument('<id>', 'ID of the key, from: mandate keys; or the name of an agent, for all its keys')
     .option('--as <user>', AS)
     .option('--json', 'print one JSON document: {outcome, keys}')
     .addHelpText('after', '\nExamples:\n  mandate keys revoke 0f3c5a7e9b1d2468\n  mandate keys revoke support')

@@ -5,8 +5,8 @@ import { resolveId } from '../ids.ts';
 
 export function addAllowAnotherRequestCommand(program: Command): void {
   addOrderOptions(program.command('ask-again'))
-    .description('allow another request for an action that you rejected')
-    .argument('<request>', 'id of the rejected request')
+    .description('allow a new request for an action that you rejected')
+    .argument('<request>', 'ID of the rejected request')
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',

@@ -30,15 +30,18 @@ interface DecideOptions {
 }
 
 const NOTES =
-  'Your token in MANDATE_TOKEN or MANDATE_TOKEN_FILE proves that the decision is yours. Without a token, the decision counts only where no proof is needed: with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.\n\nExit codes: 0 accepted, 3 refused';
+  'Your token in MANDATE_TOKEN or MANDATE_TOKEN_FILE proves that the decision is yours. Without a token, the decision is accepted only where no proof is required: with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.\n\nExit codes: 0 accepted, 3 refused';
 
 export function addApproveCommand(program: Command): void {
   addEditOption(
     addDecisionCommand(program, 'approve', 'approve a request'),
     'the value of a text field is read as JSON only if it starts with a quote, bracket or brace',
   )
-    .option('--session', 'allow the same call of a hook, or an MCP tool, until the session ends (default: once)')
-    .option('--reason <text>', 'show this reason to others and in the audit log (default: none)')
+    .option(
+      '--session',
+      'also approve the same hook call, or the same MCP tool, for the rest of the session (default: once)',
+    )
+    .option('--reason <text>', 'show this reason to others, and record it in the ledger (default: none)')
     .addHelpText(
       'after',
       `\nExamples:\n  mandate approve 3Vw9hX2bLkqTzYc0dE5fGa --reason "read it, looks right"\n  mandate approve 3Vw9hX2bLkqTzYc0dE5fGa --edit title="Good morning" --edit retries=3\n  mandate approve hhDfHLfLkqTzYc0dE5fGa0 --session\n\n${NOTES}`,
@@ -47,11 +50,11 @@ export function addApproveCommand(program: Command): void {
 
 export function addRejectCommand(program: Command): void {
   addDecisionCommand(program, 'reject', 'reject a request')
-    .option('--reason <text>', 'show this reason to others and in the audit log (required without --changes)')
+    .option('--reason <text>', 'show this reason to others, and record it in the ledger (required without --changes)')
     .addOption(
       new Option(
         '--changes <text>',
-        'return the work to the agent with this text (default: reject it for good)',
+        'send the work back to the agent with this feedback (default: reject it outright)',
       ).conflicts('reason'),
     )
     .hook('preAction', (command) => {
@@ -68,12 +71,12 @@ function addDecisionCommand(program: Command, verdict: DecisionRequest['verdict'
   return program
     .command(verdict)
     .description(description)
-    .argument('<request>', 'id of the request, from: mandate inbox')
+    .argument('<request>', 'ID of the request, from: mandate inbox')
     .option(
       '--digest <digest>',
       'decide on the version of the action with this digest (default: the current version, unless the action was edited)',
     )
-    .option('--group <name>', 'vote as a member of this group, if you are in several groups (default: your only group)')
+    .option('--group <name>', 'vote as a member of this group, if you belong to several (default: your only group)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document')
     .action((requestId: string, options: DecideOptions) => runDecision(requestId, verdict, options));

@@ -44,23 +44,18 @@ export function addInboxCommand(program: Command): void {
   program
     .command('inbox')
     .description('list open requests, or show one request')
-    .argument('[request]', 'id of a request (default: list all)')
+    .argument('[request]', 'ID of a request (default: list all)')
     .addOption(new Option('--mine', 'list only requests that you can decide').conflicts('for'))
     .option('--for <person>', 'list only requests that this person can decide (default: all)')
-    .option('--group <name>', 'list only requests to this group (default: all)')
-    .option('--run <run>', 'list only requests of this run (default: all)')
-    .option('--overdue', 'list only requests that are open after their deadline')
+    .option('--group <name>', 'list only requests sent to this group (default: all)')
+    .option('--run <run>', 'list only requests from this run (default: all)')
+    .option('--overdue', 'list only open requests that are past their deadline')
     .addOption(
       new Option('--priority <priority>', 'list only requests with this priority (default: all)').choices(
         Priority.options,
       ),
     )
-    .option(
-      '--limit <count>',
-      'list at most this many requests, the most urgent first',
-      parseLimitOption,
-      DEFAULT_LIMIT,
-    )
+    .option('--limit <count>', 'list at most this many requests, most urgent first', parseLimitOption, DEFAULT_LIMIT)
     .option('--unknown', 'list actions with an unknown outcome instead of requests')
     .option('--json', 'print one JSON document')
     .addHelpText(

@@ -36,16 +36,16 @@ export function addInviteCommand(program: Command): void {
   program.commands
     .find((command) => command.name() === 'people')
     ?.command('invite')
-    .description('print a link that makes a colleague an approver')
+    .description('create a link that invites a colleague as an approver')
     .argument('<id>', 'name of the person in rules and decisions')
     .addOption(createRepeatableOption('--group <name>', 'add the person to this group'))
-    .option('--email <address>', 'use this address for requests and answers by mail (default: none)')
-    .option('--expires <time>', 'expire the unused link after this time', '3d')
+    .option('--email <address>', 'use this address to send requests and accept replies by email (default: none)')
+    .option('--expires <time>', 'expire the link if it is not used within this time', '3d')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {id, role, link, expiresAt}')
     .addHelpText(
       'after',
-      '\nThe link works once. Invite a person again to replace it, or a lost token.\n\nExample:\n  mandate dev --detach --listen\n  mandate people invite ada',
+      '\nThe link works once. To replace it or a lost token, invite the person again.\n\nExample:\n  mandate dev --detach --listen\n  mandate people invite ada',
     )
     .action(invitePerson);
 }

@@ -19,17 +19,17 @@ interface Options {
 export function addLinkAccountCommand(people: Command): void {
   people
     .command('link')
-    .description('link a person with an account for single sign-on, or a login on GitHub')
+    .description('link a person to a single sign-on account or a GitHub login')
     .argument('<id>', 'the person')
     .argument(
       '<subject>',
-      'id of the account at the sign-in provider (sub), shown when a sign-in is refused; or the login on GitHub',
+      'ID of the account at the sign-in provider (sub), shown when a sign-in is refused; or the GitHub login',
     )
     .option(
       '--issuer <url>',
       'use an account at this sign-in provider (default: page.signIn.issuer in the configuration file)',
     )
-    .addOption(new Option('--github', 'link a login on GitHub').conflicts('issuer'))
+    .addOption(new Option('--github', 'link a GitHub login').conflicts('issuer'))
     .option('--remove', 'remove the link')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {outcome, id, issuer, subject}')

@@ -14,7 +14,7 @@ import { addLinkAccountCommand } from './link-account.ts';
 import { formatLocalTime } from '../times.ts';
 
 export function addPeopleCommands(program: Command): void {
-  const people = program.command('people').description('list and change people and agents');
+  const people = program.command('people').description('manage people and agents');
   people
     .command('list', { isDefault: true })
     .description('list people and agents, including deactivated ones')
@@ -25,19 +25,19 @@ export function addPeopleCommands(program: Command): void {
   addPrincipalOptions(people.command('add'), '{outcome, id, ...}')
     .description('add a person or an agent')
     .addOption(createRepeatableOption('--group <name>', 'add the person or agent to this group'))
-    .option('--email <address>', 'use this address for requests and answers by mail (default: none)')
-    .option('--agent', 'add an agent, which can never decide on requests')
+    .option('--email <address>', 'use this address to send requests and accept replies by email (default: none)')
+    .option('--agent', 'add an agent, which can never approve or reject requests')
     .addHelpText(
       'after',
-      '\nAn added person is an operator, unless the configuration file lists the operators.\nFor a colleague who only decides, use: mandate people invite\n\nExamples:\n  mandate people add ada --group owners --group security --email ada@example.org\n  mandate people add publisher --agent',
+      '\nAnyone you add is an operator, unless the configuration file lists the operators.\nTo add someone who is only an approver, use: mandate people invite\n\nExamples:\n  mandate people add ada --group owners --group security --email ada@example.org\n  mandate people add publisher --agent',
     )
     .action(addPrincipal);
   addPrincipalOptions(people.command('change'), '{outcome, id, ...}')
-    .description('change the groups and the address of a person or agent')
+    .description('change the groups and email address of a person or agent')
     .addOption(createRepeatableOption('--group <name>', 'add the person or agent to this group'))
     .addOption(createRepeatableOption('--leave <name>', 'remove the person or agent from this group'))
-    .option('--email <address>', 'replace the e-mail address (default: unchanged)')
-    .option('--no-email', 'remove the address')
+    .option('--email <address>', 'replace the email address (default: unchanged)')
+    .option('--no-email', 'remove the email address')
     .addHelpText('after', '\nExample:\n  mandate people change ada --group legal --leave owners --no-email')
     .action(changePrincipal);
   addPrincipalOptions(people.command('disable'), '{outcome, id, ...}')
@@ -78,7 +78,7 @@ async function printPrincipals({ group, json = false }: { group?: string; json?:
 
 function addPrincipalOptions(command: Command, document: string): Command {
   return command
-    .argument('<id>', 'id of the person or agent')
+    .argument('<id>', 'ID of the person or agent')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', `print one JSON document: ${document}`);
 }

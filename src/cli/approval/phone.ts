@@ -34,11 +34,11 @@ export function addPeoplePhoneCommand(program: Command): void {
   program.commands
     .find((command) => command.name() === 'people')
     ?.command('phone')
-    .description("link a person's phone to approve and reject in the ntfy app")
+    .description("link a person's phone, so they can decide in the ntfy app")
     .argument('<id>', 'the person')
     .option(
       '--irreversible',
-      'let the phone also decide about actions that cannot be undone (default on your own ntfy server)',
+      'also allow decisions on irreversible actions from the phone (default on your own ntfy server)',
     )
     .option('--remove', 'unlink the phone, and disable the buttons in its messages')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')

@@ -21,21 +21,21 @@ interface ProveOptions {
 }
 
 export function addProveCommands(program: Command): void {
-  const prove = program.command('prove').description('sign a decision, a start or an API request offline');
+  const prove = program.command('prove').description("sign a decision, a run's input or an API request offline");
   addEditOption(
     addProveDecisionCommand(prove, 'approve'),
-    'a value that is valid JSON is read as JSON, so put quotes around numbers that are text',
+    'a value that is valid JSON is read as JSON, so quote a number to keep it a string',
   )
-    .option('--reason <text>', 'show this reason to others and in the audit log (default: none)')
+    .option('--reason <text>', 'show this reason to others, and record it in the ledger (default: none)')
     .addHelpText('after', proveHelpText('approve', ''));
   addProveDecisionCommand(prove, 'reject')
-    .requiredOption('--reason <text>', 'show this reason to others and in the audit log')
+    .requiredOption('--reason <text>', 'show this reason to others, and record it in the ledger')
     .addHelpText('after', proveHelpText('reject', ' --reason "the notes are wrong"'));
   prove
     .command('start')
-    .description('sign the input of a run, so that you are its proven requester')
-    .argument('<workflow-id>', 'workflow id under which the run will be started')
-    .argument('<file>', 'input of the workflow governedRun, in JSON or YAML; - for standard input')
+    .description("sign a run's input to prove that you requested it")
+    .argument('<workflow-id>', 'workflow ID that the run will be started with')
+    .argument('<file>', 'input for the governedRun workflow, in JSON or YAML; - for standard input')
     .option('--json', 'do not print how to start the run')
     .addHelpText('after', START_HELP)
     .action(printSignedStart);
@@ -55,15 +55,15 @@ Example:
   temporal workflow start --type governedRun --task-queue ${TASK_QUEUES.worker} --workflow-id order-17 --input-file signed.json
 
 Your token in MANDATE_TOKEN or MANDATE_TOKEN_FILE signs the input, but is not part of it.
-The signature is valid for exactly this workflow id and input, as long as your token is.`;
+The signature is valid only for this workflow ID and input, and only while your token is valid.`;
 
 function addProveDecisionCommand(prove: Command, verdict: DecisionRequest['verdict']): Command {
   return prove
     .command(verdict)
     .description(`sign the decision to ${verdict} a request`)
-    .argument('<id>', 'id of the request, or of its workflow')
+    .argument('<id>', 'ID of the request, or of its workflow')
     .requiredOption('--digest <digest>', 'decide on the version of the action with this digest: sha256:...')
-    .option('--group <name>', 'vote as a member of this group, if you are in several groups (default: your only group)')
+    .option('--group <name>', 'vote as a member of this group, if you belong to several (default: your only group)')
     .option('--json', 'do not print how to send the decision')
     .action(async (given: string, options: ProveOptions) =>
       printSignedDecision(await resolveId(requestIdOf(given), 'request', 'change'), verdict, options),
@@ -77,7 +77,7 @@ Example:
   temporal workflow signal --workflow-id approval/3Vw9hX2bLkqTzYc0dE5fGa --name ${verdict} --input-file decision.json
 
 Your token in MANDATE_TOKEN or MANDATE_TOKEN_FILE signs the decision, but is not part of it.
-The signed decision is valid once, for 24 hours.`;
+The signed decision can be used once, within 24 hours.`;
 }
 
 function requirePersonalToken(): string {

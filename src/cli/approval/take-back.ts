@@ -6,11 +6,11 @@ import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from 
 export function addTakeBackCommand(program: Command): void {
   addOrderOptions(program.command('take-back'))
     .description('take back your unused approval of a tool call')
-    .argument('<request>', 'id of the approved request')
+    .argument('<request>', 'ID of the approved request')
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate take-back 3Vw9hX2bLkqTzYc0dE5fGa --reason "wrong customer"\n\nThe agent reads a rejection with your reason.\n\nExit codes: 0 the call does not run, 3 refused',
+      '\nExample:\n  mandate take-back 3Vw9hX2bLkqTzYc0dE5fGa --reason "wrong customer"\n\nThe agent receives a rejection with your reason.\n\nExit codes: 0 the call will not run, 3 refused',
     )
     .action(async (given: string, { reason, as, json }: OrderOptions) => {
       const requestId = await resolveId(given, 'request', 'change');

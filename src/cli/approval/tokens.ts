@@ -14,7 +14,7 @@ import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrinc
 import { pickId } from '../ids.ts';
 
 export function addTokensCommands(program: Command): void {
-  const tokens = program.command('tokens').description('manage personal access tokens');
+  const tokens = program.command('tokens').description('manage personal tokens');
   tokens
     .command('list', { isDefault: true })
     .description('list tokens, without their secrets')
@@ -26,19 +26,19 @@ export function addTokensCommands(program: Command): void {
     .command('create')
     .description('create a token and show it once')
     .argument('<person>', 'owner of the token, from: mandate people')
-    .option('--label <text>', 'show this purpose in the list of tokens (default: none)')
+    .option('--label <text>', 'show this label in the list of tokens (default: none)')
     .option('--expires <time>', `expire the token after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d`, '90d')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {token, id, principal, label, expiresAt}')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate tokens create ada --label laptop\n  mandate tokens create ada --expires 30d --json\n\nThe owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file with the token.',
+      '\nExamples:\n  mandate tokens create ada --label laptop\n  mandate tokens create ada --expires 30d --json\n\nThe owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file that contains it.',
     )
     .action(issueToken);
   tokens
     .command('revoke')
     .description('revoke a token immediately')
-    .argument('<id>', 'id of the token, from: mandate tokens')
+    .argument('<id>', 'ID of the token, from: mandate tokens')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {outcome, id, ...}')
     .addHelpText('after', '\nExample:\n  mandate tokens revoke 0f3c5a7e9b1d2468')

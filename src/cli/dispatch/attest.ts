@@ -19,13 +19,13 @@ export function addAttestCommands(program: Command): void {
       'allow the action with this digest, shown when the action was refused: sha256:... (required)',
     )
     .option('--scope <class>', `allow this class of restricted effects (required): ${NonDelegable.options.join(', ')}`)
-    .option('--evidence <text>', 'name the document with the reason, such as a ticket (required)')
+    .option('--evidence <text>', 'cite the document that justifies the exception, such as a ticket (required)')
     .option('--key <file>', 'sign with your Ed25519 private key in PEM format (required)')
     .option('--as <founder>', 'sign with this name from MANDATE_FOUNDER_KEYS (default: your login name)')
     .option('--json', 'print one JSON document: {statement, holdsUntil}')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate attest keygen --as ada --out ~/.config/mandate/founder.pem\n  mandate attest --digest sha256:... --scope venture_kill --evidence "minutes of 3 May, item 2" --key ~/.config/mandate/founder.pem --as ada\n\nExecutors refuse restricted actions even if people approve them. An attestation allows one such action, for 15 minutes. An action with two classes of restricted effects needs two attestations.',
+      '\nExamples:\n  mandate attest keygen --as ada --out ~/.config/mandate/founder.pem\n  mandate attest --digest sha256:... --scope venture_kill --evidence "minutes of 3 May, item 2" --key ~/.config/mandate/founder.pem --as ada\n\nExecutors refuse restricted actions even if they are approved. An attestation allows one such action, for 15 minutes. An action with two classes of restricted effects needs two attestations.',
     )
     .action(createAttestation);
   attest

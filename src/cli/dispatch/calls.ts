@@ -4,7 +4,7 @@ import { toTimeCell } from '../times.ts';
 import { withStore } from '../access/store.ts';
 
 const AGENT_CALLS =
-  'These are calls that Mandate makes. For the calls of agents, list their sessions\nwith "mandate runs --sessions", and show one with: mandate show ID';
+  'These are calls that Mandate makes. To see an agent\'s calls, list the sessions\nwith "mandate runs --sessions", and show one with: mandate show ID';
 
 interface CallsOptions {
   readonly subject?: string;

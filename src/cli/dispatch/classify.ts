@@ -26,13 +26,13 @@ export function addClassifyCommand(program: Command): void {
   program
     .command('classify')
     .description('find restricted actions in a command or a file')
-    .option('--command <command>', 'check this command line of a POSIX shell (default: none)')
+    .option('--command <command>', 'check this POSIX shell command (default: none)')
     .option('--action <file>', 'check the action in this JSON file, or - for standard input (default: none)')
-    .option('--file <path>', 'check a change to the file with this path (default: none)')
+    .option('--file <path>', 'check a change to the file at this path (default: none)')
     .option('--json', 'print one JSON document: {findings, unreadable}')
     .addHelpText(
       'after',
-      "\nExamples:\n  mandate classify --command 'git push --force origin main'\n  mandate classify --action action.json\n  mandate classify --file .github/CODEOWNERS\n\nExecutors refuse restricted actions even if people approve them. A founder can allow one with: mandate attest\n\nExit codes: 0 no restricted action, 3 restricted actions found, or a part could not be read",
+      "\nExamples:\n  mandate classify --command 'git push --force origin main'\n  mandate classify --action action.json\n  mandate classify --file .github/CODEOWNERS\n\nExecutors refuse restricted actions even if they are approved. A founder can allow one with: mandate attest\n\nExit codes: 0 no restricted action, 3 restricted actions found, or a part could not be read",
     )
     .action(printClassification);
 }

@@ -15,7 +15,7 @@ import { orderPause } from '../run/pause.ts';
 import { pauseTextWithResumeCommand } from './pause-text.ts';
 
 export function addExecutorCommands(program: Command): void {
-  const executor = program.command('executor').description('pause, resume and show the executors of all machines');
+  const executor = program.command('executor').description('pause, resume or show the executors on all machines');
   executor
     .command('start')
     .description('resume all executors')
@@ -26,7 +26,7 @@ export function addExecutorCommands(program: Command): void {
   executor
     .command('stop')
     .description('pause all executors and wait for running actions')
-    .option('--reason <text>', 'record this reason in the audit log (default: none)')
+    .option('--reason <text>', 'record this reason in the ledger (default: none)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option(
       '--wait <seconds>',
@@ -41,11 +41,11 @@ export function addExecutorCommands(program: Command): void {
     .action(drainExecutors);
   executor
     .command('status')
-    .description('show executors, numbers of actions, and pauses')
+    .description('show executors, action counts and pauses')
     .option('--json', 'print one JSON document: {alive, counters, pause}')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate executor status\n\nExit codes: 0 if actions are executed, 3 if no executor is running or all actions are paused',
+      '\nExample:\n  mandate executor status\n\nExit codes: 0 if actions can be executed, 3 if no executor is running or all actions are paused',
     )
     .action(printExecutorStatus);
 }

@@ -13,12 +13,12 @@ export function addLimitsCommands(program: Command): void {
     .addHelpText('after', '\nExamples:\n  mandate limits\n  mandate limits --tool webhook --json')
     .action(printLimits);
   addOrderOptions(addTargetOptions(limits.command('reset')))
-    .description('reset all limits, or the limits of one kind of action or one agent; pauses stay')
+    .description('reset all limits, or the limits for one action kind or agent, without lifting pauses')
     .option('--json', 'print one JSON document: {outcome, tool, agent}')
     .addHelpText('after', '\nExample:\n  mandate limits reset --tool webhook --reason "the server works again"')
     .action((options) => orderLimits('reset', options));
   addOrderOptions(addTargetOptions(limits.command('pause')))
-    .description('pause all actions, the actions of one kind, or one agent with its programs in all runs')
+    .description('pause all actions, one action kind, or one agent and its processes in all runs')
     .option('--json', 'print one JSON document: {outcome, tool, agent, by, reason, since}')
     .addHelpText('after', '\nExample:\n  mandate limits pause --tool social_post --reason "wrong campaign"')
     .action((options) => orderLimits('pause', options));
@@ -31,7 +31,7 @@ export function addLimitsCommands(program: Command): void {
 
 function addTargetOptions(command: Command): Command {
   return command
-    .option('--tool <name>', 'select only this kind of action or this tool (default: all)')
+    .option('--tool <name>', 'select only this tool or action kind (default: all)')
     .option('--agent <id>', 'select only this agent (default: all)');
 }
 

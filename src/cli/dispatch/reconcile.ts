@@ -24,19 +24,21 @@ const OUTCOMES = { happened: 'happened', 'did-not-happen': 'did_not_happen' } as
 export function addReconcileCommand(program: Command): void {
   program
     .command('reconcile')
-    .description('record whether an action with unknown outcome happened')
-    .argument('<action>', 'id of the action, from: mandate inbox --unknown')
+    .description('record whether an action with an unknown outcome happened')
+    .argument('<action>', 'ID of the action, from: mandate inbox --unknown')
     .addArgument(
-      new Argument('<outcome>', 'outcome that you found at the receiver of the action').choices(Object.keys(OUTCOMES)),
+      new Argument('<outcome>', 'what you found in the system that the action was sent to').choices(
+        Object.keys(OUTCOMES),
+      ),
     )
     .addOption(
       new Option(
         '--alike <count>',
-        'settle all this many with the same agent, tool and error (default: only this one)',
+        'reconcile all unknown outcomes with the same agent, tool and error; the count must match their number (default: only this one)',
       ).conflicts('url'),
     )
-    .option('--url <url>', 'record the address where the effect can be seen (default: none)')
-    .option('--reason <text>', 'record in the audit log how you know the outcome (default: none)')
+    .option('--url <url>', 'record a URL where the effect can be seen (default: none)')
+    .option('--reason <text>', 'record in the ledger how you determined the outcome (default: none)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document; with --alike, a list')
     .addHelpText(

@@ -34,24 +34,30 @@ interface JudgeOptions {
 export function addJudgeCommand(program: Command): void {
   program
     .command('judge')
-    .description("test a command or a tool's call against the rules")
+    .description('test a command or a tool call against the rules')
     .argument('[command]', 'shell command to test, which is never run; with --tool, the arguments as JSON')
     .option(
       '--tool <name>',
-      'test a call of this tool, such as refund, Read or mcp__github__create_issue (default: none)',
+      'test a call to this tool, such as refund, Read or mcp__github__create_issue (default: none)',
     )
-    .option('--context <json>', 'with --tool, give the facts that lines read as context (default: none)')
-    .option('--agent <name>', 'judge as this agent with a key, or this client (default: a new key, or any client)')
+    .option('--context <json>', 'with --tool, provide the facts that rules read from context (default: none)')
+    .option(
+      '--agent <name>',
+      'judge the call as this client, or as this agent with a key (default: a new key, or any client)',
+    )
     .option('--rules <file>', 'try this file instead of the rules that apply (default: none)')
     .option('--at <time>', 'judge the call at this time, such as 2030-12-24T18:00+01:00 (default: now)')
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
-    .option('--past <time>', 'report what the rules would have stopped in the last days, such as 30d (default: none)')
+    .option(
+      '--past <time>',
+      'report what the rules would have stopped in this recent period, such as 30d (default: none)',
+    )
     .option('--project <folder>', 'with --past, read only the sessions of this project (default: all projects)')
     .option('--all', 'with --past, list every stopped call in full')
     .option('--json', 'print JSON: {verdict, rule, because}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --tool Read '{"file_path": ".env"}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
+      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --tool Read '{"file_path": ".env"}'\n  mandate judge --past 30d\n  mandate judge --past 30d --project . --all\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nIf this project has no ${RULES_FILE}, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or needs approval; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
     )
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;

@@ -23,23 +23,28 @@ interface McpOptions extends Omit<TargetOptions, 'for'> {
 export function addMcpCommands(program: Command): void {
   const mcp = program
     .command('mcp')
-    .description('govern an MCP server, or let agents ask for approval')
-    .option('--for <server>', 'stand in front of this command, URL or wrapped server')
-    .option('--name <name>', 'name the server in rules and requests (default: from its command or URL)')
-    .addOption(createRepeatableOption('--env <name>', 'require this variable, and hide its value from the model'))
+    .description('govern an MCP server, or let agents request approval')
+    .option('--for <server>', 'relay calls to this command, URL or wrapped server')
+    .option(
+      '--name <name>',
+      'use this name for the server in rules and requests (default: derived from its command or URL)',
+    )
+    .addOption(
+      createRepeatableOption('--env <name>', 'require this environment variable, and hide its value from the model'),
+    )
     .addOption(createRepeatableOption('--header <header>', 'send this header to the URL; ${NAME} inserts a variable'))
     .option(
       '--timeout <time>',
-      'give up a call that stays silent for this time (default: as long as the client waits)',
+      'time out a call if the server is silent for this long (default: as long as the client waits)',
       parseTimeout,
     )
-    .option('--client <name>', 'use the wrapped server from the settings of this client')
+    .option('--client <name>', "use the wrapped server from this client's settings")
     .option('--project <folder>', 'work in this folder (default: the current one)')
     .option('--no-start', 'do not start Mandate in the background')
     .addOption(new Option(RENEW_OPTION).hideHelp())
     .addHelpText(
       'after',
-      "\nSpeaks MCP on standard input and output: put it into the settings of a client. Without --for, it offers the tools request_approval and check_request.\n\nExamples:\n  mandate mcp --name files --for 'npx -y @modelcontextprotocol/server-filesystem .'\n  mandate mcp wrap",
+      "\nSpeaks MCP on standard input and output: add it to your client's MCP settings.\nWithout --for, it provides the request_approval and check_request tools.\n\nExamples:\n  mandate mcp --name files --for 'npx -y @modelcontextprotocol/server-filesystem .'\n  mandate mcp wrap",
     )
     .action((options: McpOptions) => (options.renewLogin ? runRenewal() : runPipe(options)));
   mcp
@@ -56,8 +61,8 @@ export function addMcpCommands(program: Command): void {
     .command('login')
     .description('sign in to a remote MCP server')
     .argument('<name>', 'the name of the server')
-    .option('--url <url>', 'sign in to this address (default: that of the wrapped server)')
-    .option('--scope <scopes>', 'also ask for these scopes (default: none)')
+    .option('--url <url>', "sign in at this URL (default: the wrapped server's URL)")
+    .option('--scope <scopes>', 'also request these scopes (default: none)')
     .addHelpText(
       'after',
       '\nPrints a link, which also works in a browser on another machine.\n\nExample:\n  mandate mcp login linear',

@@ -25,7 +25,7 @@ export function addBackupCommand(program: Command): void {
     .option('--json', 'print the manifest as one JSON document')
     .addHelpText(
       'after',
-      `\nExample:\n  mandate backup /backups/$(date +%F)\n\nMandate can go on running. The backup contains keys, so keep it private.\n\n${EXIT_CODES}`,
+      `\nExample:\n  mandate backup /backups/$(date +%F)\n\nMandate can keep running during the backup.\nThe backup contains keys, so keep it private.\n\n${EXIT_CODES}`,
     )
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const [config, folder] = [readLocalConfig(), resolveFolder(given)];
@@ -61,7 +61,7 @@ export function addRestoreCommand(program: Command): void {
     .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held, gap, kept}')
     .addHelpText(
       'after',
-      `\nExample:\n  mandate restore /backups/latest\n\nMandate then starts stopped. Actions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`,
+      `\nExample:\n  mandate restore /backups/latest\n\nAfter a restore, everything is stopped until you run "mandate start-again".\nActions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`,
     )
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const { restoreBackup } = await import('./restore-backup.ts');

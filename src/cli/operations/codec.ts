@@ -23,13 +23,11 @@ export function addCodecCommand(program: Command): void {
     .command('codec')
     .description("decrypt payloads for Temporal's own tools")
     .option('--listen <host:port>', 'listen on this address and port', '127.0.0.1:8888')
-    .addOption(
-      createRepeatableOption('--origin <url>', "allow Temporal's interface at this address (default: the local one)"),
-    )
+    .addOption(createRepeatableOption('--origin <url>', 'allow the Temporal UI at this URL instead of the local one'))
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate codec --origin https://temporal.example.com\n\nEvery program that reaches this address can decrypt payloads.',
+      '\nExample:\n  mandate codec --origin https://temporal.example.com\n\nAnyone who can reach this address can decrypt payloads.',
     )
     .action(serveCodec);
 }

@@ -11,7 +11,7 @@ export function addHealthCommand(program: Command): void {
   program
     .command('health')
     .description('check whether a process is ready')
-    .argument('[url]', `address of a worker or of the page (default: MANDATE_HEALTH, else ${PAGE})`)
+    .argument('[url]', `URL of a worker or the web UI (default: MANDATE_HEALTH, else ${PAGE})`)
     .option('--json', 'print one JSON document: {ready, checks, stoppedItself?}')
     .addHelpText('after', '\nExample:\n  mandate health http://127.0.0.1:8321\n\nExit codes: 0 ready, 1 not ready')
     .action(async (given: string | undefined, { json = false }: { json?: boolean }) => {

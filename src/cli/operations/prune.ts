@@ -29,13 +29,13 @@ const NAMES: Readonly<Record<keyof Pruned['counts'], string>> = {
 export function addPruneCommand(program: Command): void {
   program
     .command('prune')
-    .description('delete data that is past its retention')
+    .description('delete data that is past its retention period')
     .option('--dry-run', 'show what would be removed, and change nothing')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {dryRun, counts, bytes, kept, errors}')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate prune --dry-run\n\nWorkers prune each hour. Set the periods under "retention" in the configuration file; the defaults are workspaces: 7d, sessions: 30d, content: 400d.',
+      '\nExample:\n  mandate prune --dry-run\n\nWorkers prune every hour. Set the periods under "retention" in the configuration file; the defaults are workspaces: 7d, sessions: 30d, content: 400d.',
     )
     .action(runPrune);
 }

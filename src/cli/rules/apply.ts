@@ -37,16 +37,16 @@ const REACH =
 export function addApplyCommand(program: Command): void {
   const command = program
     .command('apply')
-    .description('apply a rules file to agents, on all servers')
+    .description('apply a rules file to agents on all servers')
     .argument('[file]', 'the rules file, or - for standard input')
-    .option('--agent <name>', 'apply the rules only for this agent (default: all agents)')
-    .option('--undo', 'remove the applied rules, so that the earlier source counts again')
-    .option('--dry-run', 'show the difference, the changed verdicts and the warnings, and store nothing');
+    .option('--agent <name>', 'apply the rules only to this agent (default: all agents)')
+    .option('--undo', 'remove the applied rules, and fall back to the previous source of rules')
+    .option('--dry-run', 'show the diff, changed verdicts and warnings without applying the file');
   addOrderOptions(command)
     .option('--json', 'print one JSON document: {outcome, message, version?, difference?, recorded?, warnings?}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate apply ${RULES_FILE}\n  mandate apply support.yaml --agent support --dry-run\n  mandate apply --undo --agent support\n\nExit codes: 0 applied or unchanged, 2 the file has mistakes or fails its tests, 3 refused`,
+      `\nExamples:\n  mandate apply ${RULES_FILE}\n  mandate apply support.yaml --agent support --dry-run\n  mandate apply --undo --agent support\n\nExit codes: 0 applied or unchanged, 2 the file is invalid or fails its tests, 3 refused`,
     )
     .action(async (file: string | undefined, options: ApplyOptions) => {
       if (options.undo === undefined && file !== undefined) return applyFile(file, options);

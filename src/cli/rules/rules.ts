@@ -19,8 +19,11 @@ interface RulesOptions {
 export function addRulesCommand(program: Command): void {
   program
     .command('rules')
-    .description('show the rules of this folder, and run their tests')
-    .option('--all', "also show other agents' rules and the default approval rules, as in a pipe")
+    .description('show the rules for this folder, and run their tests')
+    .option(
+      '--all',
+      "also show other agents' rules and the default approval rules (always on when the output is piped)",
+    )
     .option('--calls', 'show only the rules for calls, and explain each built-in rule')
     .option('--json', 'print the approval rules as one JSON document; with --calls, the rules for calls')
     .addOption(
@@ -29,9 +32,9 @@ export function addRulesCommand(program: Command): void {
     .addHelpText(
       'after',
       `
-Rules for calls allow, deny or ask about what an agent does. You write them in
-${RULES_FILE}. Approval rules are the operator's minimum for each kind of
-action. They are in the file that MANDATE_CONFIG names.
+Rules for calls allow a call, deny it or require approval. You write them in
+${RULES_FILE}. Approval rules are the operator's minimum requirements for
+each action kind, and are set in the configuration file (MANDATE_CONFIG).
 
 Examples:
   mandate rules
@@ -40,7 +43,7 @@ Examples:
   mandate rules --schema > ${SCHEMA_FILE}
   MANDATE_CONFIG=mandate.yaml mandate rules
 
-Exit codes: 1 if this folder's rules file has a mistake or fails a test, otherwise 0`,
+Exit codes: 1 if this folder's rules file is invalid or fails a test, otherwise 0`,
     )
     .action(async (options: RulesOptions) => {
       if (options.schema === true) process.stdout.write(readRulesSchema());

@@ -18,7 +18,7 @@ Examples:
   mandate artifact sha256:2eeb5d7c... | less
   mandate artifact sha256:2eeb5d7c... > archive.tgz
 
-The file is read from the data folder of the agents (MANDATE_DATA).`,
+The file is read from the agents' data folder (MANDATE_DATA).`,
     )
     .action(printArtifact);
 }

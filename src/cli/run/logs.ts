@@ -13,7 +13,7 @@ export function addAgentLogsCommand(program: Command): void {
   program
     .command('logs')
     .description("print an agent's log")
-    .argument('<run>', 'id of the run, from: mandate runs')
+    .argument('<run>', 'ID of the run, from: mandate runs')
     .argument('[stage]', 'name of the stage (default: all stages with an agent)')
     .option('--json', 'print one JSON document')
     .addHelpText(
@@ -23,7 +23,7 @@ Examples:
   mandate logs 5062745219882361
   mandate logs 5062745219882361 publish
 
-The log is the standard error of the agent's program: the last 64 KiB of each stage.`,
+The log contains the last 64 KiB of the agent's standard error for each stage.`,
     )
     .action(async (given: string, stage: string | undefined, { json = false }: { json?: boolean }) => {
       const runId = await resolveId(given, 'run');

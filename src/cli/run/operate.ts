@@ -11,12 +11,12 @@ export function addRevokeRunCommand(program: Command): void {
 }
 
 export function addCancelRunCommand(program: Command): void {
-  addRunOrderCommand(program, 'cancel', 'cancel a run; running actions are completed');
+  addRunOrderCommand(program, 'cancel', 'cancel a run, but let actions in progress finish');
 }
 
 function addRunOrderCommand(program: Command, order: 'revoke' | 'cancel', description: string): void {
   addOrderOptions(
-    program.command(order).description(description).argument('<run>', 'id of the run, from: mandate runs'),
+    program.command(order).description(description).argument('<run>', 'ID of the run, from: mandate runs'),
   )
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText('after', `\nExample:\n  mandate ${order} 5062745219882361 --reason "wrong branch"\n\n${NOTES}`)

@@ -38,14 +38,14 @@ export function orderPause(
 }
 
 export function addPauseCommand(program: Command): void {
-  addTargetCommand(program, 'pause', 'pause a run, or with options an agent or everything').addHelpText(
+  addTargetCommand(program, 'pause', 'pause a run, an agent, a tool or everything').addHelpText(
     'after',
     `\nExamples:\n  mandate pause 5062745219882361 --reason "wrong branch"\n  mandate pause --tool social_post --reason "wrong campaign"\n  mandate pause --all\n\nList pauses with: mandate paused\n\n${NOTES}`,
   );
 }
 
 export function addResumeCommand(program: Command): void {
-  addTargetCommand(program, 'resume', 'resume a paused run, agent, kind or everything').addHelpText(
+  addTargetCommand(program, 'resume', 'resume a run, an agent, a tool or everything').addHelpText(
     'after',
     `\nExamples:\n  mandate resume 5062745219882361\n  mandate resume --tool social_post\n\n${NOTES}`,
   );
@@ -54,14 +54,14 @@ export function addResumeCommand(program: Command): void {
 export function addStopAllCommand(program: Command): void {
   addGlobalCommand(program, 'stop-all', 'pause', 'stop all runs, agents, actions and decisions').addHelpText(
     'after',
-    '\nExample:\n  mandate stop-all --reason "refunds go astray"\n\nResume step by step with: mandate start-again\n\nExit codes: 0 everything is stopped, 3 refused or not everything has stopped',
+    '\nExample:\n  mandate stop-all --reason "refunds go to the wrong accounts"\n\nResume step by step with: mandate start-again\n\nExit codes: 0 everything is stopped, 3 refused or not everything has stopped',
   );
 }
 
 export function addStartAgainCommand(program: Command): void {
   addGlobalCommand(program, 'start-again', 'resume', 'resume everything step by step after stop-all').addHelpText(
     'after',
-    '\nExample:\n  mandate start-again --reason "found the cause"\n\nEach call resumes one step: first decisions, then effects, then runs.\n\nExit codes: 0 resumed, 3 refused',
+    '\nExample:\n  mandate start-again --reason "found the cause"\n\nRun this once for each step: first decisions, then effects, then runs.\n\nExit codes: 0 resumed, 3 refused',
   );
 }
 
@@ -78,12 +78,9 @@ interface TargetOptions extends OrderOptions, ChoiceOptions {
 
 function addTargetCommand(program: Command, change: Change, description: string): Command {
   const command = program.command(change).description(description);
-  return addOrderOptions(command.argument('[run]', 'id of the run, from: mandate runs'))
-    .option(
-      '--tool <name>',
-      `${change} the actions of this kind or tool; with --agent, only those of that agent (default: none)`,
-    )
-    .option('--agent <id>', `${change} the programs and actions of this agent in all runs (default: none)`)
+  return addOrderOptions(command.argument('[run]', 'ID of the run, from: mandate runs'))
+    .option('--tool <name>', `${change} this tool or action kind; with --agent, only for that agent (default: none)`)
+    .option('--agent <id>', `${change} this agent's processes and actions in all runs (default: none)`)
     .option('--executors', `${change} all executors, which execute approved actions`)
     .option(
       '--all',

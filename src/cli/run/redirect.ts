@@ -16,16 +16,16 @@ export function addRedirectAgentCommand(program: Command): void {
   const command = program
     .command('redirect')
     .description('change the task of a running agent')
-    .argument('<run>', 'id of the run, from: mandate runs')
+    .argument('<run>', 'ID of the run, from: mandate runs')
     .option('--objective <text>', 'give the agent this objective (default: unchanged)')
     .option('--adjust <text>', 'ask the agent for these changes to its current work (default: none)')
-    .option('--scope <text>', 'limit the work of the agent, in words (default: unchanged)')
+    .option('--scope <text>', "describe the limits of the agent's work (default: unchanged)")
     .option('--stage <name>', 'redirect the agent of this stage (default: the running stage)');
   addOrderOptions(command)
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText(
       'after',
-      `\nThe agent ends its turn and starts a new turn with the changes. An agent that is not repeatable gets the changes with\nthe answer to its next proposal.\n\nExample:\n  mandate redirect 5062745219882361 --objective "Translate the manual into Dutch" --scope "docs/ only"\n\n${NOTES}`,
+      `\nThe agent's current turn stops, and a new one starts with the changes. An agent that isn't repeatable receives them with\nthe answer to its next proposal.\n\nExample:\n  mandate redirect 5062745219882361 --objective "Translate the manual into Dutch" --scope "docs/ only"\n\n${NOTES}`,
     )
     .action(async (given: string, { as, json = false, adjust, reason, objective, scope, stage }: RedirectOptions) => {
       const plan = omitUndefined({ objective, adjustments: adjust, scope });

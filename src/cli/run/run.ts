@@ -34,19 +34,19 @@ export function addRunCommand(program: Command): void {
     .argument('[pipeline]', 'pipeline file, in YAML or JSON (not with --resume and --of)')
     .addOption(createRepeatableOption('-i, --input <name=value>', 'set an input of the pipeline'))
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--detach', 'run in the background; requires a running server, such as the server of "mandate dev"')
+    .option('--detach', 'run in the background; requires a running server, such as "mandate dev"')
     .option('--resume [run]', 'continue a run (default: the only unfinished run)')
     .addOption(
       new Option(
         '--enforcement <mode>',
-        'set the reaction to questionable proposals of agents (default: as in the pipeline)',
+        'choose how to handle questionable proposals from agents (default: as in the pipeline)',
       ).choices(EnforcementMode.options),
     )
     .option('--from <stage>', 'with --of, start at this stage (default: the first that has not completed)')
     .option('--of <run>', 'reuse the pipeline, inputs and outputs of this earlier run (default: none)')
-    .option('--run-id <id>', 'start the run with this id, or follow the existing run with this id (default: random)')
+    .option('--run-id <id>', 'start the run with this ID, or follow it if it already exists (default: random)')
     .option('--chaos <condition@phase>', 'inject a fault, for example lock_lost@EXECUTE (default: none)')
-    .option('--json', 'print events as JSON Lines, and the report last')
+    .option('--json', 'print events as JSON Lines, followed by the report')
     .addHelpText('after', EXAMPLES)
     .action((pipeline: string | undefined, options: RunOptions) => runPipeline(pipeline, options));
 }
@@ -55,8 +55,8 @@ export function addFollowCommand(program: Command): void {
   program
     .command('follow')
     .description('follow a run without prompting')
-    .argument('<run>', 'id of the run, from: mandate runs')
-    .option('--json', 'print events as JSON Lines, and the report last')
+    .argument('<run>', 'ID of the run, from: mandate runs')
+    .option('--json', 'print events as JSON Lines, followed by the report')
     .addHelpText('after', '\nExample:\n  mandate follow 5062745219882361\n\nExit codes: see mandate run --help')
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const resume = await resolveId(given, 'run');
@@ -74,7 +74,7 @@ Examples:
   mandate run --of RUN
   mandate run --of RUN --from publish
 
-Exit codes: 0 completed, 1 failed, cancelled or revoked (its agents were stopped), 2 invalid input, 3 rejected, 130 ended with Ctrl-C`;
+Exit codes: 0 completed, 1 failed, cancelled or revoked (its agents were stopped), 2 invalid input, 3 rejected, 130 interrupted with Ctrl-C`;
 
 // Colons are allowed for the times in the ids of scheduled runs.
 const RUN_ID = /^[A-Za-z0-9][A-Za-z0-9._:-]{0,99}$/;

@@ -19,9 +19,9 @@ interface RunsOptions {
 export function addRunsCommand(program: Command): void {
   program
     .command('runs')
-    .description('list runs and sessions of agents, newest first')
-    .option('--limit <count>', 'list at most this number of runs, and of sessions', parseLimitOption, 20)
-    .option('--sessions', 'only list sessions of agents')
+    .description('list runs and agent sessions, newest first')
+    .option('--limit <count>', 'list at most this many runs and this many sessions', parseLimitOption, 20)
+    .option('--sessions', 'list only agent sessions')
     .option('--json', 'print one JSON document: the runs, or the sessions with --sessions')
     .addHelpText('after', '\nExamples:\n  mandate runs --limit 50\n  mandate runs --sessions --json')
     .action(async ({ limit, sessions: onlySessions = false, json = false }: RunsOptions) => {
@@ -81,17 +81,17 @@ interface ReportOptions {
 export function addReportCommand(program: Command): void {
   program
     .command('report')
-    .description('print the report of a run or of a period')
-    .argument('[run]', 'id of the run, from: mandate runs')
+    .description('print a report for a run or a period')
+    .argument('[run]', 'ID of the run, from: mandate runs')
     .option(
       '--since <time>',
-      'report the decisions since this time, such as 30d or 2026-01-01, and all that is open (required without a run)',
+      'report the decisions since this time, such as 30d or 2026-01-01, and everything that is still open (required without a run)',
     )
     .option('--until <time>', 'end the period before this time (default: now)')
-    .option('--requests', 'list each request of the period with its decisions and outcome')
+    .option('--requests', 'list each request in the period with its decisions and outcome')
     .option('--person <id>', 'list only the requests that this person has decided (default: all)')
-    .option('--agent <id>', 'list only the requests of this agent (default: all)')
-    .option('--tool <name>', 'list only the requests about this tool or kind of action (default: all)')
+    .option('--agent <id>', 'list only the requests from this agent (default: all)')
+    .option('--tool <name>', 'list only the requests for this tool or action kind (default: all)')
     .addOption(
       new Option('--format <format>', 'output format; markdown is for a run, csv for a period')
         .choices([...Object.keys(FORMATS), 'csv'])

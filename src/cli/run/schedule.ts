@@ -36,17 +36,17 @@ export function addScheduleCommands(program: Command): void {
   schedule
     .command('set', { isDefault: true })
     .description('create or change a schedule')
-    .argument('<pipeline>', 'pipeline file; later changes of the file apply only when you set the schedule again')
+    .argument('<pipeline>', 'pipeline file; later changes to the file apply only when you set the schedule again')
     .requiredOption(
       '--cron <times>',
       'run the pipeline at these times, as in crontab(5): "0 2 * * *" is every day at 2:00',
     )
-    .option('--time-zone <zone>', 'read the times in this time zone (default: that of this machine)')
+    .option('--time-zone <zone>', "interpret the times in this time zone (default: this machine's time zone)")
     .option('--name <name>', 'give the schedule this name (default: name of the pipeline)')
     .addOption(
       new Option(
         '--when-busy <what>',
-        'choose what to do if the previous run has not ended: skip the new run, cancel and replace the previous run, or run both',
+        'choose what to do if the previous run has not finished: skip the new run, cancel and replace the previous run, or run both',
       )
         .choices(['skip', 'replace', 'beside'])
         .default('skip'),
@@ -74,7 +74,7 @@ export function addScheduleCommands(program: Command): void {
     .action(printSchedule);
   schedule
     .command('pause <name>')
-    .description('pause a schedule; running runs continue')
+    .description('pause a schedule; runs in progress continue')
     .option('--reason <text>', 'show this reason in the list of schedules', 'no reason given')
     .option('--as <user>', AS_HELP)
     .addHelpText('after', '\nExample:\n  mandate schedule pause maintenance --reason "release week"')
@@ -92,7 +92,7 @@ export function addScheduleCommands(program: Command): void {
     );
   schedule
     .command('delete <name>')
-    .description('delete a schedule; running runs continue')
+    .description('delete a schedule; runs in progress continue')
     .option('--as <user>', AS_HELP)
     .addHelpText('after', '\nExample:\n  mandate schedule delete maintenance')
     .action((name: string, { as }: Acting) =>
@@ -143,7 +143,7 @@ Examples:
   mandate schedule report.yaml --cron "0 8 * * MON" --time-zone Europe/Berlin --when-busy replace
   mandate schedule list
 
-A run that waits for people has not ended: by default, the new run is skipped, so people are not asked twice.`;
+A run that is waiting for approval has not finished. By default, the new run is\nskipped, so approvers don't receive the same request twice.`;
 
 async function setSchedule(pipelineFile: string, options: SetOptions, { args }: Command): Promise<void> {
   const { cron, whenBusy, json = false } = options;

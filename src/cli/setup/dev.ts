@@ -39,26 +39,23 @@ interface DevOptions {
 export function addDevCommand(program: Command): void {
   program
     .command('dev')
-    .description('start everything on this machine')
-    .option(
-      '--idle-timeout <time>',
-      'stop after this time without runs, calls of agents and open requests (default: never)',
-    )
+    .description('start the local server')
+    .option('--idle-timeout <time>', 'stop after this long with no runs, agent calls or open requests (default: never)')
     .addOption(
-      new Option('--detach', 'run in the background, until 24 hours without use').conflicts(['idleTimeout', 'stop']),
+      new Option('--detach', 'run in the background, and stop after 24 idle hours').conflicts(['idleTimeout', 'stop']),
     )
     .addOption(
       new Option(
         '--listen [host:port]',
-        `also serve the page and the API to other machines, after restarts too (default: ${DEFAULT_LISTEN})`,
+        `also serve the web UI and the API to other machines; persists across restarts (default: ${DEFAULT_LISTEN})`,
       ).conflicts('stop'),
     )
-    .option('--no-listen', 'serve only this machine again')
+    .option('--no-listen', 'stop serving other machines')
     .option('--stop', 'stop the running server, even if it runs in the background')
     .option('--json', 'print one JSON document when everything is ready')
     .addHelpText(
       'after',
-      '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach --listen\n  mandate dev --stop',
+      '\nIf Mandate is already running, for example because a hook started it in the\nbackground, this command prints its addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach --listen\n  mandate dev --stop',
     )
     .action((options: DevOptions) => (options.stop === true ? stopDevServer(options) : runDevServer(options)));
 }

@@ -13,8 +13,8 @@ import { startDetached } from './start-detached.ts';
 export function addOpenCommand(program: Command): void {
   program
     .command('open')
-    .description('open the page in your browser, signed in')
-    .option('--json', 'print one JSON document, and start no browser: {page, signIn}')
+    .description('open the web UI in your browser and sign in')
+    .option('--json', 'print one JSON document instead of opening a browser: {page, signIn}')
     .addHelpText('after', '\nStarts Mandate in the background if it is not running.\n\nExample:\n  mandate open')
     .action(openPage);
 }

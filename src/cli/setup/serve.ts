@@ -39,12 +39,12 @@ interface ServeOptions {
 export function addServeCommand(program: Command): void {
   program
     .command('serve')
-    .description('start the web page for approvers')
+    .description('start the web UI and the API')
     .option('--listen <host:port>', 'listen on this address and port; port 0 selects a free port', '127.0.0.1:8320')
-    .option('--json', 'print one JSON document when the page is ready')
+    .option('--json', 'print one JSON document when the server is ready')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate serve --listen 0.0.0.0:8320\n\nTo make the page available to others, put a proxy with TLS in front of the page. People sign in with their personal tokens.',
+      '\nExample:\n  mandate serve --listen 0.0.0.0:8320\n\nTo make the web UI available to others, put it behind a reverse proxy with TLS.\nUsers sign in with their personal tokens.',
     )
     .action(servePage);
 }

@@ -25,12 +25,9 @@ import { formatFields } from '../output.ts';
 export function addUninstallCommand(program: Command): void {
   program
     .command('uninstall')
-    .description('undo all hooks and wrapped settings, and stop Mandate')
-    .option('--yes', 'do it without asking')
-    .addHelpText(
-      'after',
-      '\nDeletes no data and no rules file, and names what remains.\n\nExample:\n  mandate uninstall',
-    )
+    .description('undo all hooks and MCP wrapping, and stop Mandate')
+    .option('--yes', 'skip the confirmation')
+    .addHelpText('after', '\nKeeps your data and rules files, and lists what is left.\n\nExample:\n  mandate uninstall')
     .action(uninstall);
 }
 

@@ -35,18 +35,18 @@ export function defineGrant(command: Command): void {
     .description('request a standing approval')
     .requiredOption(
       '--kind <kinds...>',
-      `allow these kinds of action: ${BuiltInKind.options.join(', ')}, or configured kinds; * allows all reversible kinds`,
+      `allow these action kinds: ${BuiltInKind.options.join(', ')}, or configured kinds; * allows all reversible kinds`,
     )
     .requiredOption(
       '--target <patterns...>',
       'allow targets that match one of these patterns, as field=pattern[,field=pattern]',
     )
-    .requiredOption('--agent <ids...>', 'allow actions of the agents with these ids')
-    .option('--run <id>', 'allow only actions of this run (default: all runs)')
-    .requiredOption('--max-uses <n>', 'allow at most this number of actions')
+    .requiredOption('--agent <ids...>', 'allow actions by the agents with these IDs')
+    .option('--run <id>', 'allow only actions in this run (default: all runs)')
+    .requiredOption('--max-uses <n>', 'allow at most this many actions')
     .requiredOption(
       '--expires <when>',
-      `end the approval after a duration such as 12h or 7d, or at a time in ISO 8601; at most ${MAX_STANDING_DAYS} days ahead`,
+      `expire the approval after a duration such as 12h or 7d, or at an ISO 8601 time; at most ${MAX_STANDING_DAYS} days ahead`,
     )
     .requiredOption('--reason <text>', 'show this purpose to the approvers')
     .option(
@@ -57,11 +57,11 @@ export function defineGrant(command: Command): void {
       '--approver <who...>',
       'ask these people or groups for approval, as PERSON or group:NAME (default: as in the configuration file)',
     )
-    .option('--quorum <n>', 'require this number of approvals (default: 1)')
-    .option('--timeout <duration>', 'set the time to decide, such as 90min or 12h (default: 1d)')
+    .option('--quorum <n>', 'require this many approvals (default: 1)')
+    .option('--timeout <duration>', 'give approvers this long to decide, such as 90min or 12h (default: 1d)')
     .option(
       '--escalate <levels...>',
-      'ask more people for approval after a delay, for example 30min=group:directors (default: none)',
+      'add more approvers after a delay, for example 30min=group:directors (default: none)',
     )
     .option(
       '--as <user>',
@@ -74,7 +74,7 @@ export function defineGrant(command: Command): void {
       `
 Example:
   mandate standing grant --kind github_comment --target 'repo=acme/*' \\
-    --agent packer --max-uses 20 --expires 7d --reason "notes of the beta" \\
+    --agent packer --max-uses 20 --expires 7d --reason "beta release notes" \\
     --approver ana --approver group:owners --quorum 2
 
 In patterns, * matches text without / ? # @ : \\ and white space, and ** at the end matches everything.

@@ -40,14 +40,14 @@ export function defineList(command: Command): void {
 export function defineWithdraw(command: Command): void {
   command
     .description('revoke a standing approval immediately')
-    .argument('<approval>', 'id of the standing approval or its request, from: mandate standing')
-    .option('--reason <text>', 'record this reason in the audit log (required)')
+    .argument('<approval>', 'ID of the standing approval or its request, from: mandate standing')
+    .option('--reason <text>', 'record this reason in the ledger (required)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
       '\nExample:\n  mandate standing withdraw Q-zCyviofqJKaZ_DDCSiutsH --reason "the campaign is over"\n\n' +
-        'Exit codes: 0 withdrawn, 1 the request for the approval is still open, because no worker answered, 3 already withdrawn or never granted',
+        'Exit codes: 0 withdrawn, 1 the request for the approval is still open because no worker responded, 3 already withdrawn or never granted',
     )
     .action(runWithdrawal);
 }
