@@ -28,7 +28,7 @@ const CLIENT_ERRORS = {
 
 describe('the page about errors', () => {
   it('lists every failure type, and whether it is retried', () => {
-    const listed = tables.get('Failures of workflows and activities')?.map(([type, retried]) => [type, retried]);
+    const listed = tables.get('Workflow and activity failures')?.map(([type, retried]) => [type, retried]);
 
     expect(listed).toEqual(
       Object.entries(FAILURES).map(([type, { retryable }]) => [`\`${type}\``, retryable ? 'yes' : 'no']),
@@ -36,11 +36,11 @@ describe('the page about errors', () => {
   });
 
   it('lists every type of the client library', () => {
-    expect(typesIn('Errors of the client library')).toEqual(Object.keys(CLIENT_ERRORS));
+    expect(typesIn('Client library errors')).toEqual(Object.keys(CLIENT_ERRORS));
   });
 
   it('lists every answer that a decision can get', () => {
-    expect(firstCells(tables.get('Answers to decisions'))).toEqual(['accepted', ...Refusal.options, 'Recorded']);
+    expect(firstCells(tables.get('Decision outcomes'))).toEqual(['accepted', ...Refusal.options, 'Recorded']);
   });
 
   it('lists every type of error of the command line', async () => {
@@ -50,7 +50,7 @@ describe('the page about errors', () => {
 
     const given = (await Promise.all(files)).flatMap((text) => [...text.matchAll(/new CommandError\(\s*'(\w+)'/g)]);
 
-    const listed = [...typesIn('Errors of the command line'), ...Object.keys(CLIENT_ERRORS)];
+    const listed = [...typesIn('CLI errors'), ...Object.keys(CLIENT_ERRORS)];
     expect(listed).toEqual(expect.arrayContaining(given.map(([, type]) => type)));
   });
 });
