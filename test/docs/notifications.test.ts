@@ -22,7 +22,7 @@ it('the page about notifications lists every class', () => {
 });
 
 it('lists every reason for which an answer by mail is refused', () => {
-  expect(firstCells(tables.get('Refused answers')).sort()).toEqual(ReplyRefusal.options.toSorted());
+  expect(firstCells(tables.get('Refused replies')).sort()).toEqual(ReplyRefusal.options.toSorted());
 });
 
 it('sets up an ntfy server that keeps its messages and tells phones apart behind a proxy', () => {
