@@ -18,8 +18,8 @@ interface Schema {
 
 describe('the pages about requests and approval rules', () => {
   it.each([
-    ['A request', ApprovalRequest],
-    ['Counting decisions', ApprovalRule],
+    ['Request fields', ApprovalRequest],
+    ['Quorum and veto', ApprovalRule],
     ['Approval rules', WrittenRule],
   ])('list every field of "%s" with its default', (title, part) => {
     const listed = (tables.get(title) ?? []).map((cells) => `${cells[0]} ${cells[2]}`);
@@ -35,7 +35,7 @@ describe('the pages about requests and approval rules', () => {
   });
 
   it('describe every value of onTimeout', () => {
-    expect(new Set(firstCells(tables.get('The deadline')))).toEqual(new Set(OnTimeout.options));
+    expect(new Set(firstCells(tables.get('Deadlines')))).toEqual(new Set(OnTimeout.options));
   });
 });
 
