@@ -1,8 +1,8 @@
-# PostgreSQL, the Temporal server with its UI, and Mandate with a process for each role. docs/operations/deploy.md tells how to
-# use it. First: deploy/make-secrets.sh. Then: docker compose up --detach --build
+# Runs PostgreSQL, Temporal, the Temporal UI and one Mandate process per role. See docs/operations/deploy.md.
+# Run deploy/make-secrets.sh once, then: docker compose up --detach --build
 name: mandate
 
-# By default, Docker keeps a container's whole log, until the disk is full. This keeps the last 100 MB of each.
+# By default, Docker lets logs grow until the disk is full. Keep only the last 100 MB per container.
 x-logging: &logging
   driver: json-file
   options: { max-size: 20m, max-file: '5' }
@@ -10,7 +10,7 @@ x-logging: &logging
 x-mandate: &mandate
   image: mandate:local
   logging: *logging
-  # Only mandate-migrate builds the image: several builds of one tag at once fail.
+  # Only mandate-migrate builds the image, because concurrent builds of the same tag fail.
   pull_policy: never
   init: true
   restart: unless-stopped
@@ -18,15 +18,15 @@ x-mandate: &mandate
   security_opt: ['no-new-privileges:true']
   configs:
     - source: mandate
-      # Relative paths in the file start at /app, where the examples and your pipelines are.
+      # Relative paths in this file resolve against /app, which contains the examples and your pipelines.
       target: /app/mandate.yaml
-  # What has begun settles first: longer than a worker takes to end.
+  # Long enough for a worker to finish the work it has started.
   stop_grace_period: 100s
   depends_on:
     mandate-migrate:
       condition: service_completed_successfully
 
-# Each process has these ports in its own container: docs/operations/monitoring.md.
+# Every process has its own container, so they can all use the same ports. See docs/operations/monitoring.md.
 x-monitoring: &monitoring
   MANDATE_METRICS: 0.0.0.0:9464
   MANDATE_HEALTH: 0.0.0.0:8321
@@ -70,7 +70,7 @@ x-page: &page
   MANDATE_SLACK_SIGNING_SECRET: ${MANDATE_SLACK_SIGNING_SECRET:-}
   MANDATE_GITHUB_EVENTS_SECRET: ${MANDATE_GITHUB_EVENTS_SECRET:-}
 
-# At the same path in every service that starts runs or agents.
+# Mounted at the same path in every service that starts runs or agents.
 x-pipelines: &pipelines ./deploy/pipelines:/app/pipelines:ro
 
 services:
@@ -86,7 +86,7 @@ services:
       - postgresql:/var/lib/postgresql/data
       - ./deploy/postgres-init.sh:/docker-entrypoint-initdb.d/10-users.sh:ro
     healthcheck:
-      # Over TCP, which the image does not open before its first set-up is done.
+      # Check over TCP, because the image doesn't listen on TCP until its initial setup is done.
       test: [CMD, pg_isready, --host, 127.0.0.1, --username, postgres]
       interval: 5s
       timeout: 5s
@@ -123,10 +123,10 @@ services:
       DBNAME: temporal
       VISIBILITY_DBNAME: temporal_visibility
       BIND_ON_IP: 0.0.0.0
-      # Can never be changed once there is data. Enough for one database server.
+      # This can't be changed once there is data. 32 is enough for a single database server.
       NUM_HISTORY_SHARDS: '32'
       LOG_LEVEL: warn
-      # Whoever reaches the server is let in, so its port is open on this machine only.
+      # Temporal doesn't authenticate clients, so its port is only published on localhost.
       TEMPORAL_ALLOW_NO_AUTH: 'true'
       DYNAMIC_CONFIG_FILE_PATH: /deploy/temporal-dynamic-config.yaml
     secrets: [temporal_password]
@@ -194,7 +194,7 @@ services:
       <<: [*settings, *channels, *monitoring]
       MANDATE_MAX_CACHED_WORKFLOWS: ${MANDATE_MAX_CACHED_WORKFLOWS:-500}
     secrets: [database_url, mail_secret]
-    # Messages show the files of a request.
+    # Notifications show a request's files.
     volumes:
       - artifacts:/var/lib/mandate/artifacts:ro
 
@@ -202,14 +202,14 @@ services:
     <<: *mandate
     command: [worker, --roles, executor]
     healthcheck: *healthcheck
-    # An effect may take an hour, and is settled before its process ends.
+    # An action can take up to an hour, and the executor records its outcome before exiting.
     stop_grace_period: 3660s
     environment:
       <<: [*settings, *monitoring]
       MANDATE_DRAFT_KEYS_FILE: /run/secrets/draft_keys
       MANDATE_WEBHOOK_SECRET_FILE: /run/secrets/webhook_secret
       MANDATE_WEBHOOK_URLS: ${MANDATE_WEBHOOK_URLS:-}
-      # The names alone count here: which channels a route may have.
+      # The executor only uses the next four settings to know which channels a notification route may use.
       MANDATE_NOTIFY_WEBHOOKS: ${MANDATE_NOTIFY_WEBHOOKS:-}
       MANDATE_NTFY_URL: ${MANDATE_NTFY_URL:-}
       MANDATE_SLACK_BOT_TOKEN: ${MANDATE_SLACK_BOT_TOKEN:-}
@@ -229,8 +229,8 @@ services:
     <<: *mandate
     command: [worker, --roles, agents]
     healthcheck: *healthcheck
-    # Agents' programs run as the user agent of the image, who can read nothing of this process, nor its secret. It takes
-    # root to start them so; of its powers only these are left.
+    # Agents run as the image's "agent" user, which can't read this process's memory, environment or secret. Switching
+    # users requires root, so the worker runs as root with only these capabilities.
     user: '0:0'
     cap_add: [CHOWN, DAC_OVERRIDE, KILL, SETGID, SETUID]
     environment:
@@ -244,7 +244,7 @@ services:
       - artifacts:/var/lib/mandate/artifacts
       - workspaces:/var/lib/mandate/workspaces
 
-  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/guides/people.md.
+  # The web UI and the API. To let others in, run a reverse proxy with TLS on this machine. See docs/guides/people.md.
   mandate-page:
     <<: *mandate
     command: [serve, --listen, '0.0.0.0:8320']
@@ -261,7 +261,7 @@ services:
       <<: *healthcheck
       test: [CMD, node, /app/bin/mandate.js, health, 'http://127.0.0.1:8320']
 
-  # Off unless asked for: docker compose --profile mail up --detach. It has no database, and must not have one.
+  # Optional: docker compose --profile mail up --detach. This role must not have access to the database.
   mandate-mail:
     <<: *mandate
     profiles: [mail]
@@ -281,7 +281,7 @@ services:
       MANDATE_MAIL_SECRET_FILE: /run/secrets/mail_secret
     secrets: [mail_secret]
 
-  # Off unless asked for: docker compose --profile monitoring up --detach
+  # Optional: docker compose --profile monitoring up --detach
   prometheus:
     image: prom/prometheus:v3.5.0
     logging: *logging
@@ -294,7 +294,8 @@ services:
     ports:
       - 127.0.0.1:9090:9090
 
-  # Decrypts payloads for Temporal's interface: docker compose --profile codec up --detach. Agents cannot reach its network.
+  # Decrypts payloads for the Temporal UI: docker compose --profile codec up --detach
+  # It has its own network, so agents can't reach it.
   mandate-codec:
     <<: *mandate
     profiles: [codec]
@@ -305,12 +306,12 @@ services:
     ports:
       - 127.0.0.1:8888:8888
 
-  # The command line: docker compose run --rm mandate inbox
+  # The CLI: docker compose run --rm mandate inbox
   mandate:
     <<: *mandate
     profiles: [cli]
     restart: 'no'
-    # The commands doctor and people phone need the settings of the worker and the page.
+    # "mandate doctor" and "mandate people phone" need the same settings as the worker and the web server.
     environment:
       <<: [*settings, *channels, *page]
     secrets: [database_url, mail_secret]
@@ -318,7 +319,8 @@ services:
       - *pipelines
       - artifacts:/var/lib/mandate/artifacts:ro
 
-  # Needs no running worker: docker compose run --rm mandate-backup backup /backups/NAME. See docs/operations/backups.md.
+  # Works without a running worker: docker compose run --rm mandate-backup backup /backups/NAME
+  # See docs/operations/backups.md.
   mandate-backup:
     <<: *mandate
     profiles: [cli]
@@ -329,7 +331,7 @@ services:
       - backups:/backups
       - artifacts:/var/lib/mandate/artifacts
       - registries:/var/lib/mandate/registries
-    # Not on mandate-migrate, because a backup before an upgrade must have the earlier schema.
+    # Don't depend on mandate-migrate: a backup taken before an upgrade must still have the old schema.
     depends_on:
       postgresql:
         condition: service_healthy

@@ -1,4 +1,5 @@
-# Alerts for Prometheus: docs/operations/monitoring.md. Each worker reports the same open work, so the rules take the maximum.
+# Prometheus alerts. See docs/operations/monitoring.md.
+# Every worker reports the same backlog gauges, so these rules aggregate them with max.
 groups:
   - name: mandate
     rules:
@@ -18,7 +19,7 @@ groups:
 
       - alert: MandateNotReady
         expr: mandate_ready == 0
-        # A process that completes its work after SIGTERM is not ready either.
+        # A process also isn't ready while it finishes its work after SIGTERM.
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -31,7 +32,7 @@ groups:
           summary: 'The database of {{ $labels.instance }} has no disk space left, so calls and decisions fail. Free some space.'
 
       - alert: MandateCallsFailing
-        # A count, not a share: polls and pages that succeed would hide the calls that fail.
+        # Use a count rather than an error rate, because successful polls and page loads would hide the failing calls.
         expr: >-
           sum by (instance) (increase(mandate_http_requests_total{status=~"5..",route!="/ready"}[5m])) >= 3
           and sum by (instance) (increase(mandate_http_requests_total{status=~"5..",route!="/ready"}[2m])) > 0
@@ -61,7 +62,7 @@ groups:
 
       - alert: MandateApprovalsUnused
         expr: max(mandate_approvals_unused) > 0
-        # When a pause ends, the calls that it has held count until the next pass of runApproved.
+        # After a pause is lifted, the calls that it held are counted until runApproved next runs.
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -1,9 +1,10 @@
-# What Mandate's processes have in common; each reads it when it starts. See docs/reference/settings.md.
-# Relative paths start at /app in the containers: pipelines/ is deploy/pipelines, and examples/ has the examples.
+# Settings shared by all Mandate processes, which read this file at startup. See docs/reference/settings.md.
+# Relative paths resolve against /app in the containers: pipelines/ is deploy/pipelines, and examples/ has the examples.
 
-# How people reach the page, and how they sign in to it: docs/guides/people.md.
+# The address of the web UI, and how users sign in. See docs/guides/people.md.
 page:
   url: http://127.0.0.1:8320
 
-# These are the defaults: docs/operations/erasure.md. Setting one applies it to the data of earlier releases too.
+# These are the defaults. Setting one explicitly also applies it to data from earlier releases.
+# See docs/operations/erasure.md.
 # retention: { workspaces: 7d, sessions: 30d, content: 400d }

@@ -1,4 +1,4 @@
-# For the service prometheus of docker-compose.yml. Add mandate-mail:9464 if you run the role mail.
+# Used by the prometheus service in docker-compose.yml. If you run the mail role, add mandate-mail:9464 to the targets.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

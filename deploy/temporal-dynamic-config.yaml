@@ -1,14 +1,15 @@
-# Lists and the inbox are read from visibility. The server's default of 10 calls a second is soon used up by a few
-# people; this is what the development server allows.
+# Lists and the inbox use the visibility API, and a few users can exhaust the default limit of 10 calls per second.
+# This matches the development server.
 frontend.namespaceRPS.visibility:
   - value: 100
-# An update of more than 2 MiB is more than a worker may answer. By the server's default of 20 MiB it would be handed to
-# one again and again, and every decision of that request would wait behind it.
+# A worker can't respond to an update larger than 2 MiB. With the default limit of 20 MiB, Temporal would keep
+# redelivering such an update, and it would block every decision on that request.
 history.maxInFlightUpdatePayloads:
   - value: 1572864
-# Lists are read, and people are told, by activities that no workflow starts. Without them no worker starts.
+# Lists and notifications use standalone activities, which run outside a workflow. Workers won't start without them.
 activity.enableStandalone:
   - value: true
-# A worker gets the activities of its own workflows with the answer to their task. Effects never start this way.
+# Hands an activity straight back to the worker that scheduled it, which saves a poll. The activity that carries out
+# an approved action opts out, and always waits in the queue for an executor.
 system.enableActivityEagerExecution:
   - value: true

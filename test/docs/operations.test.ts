@@ -30,7 +30,7 @@ it('the page about deployment says that standalone activities are a preview in t
 });
 
 it('the page about monitoring explains everything in Temporal that no worker executes', async () => {
-  const rows = (await readTables('operations/monitoring')).get("What is normal in Temporal's web interface");
+  const rows = (await readTables('operations/monitoring')).get('Expected failures in the Temporal UI');
 
   expect(firstCells(rows)).toEqual([TOOL_CALL, RESTRICTION_COPY, MARKS_WORKFLOW, CALLS_QUEUE]);
 });
