@@ -14,7 +14,7 @@ describe('the page about the ledger', () => {
   });
 
   it('lists every type of entry, in the order of the code', () => {
-    const [, types = ''] = page.split('### Types of entry');
+    const [, types = ''] = page.split('### Entry types');
 
     expect([...types.matchAll(/`([^`]+)`/g)].map(([, type]) => type)).toEqual(LedgerEntryType.options);
   });
