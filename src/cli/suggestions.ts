@@ -11,10 +11,10 @@ const RESUME: Suggestion = ['resume RUN', 'resume one run, or with --agent one a
 const START_AGAIN: Suggestion = ['start-again', 'resume everything after stop-all'];
 const RULES: Suggestion = ['rules', 'show the rules that apply here'];
 const INBOX: Suggestion = ['inbox', 'list open requests'];
-const RUNS: Suggestion = ['runs', 'list runs and sessions of agents'];
-const STATUS: Suggestion = ['status', 'show what runs, waits or is paused'];
+const RUNS: Suggestion = ['runs', 'list runs and agent sessions'];
+const STATUS: Suggestion = ['status', 'show what is running, waiting or paused'];
 const SHOW: Suggestion = ['show ID', 'show a run, request, session or action'];
-const OPEN: Suggestion = ['open', 'open the page in your browser, signed in'];
+const OPEN: Suggestion = ['open', 'open the web UI in your browser and sign in'];
 const UNDO_INIT: Suggestion = ['init --undo', "remove this repository's hooks"];
 
 /** Words from other programs and from everyday speech, with the likeliest command first. */
@@ -32,7 +32,7 @@ export const MEANINGS: Readonly<Record<string, readonly Suggestion[]>> = {
   'pending requests approvals queue review': [INBOX],
   'ps top info': [STATUS, RUNS],
   'sessions tasks jobs': [RUNS],
-  'history audit': [RUNS, ['report --since 30d', 'report the decisions'], ['ledger export', 'print the audit log']],
+  'history audit': [RUNS, ['report --since 30d', 'report the decisions'], ['ledger export', 'print the ledger']],
   'get view describe inspect diff': [SHOW],
   'watch tail attach': [['follow RUN', 'follow a run without prompting'], STATUS],
   'task exec': [DO, RUN],
@@ -48,10 +48,10 @@ export const MEANINGS: Readonly<Record<string, readonly Suggestion[]>> = {
   ],
   'users invite': [
     ['people', 'list people and agents'],
-    ['people invite NAME', 'print a link that makes a colleague an approver'],
+    ['people invite NAME', 'create a link that invites a colleague as an approver'],
   ],
   wrap: [['mcp wrap', "govern the MCP servers in this project's settings"]],
-  verify: [['ledger verify', 'verify the audit log']],
+  verify: [['ledger verify', 'verify the ledger']],
   version: [['--version', 'print the version']],
 };
 
