@@ -16,8 +16,8 @@ const schema = JSON.parse(JSON.stringify(pipelineJsonSchema())) as Part & { read
 const isValid = new Ajv2020({ strict: false }).compile(schema);
 
 const SECTIONS: readonly (readonly [string, Part | undefined])[] = [
-  ['The pipeline', schema],
-  ['Input', schema.$defs['InputSpec']],
+  ['Top-level fields', schema],
+  ['Inputs', schema.$defs['InputSpec']],
   ['Enforcement', schema.properties['enforcement'] as Part | undefined],
   ['Agent stage', schema.$defs['AgentStage']],
   ['Agent', schema.$defs['AgentSpec']],
@@ -31,7 +31,7 @@ const SECTIONS: readonly (readonly [string, Part | undefined])[] = [
   ['Parallel stage', schema.$defs['ParallelStage']],
   ['Condition stage', schema.$defs['ConditionStage']],
   ['Approver', schema.$defs['Approver']],
-  ['Level', schema.$defs['AskedLevel']],
+  ['Escalation level', schema.$defs['AskedLevel']],
 ];
 
 describe('the page about pipelines', () => {
