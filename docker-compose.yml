@@ -194,7 +194,7 @@ services:
       <<: [*settings, *channels, *monitoring]
       MANDATE_MAX_CACHED_WORKFLOWS: ${MANDATE_MAX_CACHED_WORKFLOWS:-500}
     secrets: [database_url, mail_secret]
-    # Notifications show a request's files.
+    # The worker reads artifacts to include a request's files in notifications.
     volumes:
       - artifacts:/var/lib/mandate/artifacts:ro
 
