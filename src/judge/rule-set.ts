@@ -11,6 +11,7 @@ import { matchPart } from './match-part.ts';
 import { citeLine, describeLine, explainLine, type Evaluate, type RuleLine } from './rule-line.ts';
 import { ruleMatch, RULES, type RuleName, type RuleText, type Permission } from './rules.ts';
 import { bindConditions, type LineMatch, type LineSet } from './matching.ts';
+import { formatPlaceholders } from './shell/marks.ts';
 import { combineTerms, type LineTerms } from './terms.ts';
 import { runWithin } from './time-limit.ts';
 import { judgeToolCall, type ClientToolCall } from './tools.ts';
@@ -197,7 +198,7 @@ function createJudgement({ line, finding }: LineMatch, { words, isRead }: Part):
   const judgement = { verdict, ...citeLine(line) };
   if (isRead === true) {
     // A search or a wildcard can reach a file that the call does not name.
-    const because = `the call would show ${words[1]}: ${explainLine(line)}`;
+    const because = `the call would show ${formatPlaceholders(words[1] ?? '')}: ${explainLine(line)}`;
     return { ...judgement, because, instead: 'name other files, or search a narrower folder.' };
   }
   if (finding === undefined)

@@ -113,3 +113,7 @@ it('holds the reading and searching tools of clients and MCP servers', () => {
 it('names the file that a search would reach', () => {
   expect(judgeIn(createProject(), 'grep -r key web').because).toContain('web/.env');
 });
+
+it('shows an unknown variable in the path as it was typed', () => {
+  expect(judgeIn(createProject(), 'cat $DIR/.env').because).toContain('$DIR/.env');
+});
