@@ -83,7 +83,7 @@ describe('mandate calls', () => {
     expect(none).toMatchObject({
       exitCode: 0,
       stdout: 'Nothing was sent or looked up for absent in the last 30 days. List all attempts with: mandate calls',
-      stderr: expect.stringMatching(/calls of agents.*mandate runs --sessions/s),
+      stderr: expect.stringMatching(/an agent's calls.*mandate runs --sessions/s),
     });
   });
 
