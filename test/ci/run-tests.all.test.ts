@@ -29,13 +29,14 @@ it('passes with a file that fails once, and names it as flaky', async () => {
 });
 
 it.each([
-  ['a file that fails twice', "it('fails', () => expect(1).toBe(2));"],
+  ['a file that fails twice', "it('fails', () => expect(1).toBe(2));", 'FAILED: page.test.mjs'],
   [
     'an error outside the tests',
     "it('passes', async () => { Promise.reject(new Error()); await fs.promises.stat('.'); });",
+    '1 error',
   ],
-])('fails with %s', async (_, page) => {
-  expect(await runTests({ page })).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('slowest') });
+])('fails with %s', async (_, page, cause) => {
+  expect(await runTests({ page })).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(cause) });
 });
 
 it('stops after the first failure of the soak', async () => {
