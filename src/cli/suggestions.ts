@@ -38,7 +38,7 @@ export const MEANINGS: Readonly<Record<string, readonly Suggestion[]>> = {
   'task exec': [DO, RUN],
   'setup install': [['init', 'apply rules to the coding agents in this repository']],
   undo: [['take-back REQUEST', 'take back your unused approval'], UNDO_INIT],
-  'remove rm delete disable': [UNDO_INIT, ['uninstall', 'undo all hooks and wrapped settings, and stop Mandate']],
+  'remove rm delete disable': [UNDO_INIT, ['uninstall', 'undo all hooks and MCP wrapping, and stop Mandate']],
   'login signin ui web page dashboard': [OPEN],
   'policy policies permissions': [RULES],
   'config settings': [RULES, ['doctor', 'check the configuration and suggest fixes']],
