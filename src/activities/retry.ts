@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RetryPolicy } from '../contract/dispatch/limits.ts';
 import { summarizeIssues } from '../contract/issues.ts';
-import { ATTEMPT_MS, DEFAULT_RETRY } from '../contract/retry.ts';
+import { ATTEMPT_MS, DEFAULT_RETRY, retryDelayMs } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { CallAttempt, CallAttemptLog } from '../store/dispatch/calls.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
@@ -92,13 +92,6 @@ function parseRetryPolicy(settings: Partial<RetryPolicy> = {}): RetryPolicy {
   const parsed = RetryPolicy.safeParse({ ...DEFAULT_RETRY, ...settings });
   if (parsed.success) return parsed.data;
   throw new InvalidPolicy(`Invalid retry policy: ${summarizeIssues(parsed.error, settings)}`);
-}
-
-/** Returns the delay after a failed attempt in milliseconds. Attempts are counted from 1. */
-function retryDelayMs({ initialSeconds, factor, maxSeconds }: RetryPolicy, attempt: number): number {
-  // Avoids 0 * Infinity, which is NaN.
-  if (initialSeconds === 0) return 0;
-  return Math.round(Math.min(initialSeconds * factor ** (attempt - 1), maxSeconds) * 1_000);
 }
 
 export interface RetryClock {
