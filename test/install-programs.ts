@@ -16,7 +16,7 @@ import { COMMONJS_TOOLS } from './package/commonjs.ts';
 import { installNpmPackages } from './support/npm-packages.ts';
 import { installNtfy } from './support/ntfy-notice.ts';
 import { findPrometheus } from './support/prometheus.ts';
-import { installPythonPackages, PYTEST, PYTHON_FRAMEWORKS } from './support/python.ts';
+import { GOOGLE_ADK, installPythonPackages, PYTEST, PYTHON_FRAMEWORKS } from './support/python.ts';
 import { installVerdaccio } from './support/verdaccio.ts';
 import { INTEGRATIONS, PYTHON_INTEGRATIONS } from './temporal-plugin/integrations.ts';
 
@@ -27,6 +27,7 @@ const INSTALLATIONS: readonly (() => Promise<unknown>)[] = [
   installFrameworks,
   () => installPythonPackages(PYTHON_FRAMEWORKS),
   () => installPythonPackages(PYTHON_INTEGRATIONS),
+  () => installPythonPackages(GOOGLE_ADK),
   () => installPythonPackages(PYTEST),
   () => installNpmPackages(INTEGRATIONS),
   () => installNpmPackages(COMMONJS_TOOLS),

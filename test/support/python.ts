@@ -22,6 +22,9 @@ export const PYTHON_FRAMEWORKS = [
   'temporalio==1.38.0',
 ];
 
+/** Google's ADK has its own environment, because its many dependencies would constrain the other frameworks. */
+export const GOOGLE_ADK = ['google-adk==2.17.1'];
+
 export const PYTEST = ['pytest==9.2.0'];
 
 /** Returns the Python of a virtual environment with these packages, which pip installs once per machine. */
