@@ -39,7 +39,7 @@ export async function isWaiting(options: GovernOptions, call: Call): Promise<boo
 }
 
 /** Never throws, because the caller has left, and a request that stays open executes nothing. */
-export async function withdraw(
+export async function withdrawQuietly(
   options: GovernOptions,
   id: string,
   body: { session: unknown; reason: string },

@@ -1,7 +1,7 @@
 import { throwForActivity } from './activity.ts';
 import type { DoneAnswer, LastAnswer, RunAnswer } from './answer.ts';
 import { applyEdits, copyArguments, toArguments } from './arguments.ts';
-import { withdraw } from './ask.ts';
+import { withdrawQuietly } from './ask.ts';
 import { describe, findKey, isAborted, type Call } from './call.ts';
 import { readAccess, reportOutcome } from './connection.ts';
 import { checkEdits } from './edits.ts';
@@ -78,7 +78,7 @@ async function ask(asking: Asking): Promise<LastAnswer> {
 
 async function withdrawIfAborted({ options, call, described, actionId }: Asking): Promise<void> {
   if (options.withdrawOnAbort !== true || !isAborted(call) || actionId === undefined) return;
-  await withdraw(options, actionId, { session: described['session'], reason: 'The run was aborted.' });
+  await withdrawQuietly(options, actionId, { session: described['session'], reason: 'The run was aborted.' });
 }
 
 /** Makes the last checks before the tool starts. */

@@ -12,3 +12,12 @@ export type { ContextCall, GovernOptions } from './options.ts';
 export { mustWait, runCall, type CallResult, type ModelCall } from './own-host.ts';
 export { flushReports } from './reports.ts';
 export type { CallOptions, Governed, ToolContext } from './tool-types.ts';
+export {
+  listWaiting,
+  withdraw,
+  type ListWaitingOptions,
+  type SessionCall,
+  type WaitingCall,
+  type WithdrawOptions,
+  type WithdrawResult,
+} from './waiting-calls.ts';

@@ -20,6 +20,8 @@ export interface LaterOutcome {
   readonly result?: unknown;
   /** With `failed` and `unknown`: the error of the execution. */
   readonly error?: string;
+  /** With `failed`: set if the call was withdrawn. */
+  readonly isWithdrawn?: true;
 }
 
 export interface RunApprovedOptions extends Pick<GovernOptions, 'url' | 'agentKey' | 'retrySeconds'> {

@@ -2,7 +2,7 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { HELD, isFinal } from '../activity.ts';
 import { applyEdits } from '../arguments.ts';
-import { askOnce, withdraw } from '../ask.ts';
+import { askOnce, withdrawQuietly } from '../ask.ts';
 import { AccessError, CallError, hadNoEffect } from '../errors.ts';
 import { addNote } from '../hosts/results.ts';
 import { explain, OutageError } from '../outage.ts';
@@ -134,5 +134,8 @@ async function withdrawRequest({ call, options }: PluginCall): Promise<void> {
   // Stricter rules may have replaced the first request by one with another id.
   const { status, id } = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS);
   if (id === undefined || (status !== 'waiting' && status !== 'ready')) return;
-  await withdraw(options, id, { session: String(evaluate(options.session)), reason: 'The workflow was cancelled.' });
+  await withdrawQuietly(options, id, {
+    session: String(evaluate(options.session)),
+    reason: 'The workflow was cancelled.',
+  });
 }

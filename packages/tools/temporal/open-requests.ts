@@ -1,5 +1,5 @@
 import { Context } from '@temporalio/activity';
-import { withdraw } from '../ask.ts';
+import { withdrawQuietly } from '../ask.ts';
 import { evaluate } from '../values.ts';
 import type { PluginCall } from './activity-call.ts';
 import { WAIT_SUFFIX } from './protocol.ts';
@@ -34,7 +34,7 @@ export class OpenRequests {
     const session = String(evaluate(options.session));
     const check = async (): Promise<void> => {
       if (!(await isAbandoned(context, call.tool).catch(() => false))) return;
-      await withdraw(options, requestId, { session, reason: 'The workflow has ended.' });
+      await withdrawQuietly(options, requestId, { session, reason: 'The workflow has ended.' });
     };
     this.delete(callId);
     const timer = setTimeout(() => {
