@@ -13,10 +13,21 @@ from ._options import GovernOptions
 from ._own_host import must_wait, must_wait_async, run_call, run_call_async
 from ._reports import flush_reports
 from ._run_approved import RunApprovedOptions, run_approved, run_approved_async
+from ._waiting_calls import (
+    ConnectionOptions,
+    SessionCall,
+    WaitingCall,
+    WithdrawResult,
+    list_waiting,
+    list_waiting_async,
+    withdraw,
+    withdraw_async,
+)
 
 __all__ = [
     "CallError",
     "CallResult",
+    "ConnectionOptions",
     "DueError",
     "GovernOptions",
     "LaterOutcome",
@@ -24,13 +35,20 @@ __all__ = [
     "NothingHappened",
     "PassResult",
     "RunApprovedOptions",
+    "SessionCall",
+    "WaitingCall",
+    "WithdrawResult",
     "flush_reports",
     "get_action_id",
     "govern",
+    "list_waiting",
+    "list_waiting_async",
     "must_wait",
     "must_wait_async",
     "run_approved",
     "run_approved_async",
     "run_call",
     "run_call_async",
+    "withdraw",
+    "withdraw_async",
 ]

@@ -154,7 +154,7 @@ def _send_call(attempt: Attempt, to_fields: Callable[[], Fields], retry_until: f
     return answer
 
 
-def withdraw(options: Options, action_id: str, session: str, reason: str) -> None:
+def withdraw_abandoned(options: Options, action_id: str, session: str, reason: str) -> None:
     """Never raises, because the caller has left, and a request that stays open executes nothing."""
     impatient = dataclasses.replace(options, retry_seconds=min(options.retry_seconds, _WITHDRAW_SECONDS))
     try:

@@ -151,4 +151,8 @@ def _is_answer(body: Fields, path: str) -> bool:
     """Tells an answer from the `{"status": "ok"}` of another service."""
     if path.startswith("/due"):
         return body["status"] in ("listed", "approved", "ended", "not_due", "released")
+    if path == "/waiting":
+        return body["status"] == "listed"
+    if path == "/waiting/withdraw":
+        return body["status"] in ("answered", "refused")
     return isinstance(body["status"], str) and ("id" in body or "message" in body)

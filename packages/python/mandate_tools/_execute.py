@@ -12,7 +12,7 @@ from typing import Any
 from ._action_id import running_action
 from ._answers import DoneAnswer, RunAnswer
 from ._arguments import Arguments, copy_arguments
-from ._ask import Wait, withdraw
+from ._ask import Wait, withdraw_abandoned
 from ._call import Attempt, Call, CallResult
 from ._connection import to_action_path
 from ._errors import CallError, LaterError, to_text
@@ -212,7 +212,7 @@ class _Execution:
     def _withdraw(self) -> None:
         attempt = self.attempt
         if self.options.withdraw_on_abort and attempt.action_id:
-            withdraw(self.options, attempt.action_id, attempt.body["session"], "The run was aborted.")
+            withdraw_abandoned(self.options, attempt.action_id, attempt.body["session"], "The run was aborted.")
 
     def end(self, result: Any) -> None:
         find_error = self.attempt.call.find_error

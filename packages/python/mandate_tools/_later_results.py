@@ -28,6 +28,8 @@ class LaterOutcome:
     """With `done`. A stored result has passed through JSON."""
     error: str | None = None
     """With `failed` and `unknown`: the error of the execution."""
+    is_withdrawn: bool = False
+    """With `failed`: whether the call was withdrawn."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -60,4 +62,5 @@ def read_outcome(fields: dict[str, Any], own_result: Any) -> LaterOutcome:
         edits=fields.get("edits"),
         result=fields.get("result", own_result if fields["status"] == "done" else None),
         error=fields.get("error"),
+        is_withdrawn=fields.get("isWithdrawn", False),
     )

@@ -1,4 +1,4 @@
-"""Understands servers of 0.3.0 and older. Only this file reads the English of a server, because those have no codes."""
+"""Understands older servers. Only this file reads the English of a server, because those have no codes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,13 @@ _NEW_FIELDS = {
     r'repeatable: must be true or false, given "ask"': 'repeatable="ask"',
     r"\bremarks: unknown field": "the option remarks",
 }
-_NEW_ROUTES = {"/watched": "the option watch", "/withdraw": "withdrawals", "/due": "run_approved"}
+_NEW_ROUTES = {
+    "/watched": "the option watch",
+    "/waiting": "list_waiting",
+    "/waiting/withdraw": "withdraw",
+    "/withdraw": "withdrawals",
+    "/due": "run_approved",
+}
 
 
 class TooOldError(SetupError):

@@ -19,7 +19,7 @@ from temporalio.worker import ActivityInboundInterceptor, ExecuteActivityInput, 
 from .._activity import HELD, is_final
 from .._answers import Answer, UnknownAnswer
 from .._arguments import Arguments
-from .._ask import ask_once, withdraw
+from .._ask import ask_once, withdraw_abandoned
 from .._call import Attempt
 from .._connection import Connection, Fields
 from .._errors import AccessError, CallError
@@ -210,4 +210,5 @@ async def _withdraw_request(call: ActivityCall) -> None:
     # Stricter rules may have replaced the first request by one with another id.
     attempt, answer, _ = await _ask(call)
     if answer["status"] == "waiting" or answer["status"] == "ready":
-        await in_thread(withdraw, call.options, answer["id"], attempt.body["session"], "The workflow was cancelled.")
+        session = attempt.body["session"]
+        await in_thread(withdraw_abandoned, call.options, answer["id"], session, "The workflow was cancelled.")

@@ -13,7 +13,7 @@ import dataclasses
 from temporalio import activity
 from temporalio.client import Client
 
-from .._ask import withdraw
+from .._ask import withdraw_abandoned
 from .._options import Options
 from .._threads import in_thread
 from ._protocol import WAIT_SUFFIX
@@ -78,7 +78,8 @@ async def _check(client: Client, request: OpenRequest) -> None:
     # A request that stays open executes nothing.
     with contextlib.suppress(Exception):
         if await _is_abandoned(client, request):
-            await in_thread(withdraw, request.options, request.id, request.session, "The workflow has ended.")
+            reason = "The workflow has ended."
+            await in_thread(withdraw_abandoned, request.options, request.id, request.session, reason)
 
 
 async def _is_abandoned(client: Client, request: OpenRequest) -> bool:
