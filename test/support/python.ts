@@ -16,6 +16,7 @@ export const PYTHON_FRAMEWORKS = [
   'langchain-core==1.9.6',
   'langchain-openai==1.8.11',
   'langgraph==1.3.6',
+  'langgraph-checkpoint-sqlite==3.2.0',
   'openai-agents==0.28.0',
   'pydantic-ai-slim[openai]==2.82.0',
   'claude-agent-sdk==0.2.205',
