@@ -11,8 +11,9 @@ from ._govern import govern
 from ._later_results import DueError, LaterOutcome, PassResult
 from ._options import GovernOptions
 from ._own_host import must_wait, must_wait_async, run_call, run_call_async
+from ._pass_options import RunApprovedOptions
 from ._reports import flush_reports
-from ._run_approved import RunApprovedOptions, run_approved, run_approved_async
+from ._run_approved import run_approved, run_approved_async
 from ._waiting_calls import (
     ConnectionOptions,
     SessionCall,

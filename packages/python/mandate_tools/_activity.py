@@ -11,6 +11,7 @@ import sys
 from typing import Any
 
 from ._errors import AccessError, CallError, LaterError, to_text
+from ._texts import TELL_NOT_DONE, describe_failure
 from ._threads import start_thread
 
 # People can end each of these, whereas a failed workflow stays failed.
@@ -44,7 +45,8 @@ def require_open_activity(action_id: str | None) -> None:
         reason = "has ended"
     except Exception as error:
         reason = f"may have ended ({to_text(error)})"
-    raise CallError("failed", f"Not executed: the Temporal activity of this call {reason}.", action_id)
+    message = describe_failure(f"the Temporal activity of this call {reason}", TELL_NOT_DONE)
+    raise CallError("failed", message, action_id)
 
 
 def _is_activity_open(activity: Any) -> bool:

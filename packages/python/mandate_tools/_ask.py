@@ -15,6 +15,7 @@ from ._context import LookUp
 from ._errors import CallError, to_reason, to_text
 from ._older_servers import TooOldError, add_waits_for
 from ._options import Options
+from ._texts import TELL_NOT_DONE, describe_failure, describe_temporary_failure
 from ._warnings import warn, warn_once
 
 # Proxies close connections that stay silent for 30 seconds.
@@ -64,7 +65,7 @@ class Wait:
             if not is_first_round:
                 time.sleep(RETRY_SECONDS)
             is_first_round = False
-        raise CallError("failed", "Not executed: the call was cancelled.")
+        raise CallError("failed", describe_failure("the call was cancelled", TELL_NOT_DONE))
 
     def _claim(self, previous: Answer | None, retry_until: float) -> Answer:
         has_claim = previous is not None and previous["status"] == "run"
@@ -100,8 +101,9 @@ class Wait:
         error = self.look_up.error
         if error is None or self.attempt.cancelled.is_set():
             return
-        if self.options.had_no_effect(error):
-            raise CallError("failed", f"Not executed: {to_text(error)}", answer.get("id")) from error
+        if failure := self.options.classify_error(error):
+            describe = describe_temporary_failure if failure == "temporary" else describe_failure
+            raise CallError("failed", describe(to_text(error)), answer.get("id")) from error
         # Other errors may quote facts, which are not for the model.
         warn(self.look_up.explain())
         raise CallError("failed", answer["message"], answer.get("id")) from error

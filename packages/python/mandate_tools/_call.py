@@ -20,6 +20,7 @@ from ._hints import MAX_HINTS_BYTES, list_differences
 from ._json import encode, to_json
 from ._options import Options, count_required
 from ._task_calls import number_in_task
+from ._texts import TELL_NOT_DONE
 
 _MAX_CALL_BYTES = 250_000
 
@@ -67,6 +68,8 @@ class Call(ModelCall):
     """Finds an error that the tool returns. It is recorded like a raised one, and the caller gets it as it is."""
     is_from_model: bool = False
     """Whether a model has written the call, and so may repeat it in other words."""
+    is_retried: bool = False
+    """Whether the host makes the call again after it raises, as Temporal does."""
     restore: Callable[[Any], Any] | None = None
     """Gives the stored result of an equal call its type."""
     to_hints: Callable[[], Fields] | None = None
@@ -91,7 +94,7 @@ class Attempt:
             self.body: Fields = {"input": call.to_json(self.arguments)}
         except (TypeError, RecursionError) as error:
             advice = "Use only text, numbers, booleans, lists and objects, or name the parameter in govern's ignore."
-            raise invalid(f"the arguments are not JSON ({error}). {advice}") from None
+            raise invalid(f"the arguments are not JSON ({error}). {advice} {TELL_NOT_DONE}") from None
         self.tool = options.name or call.tool
         self.body.update(self._describe_former())
         size = len(encode(self.body))

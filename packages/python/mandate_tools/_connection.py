@@ -21,6 +21,7 @@ from ._errors import AccessError, CallError, invalid, to_text
 from ._json import encode
 from ._older_servers import find_too_old
 from ._options import Options
+from ._texts import UNREACHABLE, describe_failure, read_reason
 from ._warnings import warn_once
 
 Fields = dict[str, Any]
@@ -28,10 +29,6 @@ Fields = dict[str, Any]
 RETRY_SECONDS = 0.5
 REMEDY = "start Mandate (mandate dev) or check MANDATE_URL"
 _MAX_RESULT_BYTES = 15 * 1024 * 1024
-_UNREACHABLE = (
-    "Not executed: the service that must permit this call does not answer. Tell the user that this cannot be done "
-    "right now, and to try again later. Do not try it in another way."
-)
 
 
 class Connection:
@@ -73,7 +70,7 @@ class Connection:
                 warn_once(explanation)
                 cause = ConnectionError(explanation)
                 cause.__cause__ = self.failure
-                raise CallError("unreachable", _UNREACHABLE) from cause
+                raise CallError("unreachable", UNREACHABLE) from cause
             time.sleep(RETRY_SECONDS)
 
     def send(self, path: str, data: bytes, timeout: float) -> Fields | None:
@@ -142,8 +139,10 @@ def _read_answer(code: int, data: bytes, path: str) -> Fields:
         reason = str(body["error"]["message"])
         if too_old := find_too_old(code, reason, path):
             raise too_old
+        if code in (401, 403):
+            raise invalid(reason, AccessError)
         if code != 404:
-            raise invalid(reason, AccessError if code in (401, 403) else CallError)
+            raise CallError("invalid", describe_failure(read_reason(reason)))
     raise invalid(f"the answer (HTTP {code}) is not Mandate's. Check MANDATE_URL.", AccessError)
 
 

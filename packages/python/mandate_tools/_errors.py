@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+from typing import Any
+
+from ._texts import NOT_DONE, read_reason
 
 
 class CallError(Exception):
@@ -24,6 +27,10 @@ class LaterError(CallError):
     """A call with `later` waits. `run_approved` executes it, so its caller must not retry."""
 
 
+class TemporaryError(CallError):
+    """The tool has failed temporarily, and a duplicate call inherits its approval."""
+
+
 class SetupError(CallError):
     """The program or its settings are wrong. The message is for the developer, so adapters keep it from the model."""
 
@@ -33,17 +40,28 @@ class AccessError(SetupError):
 
 
 class NothingHappened(Exception):
-    """A tool raises this if it certainly had no effect. After any other error, the outcome is unknown."""
+    """A tool raises this if it certainly had no effect. After any other error, the outcome is unknown.
+
+    With `temporary=True`, the call keeps its approval for another attempt.
+    """
+
+    temporary: bool = False
+
+    def __init__(self, *args: Any, temporary: bool | None = None, **kwargs: Any) -> None:
+        # A subclass may also extend an error that takes keywords, such as Temporal's ApplicationError.
+        super().__init__(*args, **kwargs)
+        if temporary is not None:
+            self.temporary = temporary
 
 
 def invalid(reason: str, kind: type[CallError] = CallError) -> CallError:
-    return kind("invalid", reason if reason.startswith("Not executed") else f"Not executed: {reason}")
+    return kind("invalid", NOT_DONE + read_reason(reason))
 
 
 def to_reason(error: BaseException) -> str:
     """Returns why a request has failed, for the developer."""
     is_unreachable = isinstance(error, CallError) and error.status == "unreachable"
-    return to_text(error.__cause__ if is_unreachable and error.__cause__ else error).removeprefix("Not executed: ")
+    return read_reason(to_text(error.__cause__ if is_unreachable and error.__cause__ else error))
 
 
 def to_text(error: object) -> str:

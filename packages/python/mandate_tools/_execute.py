@@ -14,14 +14,18 @@ from ._answers import DoneAnswer, RunAnswer
 from ._arguments import Arguments, copy_arguments
 from ._ask import Wait, withdraw_abandoned
 from ._call import Attempt, Call, CallResult
-from ._connection import to_action_path
-from ._errors import CallError, LaterError, to_text
-from ._json import to_json
+from ._errors import CallError, LaterError, TemporaryError, to_text
 from ._options import Options
+from ._outcome_report import report_outcome
 from ._pending import follow, is_pending
-from ._stored import from_stored, to_stored
+from ._stored import from_stored
+from ._texts import DONE_WITHOUT_RESULT, NOT_DONE, TELL_NOT_DONE, describe_duplicate, describe_failure
 from ._threads import in_thread, start_thread
+from ._tool_errors import report_tool_error
 from ._warnings import warn_once
+
+_CALL_AGAIN = "Make the same call again."
+_CALL_WITH_EDITS = "Make the call again with these arguments"
 
 
 def run_once(options: Options, call: Call, execute: Callable[[Arguments], Any]) -> CallResult:
@@ -106,7 +110,7 @@ class _Execution:
         elif answer["status"] == "waiting" and self.options.later and answer["waitsFor"] != "call":
             raise LaterError("waiting", answer["message"], self.action_id)
         else:
-            message = answer.get("message", "Not executed.")
+            message = answer.get("message", "Not done.")
             raise CallError(answer["status"], message, answer.get("id"), is_tool_error="error" in answer)
         # The note and `look_up` need the arguments with which the equal call ran.
         self._edit(answer.get("edits"))
@@ -127,11 +131,13 @@ class _Execution:
     def _give_back(self, obstacle: str) -> None:
         """The approval stays usable."""
         self._report(outcome="failed", error=obstacle, unstarted=True)
-        raise CallError("failed", f"Not executed: {obstacle}", self.action_id)
+        message = NOT_DONE + obstacle if obstacle.endswith(_CALL_AGAIN) else describe_failure(obstacle, TELL_NOT_DONE)
+        raise CallError("failed", message, self.action_id)
 
     def _refuse_edit(self, reason: str) -> None:
         self._report(outcome="failed", error=reason)
-        raise CallError("failed", f"Not executed: {reason}", self.action_id)
+        message = NOT_DONE + reason if _CALL_WITH_EDITS in reason else describe_failure(reason, TELL_NOT_DONE)
+        raise CallError("failed", message, self.action_id)
 
     async def validate_edit(self) -> None:
         validate = self.attempt.call.validate_edit
@@ -141,9 +147,7 @@ class _Execution:
             await asyncio.wait_for(validate(self.arguments), self.start_within_seconds)
         except asyncio.TimeoutError:
             # A slow validator must not start the tool after its permission has run out.
-            await in_thread(
-                self._give_back, "validating an approver's changes took too long. Make the same call again."
-            )
+            await in_thread(self._give_back, f"validating an approver's changes took too long. {_CALL_AGAIN}")
         except asyncio.CancelledError:
             # The approval stays usable.
             start_thread(lambda: self._report(outcome="failed", unstarted=True, error="the call was cancelled."))
@@ -153,13 +157,13 @@ class _Execution:
 
     def _accept_result(self, answer: DoneAnswer) -> None:
         if "result" not in answer:
-            sentences = [answer.get("message", "This call took effect."), answer.get("note")]
+            sentences = [answer.get("message", DONE_WITHOUT_RESULT), answer.get("note")]
             raise CallError("done", " ".join(filter(None, sentences)), self.action_id)
         call = self.attempt.call
         stored = from_stored(answer["result"], call.call_id)
         self.result = call.restore(stored) if call.restore else stored
         if not answer["isReplay"]:
-            self.notes.append(f"This call was already executed at {answer['at']} and was not repeated.")
+            self.notes.append(describe_duplicate(answer["at"]))
         if "note" in answer:
             self.notes.append(answer["note"])
 
@@ -196,13 +200,13 @@ class _Execution:
         with contextlib.suppress(Exception):
             if self.attempt.find_key(self.arguments) == self.attempt.body.get("key"):
                 return None
-        advice = f"Make the call again with these arguments: {changes}."
+        advice = f"{_CALL_WITH_EDITS}: {changes}."
         return f"an approver changed an argument on which the key depends. {advice}"
 
     def _find_obstacle(self, answer: RunAnswer) -> str | None:
         """Returns why a permitted call must not start."""
         if answer["startWithinMs"] <= 0:
-            return "the permission arrived too late. Make the same call again."
+            return f"the permission arrived too late. {_CALL_AGAIN}"
         # An object that cannot be copied is still shared with the program.
         with contextlib.suppress(TypeError, RecursionError):
             if self.attempt.call.to_json(self.attempt.arguments) == self.attempt.body["input"]:
@@ -214,23 +218,27 @@ class _Execution:
         if self.options.withdraw_on_abort and attempt.action_id:
             withdraw_abandoned(self.options, attempt.action_id, attempt.body["session"], "The run was aborted.")
 
-    def end(self, result: Any) -> None:
+    def end(self, result: Any, can_delay: bool = True) -> None:
         find_error = self.attempt.call.find_error
         error = find_error(result) if find_error else None
         if error is None:
             self._finish(result)
-        else:
-            self.result = result
-            self._report_error(error)
+            return
+        self.result = result
+        failure = self._report_error(error, can_delay)
+        is_retried = can_delay and self.attempt.call.is_retried and isinstance(failure, TemporaryError)
+        if is_retried or isinstance(failure, LaterError):
+            # The returned error would tell the caller that the call is over, although it gets another attempt.
+            raise failure
 
     def follow(self, work: Any) -> CallResult:
         """Reports the outcome only when the work has ended. Its errors reach the caller as they are."""
 
         def on_end(result: Any, error: BaseException | None) -> None:
             if error is None:
-                self.end(result)
+                self.end(result, can_delay=False)
             else:
-                self._report_error(error)
+                self._report_error(error, can_delay=False)
 
         return CallResult(follow(work, self.action_id, on_end))
 
@@ -242,28 +250,18 @@ class _Execution:
         self.result, self.doubt = result, None
         self._report(outcome="happened", **({"result": result} if self.options.store else {}))
 
-    def _report_error(self, error: BaseException) -> str | None:
-        """Returns how the message of a failure begins, or None if the outcome is unknown."""
-        start = "The tool failed" if self.is_reversible and isinstance(error, Exception) else None
-        if self.options.had_no_effect(error):
-            start = "Not executed"
-        # No model reads the outcome of a cancelled run. Only a server that knows `later` accepts this field.
-        is_aborted = self.options.later and not isinstance(error, Exception)
-        aborted = {"aborted": True} if is_aborted else {}
-        self._report(outcome="failed" if start else "unknown", error=to_text(error), **aborted)
-        return start
+    def _report_error(self, error: BaseException, can_delay: bool = True) -> CallError:
+        return report_tool_error(
+            self.attempt, self.action_id, error, is_reversible=self.is_reversible, can_delay=can_delay
+        )
 
     def fail(self, error: BaseException) -> None:
-        if start := self._report_error(error):
-            raise CallError("failed", f"{start}: {to_text(error)}", self.action_id, is_tool_error=True) from error
+        failure = self._report_error(error)
+        if failure.status != "unknown":
+            raise failure from error
         if not isinstance(error, Exception):
             raise error
-        message = (
-            f"It is not known whether this call took effect: {to_text(error)} (action {self.action_id}). If the error "
-            "plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in "
-            "another way."
-        )
-        self.doubt = CallError("unknown", message, self.action_id, is_tool_error=True)
+        self.doubt = failure
         self.doubt.__cause__ = error
 
     def conclude(self) -> CallResult:
@@ -272,13 +270,4 @@ class _Execution:
         return CallResult(self.result, " ".join(self.notes) or None)
 
     def _report(self, **report: Any) -> None:
-        """Never raises: the caller needs the result even if Mandate is away, and then records an unknown outcome."""
-        path, attempt = to_action_path(self.action_id, "outcome"), self.attempt
-        try:
-            attempt.connection.post(path, {"attempt": attempt.id, **to_json(to_stored(report))})
-        except Exception as error:
-            if isinstance(error, CallError) and error.status == "unreachable":
-                return
-            # The outcome matters more than a result that is too large or no JSON.
-            with contextlib.suppress(CallError):
-                attempt.connection.post(path, {"attempt": attempt.id, "outcome": report["outcome"]})
+        report_outcome(self.attempt, self.action_id, **report)

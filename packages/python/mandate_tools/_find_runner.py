@@ -31,7 +31,10 @@ _PLACES = (
 class Match:
     name: str | None
     runner: Runner | None
+    tool: object
+    """What the application has passed."""
     receiver: object = None
+    """The object whose method is governed."""
 
 
 def is_tool_factory(tools: Any, name: str) -> bool:
@@ -40,20 +43,19 @@ def is_tool_factory(tools: Any, name: str) -> bool:
     return callable(tools) and match.runner is None and match.name != name
 
 
-def find_runners(tools: Any, name: str) -> list[tuple[Runner, object]]:
-    """Returns the tool with this name, or else the toolsets that may have it, each with the receiver of its method."""
+def find_matches(tools: Any, name: str) -> list[Match]:
+    """Returns the governed tool with this name, or else the governed toolsets that may have it."""
     matches = [_inspect_tool(each) for each in _list_tools(tools)]
     named = [each for each in matches if each.name == name]
-    governed = [(each.runner, each.receiver) for each in named if each.runner and not each.runner.options.watch]
-    if len({id(runner.origin) for runner, _ in governed}) > 1:
+    governed = [each for each in named if each.runner and not each.runner.options.watch]
+    if len({id(each.runner.origin) for each in governed if each.runner}) > 1:
         raise invalid(f"several tools are named {name}. Pass only the one of this session.", SetupError)
     if governed:
         return governed[:1]
     if named:
         state = "only watched" if any(each.runner for each in named) else "not governed"
         raise invalid(f"{name} is {state}. Pass what govern has returned, without watch.", SetupError)
-    runners = [each.runner for each in matches if each.runner]
-    return [(each, None) for each in runners if each.is_toolset and not each.options.watch]
+    return [each for each in matches if each.runner and each.runner.is_toolset and not each.runner.options.watch]
 
 
 def explain_missing(tools: Any, name: str) -> Exception:
@@ -76,8 +78,8 @@ def _inspect_tool(tool: Any) -> Match:
         runner = getattr(function, RUNNER, None)
         if isinstance(runner, Runner):
             name = None if runner.is_toolset else runner.options.name or runner.name or own_name
-            return Match(name, runner, getattr(function, "__self__", None))
-    return Match(own_name, None)
+            return Match(name, runner, tool, getattr(function, "__self__", None))
+    return Match(own_name, None, tool)
 
 
 def _read_path(owner: object, path: str) -> Any:

@@ -5,6 +5,13 @@ from __future__ import annotations
 import dataclasses
 from typing import Any, Literal
 
+from ._find_runner import explain_missing, find_matches
+from ._hosts.result_text import to_result_text
+from ._json import to_well_formed
+from ._stored import from_stored
+
+_MAX_RESULT_LENGTH = 2_000
+
 
 @dataclasses.dataclass(frozen=True)
 class LaterOutcome:
@@ -19,7 +26,10 @@ class LaterOutcome:
     call_id: str
     """The framework's id of the call that had to wait."""
     message: str
-    """Names the call and says how it ended, for the conversation. It never quotes an error of the tool."""
+    """Names the call and says how it ended, for the conversation. It never quotes an error of the tool.
+
+    With `done`, it ends with what the model would have read after a direct call.
+    """
     input: dict[str, Any] | None = None
     """The model's arguments, unless retention has removed them."""
     edits: dict[str, Any] | None = None
@@ -48,7 +58,7 @@ class PassResult:
     errors: list[DueError]
 
 
-def read_outcome(fields: dict[str, Any], own_result: Any) -> LaterOutcome:
+def read_outcome(fields: dict[str, Any], own_result: Any, result_text: str) -> LaterOutcome:
     """`own_result` stands in for a result that Mandate has not stored."""
     return LaterOutcome(
         id=fields["id"],
@@ -57,10 +67,28 @@ def read_outcome(fields: dict[str, Any], own_result: Any) -> LaterOutcome:
         session=fields["session"],
         tool=fields["tool"],
         call_id=fields["callId"],
-        message=fields["message"],
+        message=_write_message(fields, result_text),
         input=fields.get("input"),
         edits=fields.get("edits"),
         result=fields.get("result", own_result if fields["status"] == "done" else None),
         error=fields.get("error"),
         is_withdrawn=fields.get("isWithdrawn", False),
     )
+
+
+def read_stored_result(tools: Any, outcome: dict[str, Any]) -> str:
+    """Returns the text of a result for the model. It needs the tool, which alone knows what it hides."""
+    matches = find_matches(tools, outcome["tool"])
+    if not matches:
+        raise explain_missing(tools, outcome["tool"])
+    return to_result_text(matches[0].tool, from_stored(outcome["result"], outcome["callId"]))
+
+
+def _write_message(fields: dict[str, Any], result_text: str) -> str:
+    if "summary" not in fields and isinstance(fields.get("result"), str):
+        # An older server has already quoted this result.
+        return fields["message"]
+    summary = fields.get("summary", fields["message"])
+    if len(result_text) > _MAX_RESULT_LENGTH:
+        result_text = result_text[: _MAX_RESULT_LENGTH - 1] + "…"
+    return f"{summary} Result: {to_well_formed(result_text)}" if result_text else summary

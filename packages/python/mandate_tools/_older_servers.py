@@ -6,9 +6,11 @@ import re
 from typing import Any
 
 from ._errors import SetupError
+from ._texts import NOT_DONE
 
 # The first match counts. `remarks` is last, because a call can go on without it.
 _NEW_FIELDS = {
+    r"\btemporary: unknown field": "temporary failures",
     r"\b(later|hints|dueId): unknown field": "the option later",
     r"\b(alias|formerly): unknown field": "a tool whose name or arguments differ from those of its function",
     r"\bcontext(Failed)?: unknown field": "the option context",
@@ -39,7 +41,7 @@ def find_too_old(code: int, reason: str, path: str) -> TooOldError | None:
         features = [feature for pattern, feature in _NEW_FIELDS.items() if re.search(pattern, reason)]
     if not features:
         return None
-    error = TooOldError("invalid", f"Not executed: this Mandate is too old for {features[0]}. Upgrade it.")
+    error = TooOldError("invalid", f"{NOT_DONE}this Mandate is too old for {features[0]}. Upgrade it.")
     error.lacks_remarks = features[0] == "the option remarks"
     return error
 

@@ -27,7 +27,7 @@ class GovernOptions(TypedDict, total=False):
     watch: bool
     """Executes each call untouched, and only reports it."""
     wait_seconds: float
-    """How long a call waits for a decision before the model reads "Not executed yet". Default: 300."""
+    """How long a call waits for a decision before the model reads that it is pending. Default: 300."""
     pause: bool | Callable[[dict[str, str]], Any] | None
     """Pauses the framework's run instead of waiting. For a plain function in LangGraph, pass `interrupt`."""
     later: bool
@@ -43,8 +43,11 @@ class GovernOptions(TypedDict, total=False):
 
     True means the usual ones, such as `reason`, and is the default where a model writes the calls.
     """
-    nothing_happened: Callable[[Any], bool] | type | tuple[type, ...] | None
-    """The classes of errors after which the tool has certainly had no effect, or a test of an error."""
+    nothing_happened: Callable[[Any], bool | Literal["temporary"]] | type | tuple[type, ...] | None
+    """The classes of errors after which the tool has certainly had no effect, or a test of an error.
+
+    If the test returns "temporary" instead of True, the call keeps its approval for another attempt.
+    """
     look_up: Callable[[dict[str, Any], str], Any] | None
     """Returns the result of a call whose outcome is unknown, or None if it finds no effect."""
     store: bool
@@ -88,15 +91,19 @@ class Options:
     url: str | None = None
     agent_key: str | None = dataclasses.field(default=None, repr=False)
 
-    def had_no_effect(self, error: BaseException) -> bool:
-        test = self.nothing_happened
-        if isinstance(error, NothingHappened):
-            return True
+    def classify_error(self, error: BaseException) -> Literal["final", "temporary"] | None:
+        """Returns the kind of failure if the tool has certainly had no effect, and otherwise None."""
+        if not isinstance(error, Exception):
+            return None
+        test, answer = self.nothing_happened, None
         with contextlib.suppress(Exception):
-            # Only True counts, because any other object would permit a repetition by accident.
-            is_match = isinstance(error, test) if isinstance(test, (type, tuple)) else test(error) is True
-            return is_match and isinstance(error, Exception)
-        return False
+            answer = isinstance(error, test) if isinstance(test, (type, tuple)) else test(error)
+        if isinstance(answer, str) and answer == "temporary":
+            return "temporary"
+        if isinstance(error, NothingHappened):
+            return "temporary" if error.temporary is True else "final"
+        # Any other truthy answer would permit a repetition by accident.
+        return "final" if answer is True else None
 
 
 def read_options(given: Mapping[str, Any]) -> Options:

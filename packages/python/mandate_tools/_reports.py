@@ -11,6 +11,7 @@ from ._connection import RETRY_SECONDS, Connection, Fields
 from ._context import LookUp
 from ._errors import to_text
 from ._json import encode
+from ._texts import read_reason
 from ._warnings import warn_once
 
 _MAX_REPORTS = 10_000
@@ -24,7 +25,7 @@ def flush_reports() -> None:
 
 
 def warn_unrecorded(reason: object) -> None:
-    warn_once(f"a watched call is not recorded: {to_text(reason).removeprefix('Not executed: ')}")
+    warn_once(f"a watched call is not recorded: {read_reason(to_text(reason))}")
 
 
 class _ReportQueue:

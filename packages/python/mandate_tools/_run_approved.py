@@ -9,17 +9,20 @@ import functools
 import inspect
 import uuid
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Protocol, TypedDict
+from typing import TYPE_CHECKING, Any
 
 from ._activity import refuse_workflow
 from ._call import CallResult
 from ._connection import Connection, Fields, to_action_path
 from ._due import DueCall, Runner
 from ._errors import AccessError, CallError, LaterError, SetupError, invalid, to_reason, to_text
-from ._find_runner import explain_missing, find_runners, is_tool_factory
-from ._later_results import DueError, LaterOutcome, PassResult, read_outcome
+from ._find_runner import explain_missing, find_matches, is_tool_factory
+from ._hosts.result_text import to_result_text
+from ._later_results import DueError, LaterOutcome, PassResult, read_outcome, read_stored_result
 from ._options import Options
+from ._pass_options import LEASE_SECONDS, RunApprovedOptions, require_valid_pass
 from ._pending import finish_work, is_pending
+from ._texts import NOT_DONE
 from ._threads import in_thread
 from ._warnings import warn_once
 
@@ -28,28 +31,16 @@ if TYPE_CHECKING:
 
 # Mandate's limit is 1,000, and it counts an emoji twice.
 _MAX_ERROR_LENGTH = 500
-_LEASE_SECONDS = 60
 # The event loop keeps only weak references to its tasks.
 _LEFT_TOOLS: set[asyncio.Future[Any]] = set()
 
 
-class _Signal(Protocol):
-    def is_set(self) -> bool: ...
+@dataclasses.dataclass(frozen=True)
+class _OwnRun:
+    """A tool that this pass has run, and its result, which hasn't passed through JSON."""
 
-
-class RunApprovedOptions(TypedDict, total=False):
-    runtime: Callable[[str], Any] | None
-    """Returns the run's context for a session: the framework's object, or your own that the framework would wrap."""
-    lease_seconds: int
-    """How long other passes stay away from a call, and how long each async function may take. Default: 60."""
-    signal: _Signal | None
-    """An `Event` of threading or asyncio. Once it is set, the pass starts no further call."""
-    retry_seconds: float
-    """How long to keep trying if Mandate does not answer. Default: 20."""
-    url: str | None
-    """Default: MANDATE_URL."""
-    agent_key: str | None
-    """Default: MANDATE_AGENT_KEY."""
+    tool: object
+    result: Any
 
 
 def run_approved(
@@ -80,11 +71,11 @@ async def run_approved_async(
 class _Pass:
     def __init__(self, tools: Any, on_outcome: Callable[[LaterOutcome], Any], options: RunApprovedOptions) -> None:
         refuse_workflow()
-        _require_valid_pass(on_outcome, options)
+        require_valid_pass(on_outcome, options)
         self.tools = tools
         self.on_outcome = on_outcome
         self.options = options
-        self.lease_seconds = options.get("lease_seconds", _LEASE_SECONDS)
+        self.lease_seconds = options.get("lease_seconds", LEASE_SECONDS)
         access: Fields = {name: each for name, each in options.items() if name in ("url", "agent_key", "retry_seconds")}
         self.access = Options(**access)
         self.connection = Connection(self.access)
@@ -118,38 +109,58 @@ class _Pass:
 
     async def _handle(self, listed: Fields) -> None:
         lease = await self._lease(listed)
-        own_result = None
+        own_run = None
         failure: Exception | None = None
         if lease["status"] == "approved":
             try:
-                own_result = await self._execute(lease)
+                own_run = await self._execute(lease)
             except Exception as error:
                 failure = error
             # Only Mandate knows how the call has ended.
             lease = await self._lease(listed)
         if lease["status"] == "approved" and isinstance(failure, LaterError):
-            # The call had to wait again, and that wait has just ended, so the next pass runs it.
+            # The call had to wait again or failed temporarily, and is already due again.
             await self._post(lease, "release", {})
         elif lease["status"] == "approved":
-            await self._keep_due(lease, failure or CallError("failed", "Not executed: the call is still due."))
+            await self._keep_due(lease, failure or CallError("failed", f"{NOT_DONE}the call is still due."))
         elif lease["status"] == "ended":
-            await self._deliver(listed, read_outcome(lease["outcome"], own_result))
+            result_text = await self._read_result(lease["outcome"], own_run)
+            await self._deliver(listed, read_outcome(lease["outcome"], own_run and own_run.result, result_text))
 
-    async def _execute(self, lease: Fields) -> Any:
+    async def _get_tools(self, call: Fields) -> Any:
+        is_factory = is_tool_factory(self.tools, call["tool"])
+        return await self._call("tools", self.tools, call["session"]) if is_factory else self.tools
+
+    async def _execute(self, lease: Fields) -> _OwnRun:
         session, name = lease["session"], lease["tool"]
         due = DueCall(lease["dueId"], session, name, lease["callId"], lease["input"], lease.get("hints", {}))
-        tools = await self._call("tools", self.tools, session) if is_tool_factory(self.tools, name) else self.tools
-        runners = find_runners(tools, name)
+        tools = await self._get_tools(lease)
+        matches = find_matches(tools, name)
         find_runtime = self.options.get("runtime")
-        runtime = await self._call("runtime", find_runtime, session) if find_runtime and runners else None
-        if runners and runtime is None and due.hints.get("needsRuntime"):
+        runtime = await self._call("runtime", find_runtime, session) if find_runtime and matches else None
+        if matches and runtime is None and due.hints.get("needsRuntime"):
             raise invalid(f"{name} needs the run's context. Pass runtime to run_approved, and return it.", SetupError)
-        for runner, receiver in runners:
-            finished = await self._run_tool(runner, dataclasses.replace(due, runtime=runtime, receiver=receiver))
+        for match in matches:
+            assert match.runner is not None
+            call = dataclasses.replace(due, runtime=runtime, receiver=match.receiver)
+            finished = await self._run_tool(match.runner, call)
             if finished is not None:
                 result = finished.result
-                return await self.resolve(finish_work(result)) if is_pending(result) else result
+                return _OwnRun(match.tool, await self.resolve(finish_work(result)) if is_pending(result) else result)
         raise explain_missing(tools, name)
+
+    async def _read_result(self, outcome: Fields, own_run: _OwnRun | None) -> str:
+        """Returns what the model would have read. The outcome is delivered even if the tool or its text is missing."""
+        if outcome["status"] != "done":
+            return ""
+        try:
+            if own_run is not None:
+                return to_result_text(own_run.tool, own_run.result)
+            if outcome.get("result") is not None:
+                return read_stored_result(await self._get_tools(outcome), outcome)
+        except Exception as error:
+            warn_once(f"the message of {outcome['tool']} omits the result: {to_reason(error)}")
+        return ""
 
     async def _run_tool(self, runner: Runner, due: DueCall) -> CallResult | None:
         # A call that must wait again is listed again, so it need not hold up the others.
@@ -253,17 +264,3 @@ def _is_in_event_loop() -> bool:
     with contextlib.suppress(RuntimeError):
         return asyncio.get_running_loop().is_running()
     return False
-
-
-def _require_valid_pass(on_outcome: object, options: RunApprovedOptions) -> None:
-    names = RunApprovedOptions.__annotations__
-    for name in options:
-        if name not in names:
-            raise TypeError(f"run_approved: the option {name} is unknown. The options: {', '.join(names)}.")
-    if not callable(on_outcome):
-        raise TypeError("run_approved: on_outcome must be a function that takes an outcome.")
-    if options.get("runtime") is not None and not callable(options.get("runtime")):
-        raise TypeError("run_approved: runtime must be a function that takes the session.")
-    seconds: object = options.get("lease_seconds", _LEASE_SECONDS)
-    if type(seconds) is not int or not 1 <= seconds <= 3_600:
-        raise TypeError(f"run_approved: lease_seconds is {seconds!r}, and must be a whole number from 1 to 3600.")

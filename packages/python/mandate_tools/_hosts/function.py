@@ -16,6 +16,7 @@ from .._errors import CallError
 from .._execute import run_once, run_once_async
 from .._options import Options
 from .._watch import watch_call, watch_call_async
+from .adk import add_adk_note, is_adk_call
 from .artifact_pair import needs_pair
 from .bound_call import BoundCall, bind_due
 from .own_handling import has_own_handling
@@ -35,7 +36,7 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
     def describe(bound: BoundCall) -> Call:
         return dataclasses.replace(bound.call, restore=functools.partial(restore_result, function))
 
-    def refuse(error: CallError) -> Any:
+    def refuse(error: CallError, arguments: list[Any]) -> Any:
         if options.raises:
             raise to_activity_error(error)
         raised = find_own_error(error)
@@ -43,6 +44,8 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
         if raised and not quotes_error:
             raise raised from raised.__cause__
         message = error.message if quotes_error else explain_refusal(error)
+        if is_adk_call(function, arguments):
+            return {"status": error.status, "message": message}
         return (message, None) if needs_pair(function) else message
 
     def answer(finished: CallResult, bound: BoundCall) -> Any:
@@ -50,6 +53,8 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
         note = None if options.raises else finished.note
         if isinstance(result, (list, tuple)) and len(result) == 2 and needs_pair(function):
             return add_note(result[0], note), result[1]
+        if note and isinstance(result, dict) and is_adk_call(function, [bound.call.runtime]):
+            return add_adk_note(result, note)
         noted = add_note(result, note)
         return result if note and breaks_schema(function, bound.call.runtime, noted) else noted
 
@@ -61,7 +66,7 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
             bound = bind(args, kwargs)
             return answer(run_once(options, describe(bound), bound.execute), bound)
         except CallError as error:
-            return refuse(error)
+            return refuse(error, [*args, *kwargs.values()])
 
     @functools.wraps(function)
     async def governed_async(*args: Any, **kwargs: Any) -> Any:
@@ -71,7 +76,7 @@ def adapt_function(function: Callable[..., Any], options: Options) -> Callable[.
             bound = bind(args, kwargs)
             return answer(await run_once_async(options, describe(bound), bound.execute), bound)
         except CallError as error:
-            return refuse(error)
+            return refuse(error, [*args, *kwargs.values()])
 
     def run_due(due: DueCall, due_options: Options) -> Any:
         bound = bind_due(function, options.ignore or (), due)

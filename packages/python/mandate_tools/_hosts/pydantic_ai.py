@@ -101,9 +101,10 @@ def _prepare_options(name: str, options: Options) -> Options:
     def pause(request: dict[str, str]) -> None:
         raise framework.ApprovalRequired(request)
 
-    def had_no_effect(error: BaseException) -> bool:
+    def had_no_effect(error: BaseException) -> bool | str:
         # A tool that asks for the application's approval has not started its work.
-        return isinstance(error, framework.ApprovalRequired) or options.had_no_effect(error)
+        failure = "final" if isinstance(error, framework.ApprovalRequired) else options.classify_error(error)
+        return "temporary" if failure == "temporary" else failure == "final"
 
     return dataclasses.replace(options, pause=options.pause and pause, nothing_happened=had_no_effect)
 

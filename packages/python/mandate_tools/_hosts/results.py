@@ -8,12 +8,8 @@ from typing import Any
 
 from .._errors import CallError, NothingHappened, SetupError, to_reason, to_text
 from .._stored import is_output
+from .._texts import EARLIER_FAILURE, NOT_SET_UP, describe_earlier_unknown
 from .._warnings import warn_once
-
-_NOT_SET_UP = (
-    "Not executed: this tool is not set up correctly. Tell the user that this cannot be done right now. Do not try it "
-    "in another way."
-)
 
 
 def add_note(result: Any, note: str | None) -> Any:
@@ -27,15 +23,20 @@ def add_note(result: Any, note: str | None) -> Any:
     parts = list(result) if isinstance(result, (list, tuple)) else [result]
     if _are_parts(parts) and not isinstance(result, dict):
         return [to_text_part(note), *parts]
+    # With its own members, a part would still be read as a part, and the note would be dropped.
+    if isinstance(result, dict) and not is_part(result):
+        # The application's callbacks read the result's members, and the model reads the note first.
+        members = {name: each for name, each in result.items() if name not in ("note", "result")}
+        return {"note": note, **members, "result": result}
     # The commands and messages of LangGraph must stay what they are.
     return result if any(map(is_output, parts)) else {"note": note, "result": result}
 
 
 def _are_parts(value: Any) -> bool:
-    return isinstance(value, list) and len(value) > 0 and all(map(_is_part, value))
+    return isinstance(value, list) and len(value) > 0 and all(map(is_part, value))
 
 
-def _is_part(value: Any) -> bool:
+def is_part(value: Any) -> bool:
     if isinstance(value, dict):
         return value.get("type") in ("text", "image", "image_url", "audio", "file", "resource", "resource_link")
     return is_output(value) and type(value).__name__.startswith("ToolOutput")
@@ -91,10 +92,9 @@ def explain_refusal(error: CallError) -> str:
     if isinstance(error, SetupError):
         # The person who talks to the model may be a customer, who cannot correct this.
         warn_once(to_reason(error))
-        return _NOT_SET_UP
+        return NOT_SET_UP
     if not error.is_tool_error or error.__cause__ is not None:
         return error.message
     if error.status != "unknown":
-        return "Not executed: an earlier try of this call has failed. You may make the call again."
-    advice = "It was not repeated. Tell the user, and do not try to do the same in another way."
-    return f"It is not known whether this call took effect earlier (action {error.action_id}). {advice}"
+        return EARLIER_FAILURE
+    return describe_earlier_unknown(error.action_id)

@@ -16,7 +16,7 @@ from .run_context import find_framework
 
 def restore_result(function: Callable[..., Any], stored: Any) -> Any:
     """Returns a stored result with the declared type, unless that would change its values."""
-    annotation = _read_return_type(function)
+    annotation = read_return_type(function)
     with contextlib.suppress(Exception):
         # A stored model has the names of its fields, and reads their aliases.
         fields = getattr(annotation, "model_fields", None)
@@ -33,7 +33,7 @@ def breaks_schema(function: Callable[..., Any], runtime: object, noted: Any) -> 
         may_be_checked = "fastmcp" in sys.modules or "mcp.server" in sys.modules
     else:
         may_be_checked = find_framework(runtime) in ("fastmcp", "mcp")
-    annotation = _read_return_type(function)
+    annotation = read_return_type(function)
     if not may_be_checked or annotation is type(None) or not isinstance(noted, (str, dict)):
         return False
     with contextlib.suppress(Exception):
@@ -41,5 +41,5 @@ def breaks_schema(function: Callable[..., Any], runtime: object, noted: Any) -> 
     return True
 
 
-def _read_return_type(function: Callable[..., Any]) -> Any:
+def read_return_type(function: Callable[..., Any]) -> Any:
     return read_annotation(function, inspect.signature(function).return_annotation)

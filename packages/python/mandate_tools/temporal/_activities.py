@@ -188,7 +188,7 @@ async def _poll_request(call: ActivityCall, on_request: Callable[[str], None]) -
         return
     if answer["status"] == "waiting" or answer["status"] == "ready":
         on_request(answer["id"])
-    lacks_facts = status == "failed" and cause is not None and not call.options.had_no_effect(cause)
+    lacks_facts = status == "failed" and cause is not None and call.options.classify_error(cause) != "final"
     if status in HELD or lacks_facts:
         raise _keep_waiting(answer.get("message", ""))
 

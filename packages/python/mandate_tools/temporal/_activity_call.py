@@ -77,6 +77,7 @@ class ActivityCall:
             edit=self._edit,
             find_error=find_returned_error,
             is_from_model=plugin.for_model,
+            is_retried=True,
         )
         self.options = _complete_options(plugin, judged, info)
 

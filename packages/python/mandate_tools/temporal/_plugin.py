@@ -15,7 +15,7 @@ from temporalio.worker import ReplayerConfig, Worker, WorkerConfig
 from temporalio.worker.workflow_sandbox import SandboxedWorkflowRunner
 
 from .._connection import REMEDY, Connection
-from .._errors import AccessError, CallError
+from .._errors import AccessError, CallError, to_reason
 from .._options import GovernOptions, read_options
 from .._reports import flush_reports
 from .._threads import in_thread, start_thread
@@ -139,8 +139,7 @@ def _require_access(options: PluginOptions) -> None:
     try:
         Connection(options.shared)
     except AccessError as error:
-        reason = error.message.removeprefix("Not executed: ")
-        raise TypeError(f"MandatePlugin: {reason}") from None
+        raise TypeError(f"MandatePlugin: {to_reason(error)}") from None
 
 
 def _try_access(options: PluginOptions) -> None:
@@ -148,7 +147,7 @@ def _try_access(options: PluginOptions) -> None:
     try:
         Connection(options.shared).post("", {})
     except AccessError as error:
-        warn(f"governed activities will fail: {error.message.removeprefix('Not executed: ')}")
+        warn(f"governed activities will fail: {to_reason(error)}")
     except CallError as error:
         if error.status == "unreachable":
             warn(f"governed activities will wait, because Mandate does not answer: {REMEDY}.")
