@@ -1,4 +1,5 @@
 import { AccessError, CallError, LaterError } from './errors.ts';
+import { notDone, TELL_NOT_DONE } from './messages.ts';
 import { field, invoke, isObject, toText, tryTo, type Fields } from './values.ts';
 
 // A call can outlive the Temporal activity that made it: a timeout or the end of a workflow stops no code.
@@ -82,7 +83,8 @@ export async function requireOpenActivity(actionId: string | undefined): Promise
   let cause: unknown;
   if (await isOpen(activity).catch((error: unknown) => void (cause = error))) return;
   const reason = cause === undefined ? 'has ended' : `may have ended (${toText(cause)})`;
-  throw new CallError('failed', `Not executed: the Temporal activity of this call ${reason}.`, actionId, cause);
+  const message = notDone(`the Temporal activity of this call ${reason}.`, TELL_NOT_DONE);
+  throw new CallError('failed', message, actionId, cause);
 }
 
 async function isOpen({ info, client }: ActivityContext): Promise<boolean> {

@@ -22,6 +22,8 @@ export interface Call {
   readonly validateEdits?: ((edits: Fields) => Promise<string | undefined>) | undefined;
   /** Set if a program writes the call, and no model. It then has no remarks by default. */
   readonly isFromProgram?: boolean;
+  /** Set if the host makes the call again after it throws, as Temporal does. */
+  readonly isRetried?: boolean;
   /** Finds an error that a tool returns in a form of its framework. */
   readonly findError?: ((result: unknown) => Error | undefined) | undefined;
   /** With `later`: returns what the application has put into the run's context. */

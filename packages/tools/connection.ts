@@ -1,6 +1,7 @@
 import type { Answer } from './answer.ts';
 import { AccessError, invalid, TooOldError } from './errors.ts';
 import { toJson } from './json.ts';
+import { CORRECT_OR_TELL } from './messages.ts';
 import { findMissingFeature, findMissingRoute, inferWaitsFor, isAboutRemarks } from './older-servers.ts';
 import type { GovernOptions } from './options.ts';
 import { OutageError } from './outage.ts';
@@ -103,18 +104,6 @@ async function send({ url, agentKey }: Access, path: string, text: string, signa
   }
 }
 
-/** Never throws: the caller needs the result even if Mandate is away, and then records the outcome as unknown. */
-export async function reportOutcome(options: GovernOptions, actionId: string, report: Fields): Promise<void> {
-  const path = `/${encodeURIComponent(actionId)}/outcome`;
-  try {
-    await post(options, path, report);
-  } catch (error) {
-    if (error instanceof OutageError) return;
-    // The outcome matters more than a result that is too large or no JSON.
-    await post(options, path, { attempt: report['attempt'], outcome: report['outcome'] }).catch(() => undefined);
-  }
-}
-
 /** Reports that an attempt without an answer will never start. Retries for eight minutes, unless the process ends. */
 async function giveBack(access: Access, text: string, delayMs = 1_000): Promise<void> {
   const received = await send(access, '', text, AbortSignal.timeout(1_000));
@@ -145,7 +134,7 @@ function readAnswer(code: number, body: unknown, path: string): Fields {
   if (code === 401 || code === 403) throw new AccessError(reason);
   const missing = code === 404 ? findMissingRoute(path) : findMissingFeature(error);
   if (missing !== undefined) throw new TooOldError(missing);
-  throw code === 404 ? new AccessError(foreign) : invalid(reason);
+  throw code === 404 ? new AccessError(foreign) : invalid(reason, CORRECT_OR_TELL);
 }
 
 function isAnswer(body: unknown): body is Fields {

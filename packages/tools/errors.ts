@@ -1,6 +1,7 @@
 import { shareClass } from './copies.ts';
+import { notDone, TELL_NOT_NOW } from './messages.ts';
 import type { GovernOptions } from './options.ts';
-import { evaluate, tryTo } from './values.ts';
+import { evaluate, field, tryTo } from './values.ts';
 
 /** Why a call has no result. `done` means that it was executed earlier, and that its result is not stored. */
 export type CallStatus =
@@ -35,26 +36,38 @@ export class CallError extends Error {
 /** A tool throws this if it certainly had no effect. After any other error, the outcome is unknown. */
 export class NothingHappened extends Error {
   override readonly name = 'NothingHappened';
+  /** Whether the same call may succeed later. Its approval then stays valid for another attempt. */
+  readonly temporary: boolean;
+
+  constructor(message?: string, options?: { readonly cause?: unknown; readonly temporary?: boolean | undefined }) {
+    super(message, options);
+    this.temporary = options?.temporary === true;
+  }
 }
 
 shareClass('CallError', CallError);
 shareClass('NothingHappened', NothingHappened);
 
-export function invalid(reason: string): CallError {
-  return new CallError('invalid', reason.startsWith('Not executed') ? reason : `Not executed: ${reason}`);
+/** Pass `advice` unless `reason` already tells the model what to do. */
+export function invalid(reason: string, advice?: string): CallError {
+  return new CallError('invalid', notDone(reason, advice));
 }
 
-export function hadNoEffect({ nothingHappened }: GovernOptions, error: unknown): boolean {
-  // Only `true` counts: a promise, or the error that a class returns when it is called, would permit a repetition.
-  if (tryTo(() => evaluate(nothingHappened, error)) === true) return true;
+/** Returns how a call has failed if the error certainly had no effect, and undefined otherwise. */
+export function classifyFailure({ nothingHappened }: GovernOptions, error: unknown): 'final' | 'temporary' | undefined {
+  const answer = tryTo(() => evaluate(nothingHappened, error));
+  if (answer === 'temporary') return 'temporary';
   // The class may be that of an older copy of this code, which has no mark.
-  return error instanceof NothingHappened || (error instanceof Error && error.name === 'NothingHappened');
+  if (error instanceof NothingHappened || (error instanceof Error && error.name === 'NothingHappened'))
+    return field(error, 'temporary') === true ? 'temporary' : 'final';
+  // Only `true` counts: a promise, or the error that a class returns when it is called, would permit a repetition.
+  return answer === true ? 'final' : undefined;
 }
 
 /** The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call. */
 export class AccessError extends CallError {
   constructor(reason: string) {
-    super('invalid', invalid(reason).message);
+    super('invalid', notDone(reason, reason.includes('Tell the user') ? undefined : TELL_NOT_NOW));
   }
 }
 
@@ -62,8 +75,15 @@ export class TooOldError extends CallError {
   readonly feature: string;
 
   constructor(feature: string) {
-    super('invalid', `Not executed: this Mandate is too old for ${feature}. Tell the user to upgrade it.`);
+    super('invalid', notDone(`this Mandate is too old for ${feature}.`, 'Tell the user to upgrade it.'));
     this.feature = feature;
+  }
+}
+
+/** The tool has failed temporarily, and a duplicate call inherits its approval. */
+export class TemporaryError extends CallError {
+  constructor(message: string, actionId: string, cause: unknown) {
+    super('failed', message, actionId, cause, true);
   }
 }
 

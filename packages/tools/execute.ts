@@ -1,7 +1,9 @@
 import { findError, type Call } from './call.ts';
-import { begin, type Claim, type Finished } from './claim.ts';
+import { begin, type Claim } from './claim.ts';
+import { LaterError, TemporaryError } from './errors.ts';
 import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
+import type { Finished } from './outcome.ts';
 import { isStream, type Fields } from './values.ts';
 
 export type Execute = (input: unknown, actionId: string) => unknown;
@@ -22,20 +24,25 @@ async function conclude(claim: Claim, call: Call, result: unknown): Promise<Fini
   if (isLazy(result)) return { result: reportAtEnd(claim, result), note: claim.note };
   const error = findError(call, result);
   if (error === undefined) return claim.finish(result);
-  return claim.fail(error).catch(() => ({ result, note: undefined }));
+  return claim.fail(error).catch((failure: unknown) => {
+    // The returned error would tell the caller that the call is over, although it gets another attempt.
+    const isRetried = failure instanceof LaterError || (failure instanceof TemporaryError && call.isRetried === true);
+    if (isRetried) throw failure;
+    return { result, note: undefined };
+  });
 }
 
 /** The reader gets the errors of a lazy result as they are. */
 function reportAtEnd(claim: Claim, result: Fields): unknown {
   return observe(result, {
     onEnd: () => claim.finishUnstored(),
-    onError: (cause) => claim.fail(cause).catch(() => undefined),
+    onError: (cause) => claim.fail(cause, { isPassedOn: true }).catch(() => undefined),
     onAbandon: () => abandon(claim),
   });
 }
 
 async function abandon(claim: Claim): Promise<void> {
-  await claim.fail(new Error(ABANDONED), true).catch(() => undefined);
+  await claim.fail(new Error(ABANDONED), { isSilent: true }).catch(() => undefined);
 }
 
 /** Passes on the parts of a streaming tool. The last part is its result. */
@@ -47,21 +54,21 @@ export async function* streamOnce(options: GovernOptions, call: Call, execute: E
     return;
   }
   let isAbandoned = true;
+  let parts: AsyncIterable<unknown> | undefined;
   let last: unknown;
   try {
     last = await execute(claim.input, claim.actionId);
-    const parts = isStream(last) ? last : undefined;
+    parts = isStream(last) ? last : undefined;
     if (parts !== undefined) last = undefined;
     for await (last of parts ?? []) yield last;
     isAbandoned = false;
-    const { result } = await conclude(claim, call, last);
-    if (parts !== undefined && result === last) return;
-    last = result;
   } catch (error) {
     isAbandoned = false;
-    last = (await claim.fail(error)).result;
+    yield (await claim.fail(error)).result;
+    return;
   } finally {
     if (isAbandoned) await abandon(claim);
   }
-  yield last;
+  const { result } = await conclude(claim, call, last);
+  if (parts === undefined || result !== last) yield result;
 }

@@ -1,4 +1,5 @@
 import type { WaitingAnswer } from './answer.ts';
+import type { LaterOutcome } from './later/types.ts';
 import { field, type Fields } from './values.ts';
 
 // FOR OLDER SERVERS. This is the only file that reads the server's English, because servers up to 0.3.0 lack the
@@ -11,6 +12,7 @@ const FEATURES: Readonly<Record<string, string>> = {
   context: 'the option context',
   contextFailed: 'the option context',
   remarks: 'the option remarks',
+  temporary: 'temporary failures',
 };
 
 /** Returns what a call waits for, from an answer without `waitsFor`. */
@@ -18,6 +20,11 @@ export function inferWaitsFor(answer: Fields): WaitingAnswer['waitsFor'] {
   if (answer['isRunning'] === true) return 'call';
   const namesRequest = String(answer['message']).includes(`request ${String(answer['id'])}`);
   return namesRequest ? 'person' : 'limit';
+}
+
+/** Returns an outcome's message unless it quotes the result, which a server without `summary` does for a string. */
+export function inferSummary({ message, result }: LaterOutcome): string | undefined {
+  return typeof result === 'string' ? undefined : message;
 }
 
 /** Returns the feature that a server lacks if it does not know a route. */

@@ -9,7 +9,7 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly context?: Facts | ((input: Input, call: ContextCall) => Facts | PromiseLike<Facts>) | undefined;
   /** Executes each call untouched, and only reports it. Mandate records what the rules would have done. */
   readonly watch?: boolean | undefined;
-  /** How long a call waits for a decision before the model reads "Not executed yet". Default: 300. */
+  /** How long a call waits for a decision before the model is told that it is pending. Default: 300. */
   readonly waitSeconds?: number | undefined;
   /** For chats: a call that must wait returns at once, and `runApproved` executes it after the approval. */
   readonly later?: boolean | undefined;
@@ -26,8 +26,11 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
    * these. `true`: the usual ones, such as `reason`. That is the default if a model writes the calls.
    */
   readonly remarks?: boolean | readonly string[] | undefined;
-  /** Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. */
-  readonly nothingHappened?: ((error: Error & Readonly<Record<string, unknown>>) => boolean) | undefined;
+  /**
+   * Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. Returns
+   * `temporary` if the same call may also succeed later, which keeps its approval valid.
+   */
+  readonly nothingHappened?: ((error: Error & Readonly<Record<string, unknown>>) => boolean | 'temporary') | undefined;
   /** Returns the result of a call whose outcome is unknown, or undefined if it finds no effect. */
   readonly lookUp?:
     ((input: Input, actionId: string) => Result | undefined | PromiseLike<Result | undefined>) | undefined;

@@ -1,9 +1,10 @@
 import { CallError } from './errors.ts';
+import { readReason } from './messages.ts';
 import { field, toText } from './values.ts';
 
 const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
 const FOR_MODEL =
-  'Not executed: the service that must permit this call is unavailable. Tell the user to try again later. Do not try it in another way.';
+  'Not done: the service that must permit this call is unavailable. Tell the user to try again later. Do not try it in another way.';
 const CERTIFICATE_CODE = /CERT|SIGNATURE|ISSUER/;
 
 /** Mandate has not answered. The message is for the model, which may be talking to a customer. */
@@ -24,7 +25,7 @@ export class OutageError extends CallError {
 
 /** Returns the text of an error for the developer, without the words that are meant for the model. */
 export function explain(error: unknown): string {
-  return error instanceof OutageError ? error.advice : toText(error).replace(/^Not executed: /, '');
+  return error instanceof OutageError ? error.advice : readReason(toText(error));
 }
 
 function findRemedy(code: unknown): string {

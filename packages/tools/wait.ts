@@ -3,7 +3,8 @@ import type { Answer, LastAnswer, Refusal, RunAnswer, WaitingAnswer } from './an
 import type { Call } from './call.ts';
 import { post, postCall, readAccess, RETRY_MS } from './connection.ts';
 import { findContext, type Found } from './context.ts';
-import { hadNoEffect } from './errors.ts';
+import { classifyFailure } from './errors.ts';
+import { CORRECT_OR_TELL, describeTemporaryFailure, notDone } from './messages.ts';
 import type { GovernOptions } from './options.ts';
 import { sleep, toText, type Fields } from './values.ts';
 import { warn } from './warnings.ts';
@@ -127,7 +128,9 @@ async function takeBackLostClaim(wait: Wait, actionId: string): Promise<boolean>
 function explainMissingFacts({ asking, signal, found }: Wait, refusal: Refusal): Refusal {
   const { cause } = found;
   signal?.throwIfAborted();
-  if (hadNoEffect(asking.options, cause)) return { ...refusal, message: `Not executed: ${toText(cause)}`, cause };
+  const failure = classifyFailure(asking.options, cause);
+  if (failure === 'final') return { ...refusal, message: notDone(toText(cause), CORRECT_OR_TELL), cause };
+  if (failure === 'temporary') return { ...refusal, message: describeTemporaryFailure(toText(cause)), cause };
   // Other errors may quote facts, which are not for the model.
   warn(`the context of ${asking.call.tool} is missing: ${toText(cause)}`);
   return { ...refusal, cause };

@@ -1,6 +1,6 @@
 import { describe, findError, type Call } from './call.ts';
 import { findContext, type Found } from './context.ts';
-import { hadNoEffect } from './errors.ts';
+import { classifyFailure } from './errors.ts';
 import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
 import { addReport, warnUnrecorded } from './reports.ts';
@@ -42,7 +42,7 @@ function startWatching(options: GovernOptions, call: Call): { found: Promise<Fou
     addReport(options, body);
   };
   const endWith = (error: unknown): void =>
-    end({ outcome: hadNoEffect(options, error) ? 'failed' : 'unknown', error: toText(error) });
+    end({ outcome: classifyFailure(options, error) === undefined ? 'unknown' : 'failed', error: toText(error) });
   const onError = (error: unknown): void => {
     // A tool that LangGraph interrupts runs again, and is reported then.
     if (field(error, 'name') !== 'GraphInterrupt') endWith(error);

@@ -248,7 +248,7 @@ it.each(TYPESCRIPT_HOSTS)("%s can call a governed plain function with the framew
 it.each(HOSTS)('%s answers a repeat with the result and a note', async (host) => {
   const { bare, governed } = await endingsOf(host);
 
-  expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('already executed')] });
+  expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('Already done')] });
 });
 
 it.each(HOSTS)('%s tells the model a denial, which is an error in LangChain', async (host) => {
@@ -260,7 +260,7 @@ it.each(HOSTS)('%s tells the model a denial, which is an error in LangChain', as
 
 it.each(TYPESCRIPT_HOSTS)('%s does not run a retry after an error', async (host) => {
   const { governed } = await endingsOf(host);
-  const told = [saying('not known whether'), saying('not known whether')];
+  const told = [saying('Outcome unknown'), saying('Outcome unknown')];
 
   expect(governed.thrownError).toMatchObject({ inputs: ONCE, told });
 });
@@ -282,7 +282,7 @@ it.each(PYTHON_HOSTS)("%s keeps the application's handling of errors, and quotes
   expect(bare.hiddenError.told[0]).toContain('Sorry.');
   expect(governed.hiddenError).toMatchObject({
     inputs: ONCE,
-    told: [bare.hiddenError.told[0], saying('not known whether')],
+    told: [bare.hiddenError.told[0], saying('Outcome unknown')],
   });
   expect(governed.hiddenError.told[1]).not.toContain('hunter2');
 });
@@ -292,7 +292,7 @@ it.each(selectHosts(['ai7', 'ai6', 'langgraph', 'mastra', 'python-langchain']))(
   '%s passes a returned error on, and records it',
   async (host) => {
     const { bare, governed } = await endingsOf(host);
-    const told = [bare.returnedError.told[0], saying('not known whether')];
+    const told = [bare.returnedError.told[0], saying('Outcome unknown')];
 
     expect(governed.returnedError).toMatchObject({ inputs: ONCE, told });
   },
@@ -313,7 +313,7 @@ it.each(selectHosts(['openai', 'langgraph', 'claude', ...PYTHON_HOSTS]))(
   async (host) => {
     const { bare, governed } = await endingsOf(host);
 
-    expect(governed.parts.told).toEqual([bare.parts.told[0], saying('already executed')]);
+    expect(governed.parts.told).toEqual([bare.parts.told[0], saying('Already done')]);
     expect(governed.parts.told[1]).not.toContain('note');
   },
 );
@@ -336,7 +336,7 @@ it("ai7 fails a call with the cause if the application's own toolApproval preven
 });
 
 it('claude tells the model a returned error with what it means for a retry, and records it', async () => {
-  const told = [expect.stringMatching(/not known whether.*card declined/), saying('not known whether')];
+  const told = [expect.stringMatching(/Outcome unknown.*card declined/), saying('Outcome unknown')];
 
   expect((await endingsOf('claude')).governed.returnedError).toMatchObject({ inputs: ONCE, told });
 });
@@ -376,7 +376,7 @@ it.each(HOSTS)('%s executes nothing if a person approves after the run was cance
 
 it.each(HOSTS.filter(ONLY_IN['errorObject']!))('%s passes { error } on, and records it as an error', async (host) => {
   const { bare, governed } = await endingsOf(host);
-  const told = [bare.errorObject.told[0], saying('not known whether')];
+  const told = [bare.errorObject.told[0], saying('Outcome unknown')];
 
   expect(governed.errorObject).toMatchObject({ inputs: ONCE, told });
 });
@@ -387,7 +387,7 @@ it.each(HOSTS)('%s asks a person about a call that differs only in its reason', 
   expect(bare.reworded.inputs).toHaveLength(2);
   expect(governed.reworded).toMatchObject({
     inputs: [bare.reworded.inputs[0]],
-    told: [bare.reworded.told[0], saying('Not executed yet')],
+    told: [bare.reworded.told[0], saying('Pending review')],
   });
 });
 

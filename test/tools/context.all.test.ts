@@ -130,7 +130,10 @@ describe('context', () => {
   it('tells the model why if the look-up throws NothingHappened', async () => {
     const { call, spy } = aTool('book', { context: () => Promise.reject(new NothingHappened('no such order')) });
 
-    expect(await errorOf(call({}))).toMatchObject({ status: 'failed', message: 'Not executed: no such order' });
+    expect(await errorOf(call({}))).toMatchObject({
+      status: 'failed',
+      message: expect.stringMatching(/^Not done: no such order\. Correct/),
+    });
     expect(spy).not.toHaveBeenCalled();
   });
 

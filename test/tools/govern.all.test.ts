@@ -58,7 +58,7 @@ describe('equal calls', () => {
     for (const seat of ['12A', '14C', '12A'])
       notes.push((await runCall({ tool: 'ping', input: { seat } }, () => seat, options)).note);
 
-    expect(notes).toEqual([undefined, undefined, expect.stringMatching(/already executed.*may have replaced/)]);
+    expect(notes).toEqual([undefined, undefined, expect.stringMatching(/Already done.*may have replaced/)]);
     expect(warnings).toEqual([expect.stringContaining('repeatable')]);
   });
 
@@ -265,7 +265,8 @@ describe('errors of the tool', () => {
 
     expect(await errorOf(call({}))).toMatchObject({
       status: 'failed',
-      message: 'Not executed: There is no such order.',
+      message:
+        'Not done: There is no such order. Correct the call if it has a mistake. Otherwise tell the user that it could not be done.',
     });
     expect(await call({})).toBe('ok');
   });
@@ -483,7 +484,7 @@ describe('bad input', () => {
       retrySeconds: status === 'invalid' ? 200 : 0,
     });
 
-    expect(await errorOf(call({}))).toMatchObject({ status, message: expect.stringMatching(/^Not executed: /) });
+    expect(await errorOf(call({}))).toMatchObject({ status, message: expect.stringMatching(/^Not done: /) });
     expect(spy).not.toHaveBeenCalled();
   });
 

@@ -4,13 +4,17 @@ import { CallError } from '../errors.ts';
 import { streamOnce } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
+import { notDone } from '../messages.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, isStreaming, takesSecondParameter, typeOf, type Fields } from '../values.ts';
 import { warnOnce } from '../warnings.ts';
 import { watchAsync, watchNow, watchStream } from '../watch.ts';
-import { addNote, textPart } from './results.ts';
+import { showAiSdkResult } from './model-text.ts';
+import { textPart, wrapWithNote } from './results.ts';
 
 const MAX_CALLS = 1_000;
+/** The `toModelOutput` of each governed tool. It finds notes by call id, which some providers reuse. */
+const noteAdders = new WeakSet<object>();
 
 /** The option `toolApproval` of AI SDK 7. It pauses the run while a tool with `pause: true` waits for a decision. */
 export async function toolApproval(step: {
@@ -57,7 +61,7 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
     } catch (error) {
       if (!isBypassed || !(error instanceof CallError) || error.status !== 'waiting') throw error;
       const advice = 'Tell the user to write: async (step) => (await yours(step)) ?? toolApproval(step)';
-      const message = `Not executed: the call must wait (action ${error.actionId}), but ${cannotPause} ${advice}`;
+      const message = notDone(`the call must wait, but ${cannotPause}`, `${advice} (action ${error.actionId})`);
       throw new CallError('invalid', message, error.actionId);
     }
   }
@@ -72,12 +76,12 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
     if (isResumed(context) || (await isWaiting(options, toCall(input, context)))) return true;
     return Boolean(await evaluate(tool['needsApproval'], input, context));
   };
-  return {
+  const governed = {
     ...tool,
     [RUNNER]: runner,
     ...(Boolean(options.pause) && { needsApproval }),
     execute: isStreaming(tool['execute']) ? stream : execute,
-    async toModelOutput(given: Fields): Promise<unknown> {
+    async toModelOutput(this: void, given: Fields): Promise<unknown> {
       const { output = null, toolCallId } = given;
       const shown = ((await evaluate(tool['toModelOutput'], given)) ??
         (typeof output === 'string'
@@ -87,9 +91,11 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
       if (note === undefined) return shown;
       const result = shown['value'];
       const isContent = shown['type'] === 'content' && Array.isArray(result);
-      return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : addNote({ result, note }) };
+      return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : wrapWithNote(result, note) };
     },
   };
+  noteAdders.add(governed.toModelOutput);
+  return governed;
 }
 
 function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
@@ -97,6 +103,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     tool: name,
     schema: tool['inputSchema'],
     options,
+    showResult: (given, done) => showAiSdkResult(noteAdders.has(given['toModelOutput'] as object) ? tool : given, done),
     prepare({ callId }, given) {
       const runtime = { messages: [], ...(given as Fields), toolCallId: callId };
       return {

@@ -6,6 +6,7 @@ import type { GovernOptions } from '../options.ts';
 import { findReturnedError } from '../returned-error.ts';
 import { evaluate, field, invoke, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
+import { showParts, showValue } from './model-text.ts';
 import { errorText, textPart } from './results.ts';
 
 const MUST_WAIT = Symbol.for('mandate-tools.mustWait');
@@ -37,6 +38,7 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     schema,
     options,
     findError: (result) => (field(result, 'isError') === true ? toError(result) : undefined),
+    showResult: (_tool, { result }) => showContent(result),
     prepare: (_due, runtime = {}) => ({ runtime, execute: runWith(runtime) }),
   };
   return {
@@ -69,6 +71,11 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
       );
     },
   };
+}
+
+function showContent(result: unknown): string | undefined {
+  const content = field(result, 'content');
+  return Array.isArray(content) ? showParts(content) : showValue(result);
 }
 
 function toError(result: unknown): Error {

@@ -1,16 +1,19 @@
 import { throwForActivity } from '../activity.ts';
 import { runOnce, streamOnce, type Execute } from '../execute.ts';
-import { RUNNER, type Runner } from '../later/runner.ts';
+import { RUNNER, type DoneCall, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import type { CallOptions } from '../tool-types.ts';
 import { evaluate, field, invoke, isObject, isStreaming, type AnyFunction, type Fields } from '../values.ts';
 import { watchAsync, watchStream } from '../watch.ts';
 import { checkFurtherArguments, withhold } from './further-arguments.ts';
+import { showAiSdkResult, showMastraResult } from './model-text.ts';
+import { showOpenAiResult } from './openai-results.ts';
 
 export function adaptFunction(tool: Fields, name: string, options: GovernOptions): unknown {
   const runner: Runner = {
     tool: name,
     options,
+    showResult,
     prepare({ session, callId }, runtime = { session, callId }) {
       const signal = field(runtime, 'signal');
       return { runtime, execute: (input, actionId) => evaluate(tool, input, { actionId, signal }) };
@@ -18,6 +21,13 @@ export function adaptFunction(tool: Fields, name: string, options: GovernOptions
   };
   const adapt = options.watch === true ? watchFunction : governFunction;
   return Object.assign(adapt(tool, name, options), { [RUNNER]: runner });
+}
+
+/** A governed function can be the `execute` of a framework's tool, which then converts its result. */
+function showResult(tool: Fields, done: DoneCall): Promise<string | undefined> {
+  if ('requireApproval' in tool) return showMastraResult(tool, done);
+  if ('parameters' in tool) return showOpenAiResult(tool, done, tool['outputSchema']);
+  return showAiSdkResult(tool, done);
 }
 
 function governFunction(tool: Fields, name: string, options: GovernOptions): AnyFunction {

@@ -17,19 +17,28 @@ import {
   type Fields,
 } from '../values.ts';
 import { watchAsync } from '../watch.ts';
+import {
+  findErrorMessage,
+  readStoredMessage,
+  returnsPair,
+  reviveOutput,
+  showLangChainResult,
+} from './langchain-results.ts';
 import { addNoteToParts } from './results.ts';
 
 export function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unknown {
   if (options.pause === true && options.watch !== true)
     throw new TypeError(`govern: to pause ${name}, pass LangGraph's function: pause: interrupt.`);
-  const refused = new WeakSet<object>();
+  // By tool call: the fields that its message needs, and that `_call` has no way to return.
+  const messageFields = new WeakMap<object, Fields>();
   return copyWith(tool, {
     [RUNNER]: makeRunner(tool, name, options),
     async invoke(input: unknown, config?: Fields): Promise<unknown> {
       const message: unknown = await Reflect.apply(tool['invoke'] as AnyFunction, this, [input, config]);
-      // LangChain gives each message that it makes of a result the status `success`.
-      if (isObject(input) && refused.delete(input) && isObject(message))
-        for (const fields of [message, message['lc_kwargs'] ?? {}]) Object.assign(fields, { status: 'error' });
+      const added = isObject(input) ? messageFields.get(input) : undefined;
+      if (added === undefined || !isObject(message)) return message;
+      messageFields.delete(input as object);
+      for (const fields of [message, message['lc_kwargs'] ?? {}]) Object.assign(fields, added);
       return message;
     },
     async _call(input: unknown, manager: Fields | undefined, config: Fields = {}): Promise<unknown> {
@@ -51,13 +60,14 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const runToEnd: Execute = async (edited, actionId) => readEvents(await run(edited, actionId), manager);
-      const running = runOnce(options, call, runToEnd).then(({ result, note }) => ({
-        result: reviveOutput(result, field(toolCall, 'id')),
-        note,
-      }));
+      const running = runOnce(options, call, runToEnd).then(({ result, note }) => {
+        const artifact = readStoredMessage(result)?.['artifact'];
+        if (artifact !== undefined && isObject(toolCall)) messageFields.set(toolCall, { artifact });
+        return { result: reviveOutput(result, field(toolCall, 'id')), note };
+      });
       // A program that calls the tool must not mistake a refusal for a result.
       if (toolCall === undefined) return (await running).result;
-      const isPair = tool['responseFormat'] === 'content_and_artifact';
+      const isPair = returnsPair(tool);
       try {
         const { result, note } = await running;
         const content = isPair ? field(result, '0') : result;
@@ -66,7 +76,8 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       } catch (error) {
         // `handleToolErrors` and middleware decide about the errors of a tool. A refusal must not end the run.
         if (!(error instanceof CallError) || error.isToolError) throw error;
-        if (isObject(toolCall)) refused.add(toolCall);
+        // LangChain gives each message that it makes of a result the status `success`.
+        if (isObject(toolCall)) messageFields.set(toolCall, { status: 'error' });
         return isPair ? [error.message, undefined] : error.message;
       }
     },
@@ -78,6 +89,7 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     tool: name,
     schema: tool['schema'],
     findError: findErrorMessage,
+    showResult: showLangChainResult,
     options,
     prepare({ session, callId, input }, given) {
       const ownThread = options.session === undefined ? { thread_id: session } : {};
@@ -136,11 +148,6 @@ async function readEvents(result: unknown, manager: Fields | undefined): Promise
   }
 }
 
-function findErrorMessage(result: unknown): Error | undefined {
-  const isError = field(result, 'lc_direct_tool_output') === true && field(result, 'status') === 'error';
-  return isError ? new Error(toText(field(result, 'content')), { cause: result }) : undefined;
-}
-
 const taskCounts = share('taskCounts', new WeakMap<object, Map<string, number>>());
 
 /** Returns an id for a call that a node of LangGraph makes itself. It is the same when the node runs again. */
@@ -152,18 +159,4 @@ function numberInTask({ configurable, executionInfo }: Fields, name: string, inp
   const count = (counts.get(key) ?? 0) + 1;
   taskCounts.set(execution, counts.set(key, count));
   return `${task.slice(-100)}#${count}`;
-}
-
-/** Restores a command or a message of LangChain that was stored as JSON, as the answer to the given call. */
-function reviveOutput(result: unknown, callId: unknown): unknown {
-  if (!isObject(result) || Object.getPrototypeOf(result) !== Object.prototype) return result;
-  if (result['lc'] === 1 && field(result['kwargs'], 'tool_call_id') !== undefined)
-    return field(result['kwargs'], 'content');
-  if (result['lg_name'] !== 'Command') return result;
-  const command = JSON.parse(JSON.stringify(result), (name, value: unknown) =>
-    name === 'tool_call_id' ? (callId ?? value) : value,
-  ) as Fields;
-  const { update = {} } = command;
-  const toTuples = (): unknown => (Array.isArray(update) ? update : Object.entries(update ?? {}));
-  return Object.assign(Object.create({ _updateAsTuples: toTuples, lc_direct_tool_output: true }) as object, command);
 }

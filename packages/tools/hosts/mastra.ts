@@ -4,9 +4,11 @@ import { runOnce, type Execute } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
+import type { Finished } from '../outcome.ts';
 import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
-import { addNote } from './results.ts';
+import { showMastraResult } from './model-text.ts';
+import { addNote, textPart } from './results.ts';
 
 export function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknown {
   if (tool['suspendSchema'] !== undefined && options.watch !== true) {
@@ -42,7 +44,7 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
       try {
         const finished = await runOnce(options, { ...call, input }, run);
         const hasFixedShape = callId === undefined || (tool['outputSchema'] ?? tool['toModelOutput']) !== undefined;
-        return hasFixedShape ? finished.result : addNote(finished);
+        return hasFixedShape ? finished.result : addMastraNote(finished);
       } catch (error) {
         const isWaiting = error instanceof CallError && error.status === 'waiting';
         if (!isWaiting || !options.pause || host['suspend'] === undefined) throw error;
@@ -52,11 +54,21 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
   });
 }
 
+/** Of an MCP result with an image or audio, Mastra shows the model only `content`, so the note goes there too. */
+function addMastraNote(finished: Finished): unknown {
+  const noted = addNote(finished);
+  const content = field(noted, 'content');
+  if (finished.note === undefined || !Array.isArray(content)) return noted;
+  const hasMedia = content.some((part) => field(part, 'type') === 'image' || field(part, 'type') === 'audio');
+  return hasMedia ? { ...(noted as Fields), content: [textPart(finished.note), ...(content as unknown[])] } : noted;
+}
+
 function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {
   return {
     tool: name,
     schema: tool['inputSchema'],
     findError: findMastraError,
+    showResult: showMastraResult,
     options,
     requiredMember: tool['requestContextSchema'] === undefined ? undefined : 'requestContext',
     prepare({ session, callId }, given) {

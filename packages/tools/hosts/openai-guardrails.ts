@@ -1,6 +1,9 @@
+import { createUnreadable } from '../later/run-context.ts';
+import type { DoneCall } from '../later/runner.ts';
 import { field, invoke, isObject, toText, type Fields } from '../values.ts';
 
-// The SDK runs a tool's input guardrails on the model's arguments, before an approver has edited them.
+// The SDK runs a tool's input guardrails on the model's arguments, before an approver has edited them. It runs no
+// guardrails for a call that `runApproved` executes.
 
 /** The agent of each run's latest call, which the SDK passes to guardrails but not to `execute`. */
 const agents = new WeakMap<object, unknown>();
@@ -32,6 +35,28 @@ export async function runGuardrails(
     if (type === 'throwException') return `the guardrail ${String(guardrail['name'])} refused them`;
   }
   return undefined;
+}
+
+/** Returns what the model reads of a result after the tool's output guardrails. Throws if one would end the run. */
+export async function applyOutputGuardrails(tool: Fields, done: DoneCall, output: unknown): Promise<unknown> {
+  const guardrails = (tool['outputGuardrails'] ?? []) as Fields[];
+  if (guardrails.length === 0) return output;
+  // A guardrail that found its context empty might let everything through.
+  const missing = (advice: string): object =>
+    createUnreadable(() => {
+      throw new Error(`an output guardrail reads its run, which has ended. ${advice}`);
+    });
+  const context = (await done.getRuntime()) ?? missing('Pass runtime to runApproved.');
+  const agent = missing('Its agent is not available.');
+  const { callId, input } = done;
+  const toolCall = { type: 'function_call', callId, name: tool['name'], arguments: JSON.stringify(input) };
+  for (const guardrail of guardrails) {
+    const behavior = field(await invoke(guardrail, 'run', { context, agent, toolCall, output }), 'behavior');
+    const type = field(behavior, 'type');
+    if (type === 'rejectContent') return field(behavior, 'message');
+    if (type === 'throwException') throw new Error(`the guardrail ${String(guardrail['name'])} refused it.`);
+  }
+  return output;
 }
 
 function listGuardrails(tool: Fields): readonly Fields[] {

@@ -7,6 +7,7 @@ import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, takesSecondParameter, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
 import { runGuardrails, trackGuardrails } from './openai-guardrails.ts';
+import { isOutputType, showOpenAiResult } from './openai-results.ts';
 import { addNoteToParts, errorText } from './results.ts';
 
 export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions): unknown {
@@ -62,14 +63,11 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
     tool: name,
     schema: tool['parameters'],
     options,
+    showResult: (given, done) => showOpenAiResult(given, done, tool['outputSchema']),
     prepare({ callId, input }, runtime) {
       const toolCall = { type: 'function_call', callId, name, arguments: JSON.stringify(input) };
       const execute: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { toolCall, actionId });
       return { runtime, execute, validateEdits: (edits) => runGuardrails(tool, { context: runtime, toolCall }, edits) };
     },
   };
-}
-
-function isOutputType(type: unknown): boolean {
-  return type === 'text' || type === 'image' || type === 'file';
 }

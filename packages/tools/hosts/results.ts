@@ -1,10 +1,18 @@
-import type { Finished } from '../claim.ts';
 import { CallError } from '../errors.ts';
-import { field, type Fields } from '../values.ts';
+import type { Finished } from '../outcome.ts';
+import { field, isPlainObject, type Fields } from '../values.ts';
 
+/** Adds a note to a result that the application reads too, so an object keeps its own members. */
 export function addNote({ result, note }: Finished): unknown {
   // LangGraph's commands and messages must stay what they are.
   if (note === undefined || field(result, 'lc_direct_tool_output') === true) return result;
+  // A copy of `toJSON` would hide the note.
+  if (!isPlainObject(result) || 'toJSON' in result) return wrapWithNote(result, note);
+  // The model reads the note first.
+  return Object.assign({ note }, result, { note, result });
+}
+
+export function wrapWithNote(result: unknown, note: string): unknown {
   return typeof result === 'string' ? `${note}\n\n${result}` : { note, result };
 }
 

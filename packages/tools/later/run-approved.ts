@@ -1,14 +1,14 @@
-import type { Finished } from '../claim.ts';
 import { post } from '../connection.ts';
 import { AccessError, LaterError } from '../errors.ts';
 import { explain, OutageError } from '../outage.ts';
 import { isObject, type Fields } from '../values.ts';
 import { warn, warnOfCall, warnOnce } from '../warnings.ts';
+import { completeOutcome, type Execution, type SentOutcome } from './outcome-message.ts';
 import { runDue, type ApprovedCall, type DueCall } from './run-due.ts';
 import { withTimeLimit } from './time-limit.ts';
-import type { LaterOutcome, PassResult, RunApprovedOptions } from './types.ts';
+import type { PassResult, RunApprovedOptions } from './types.ts';
 
-type LeaseAnswer = ApprovedCall | { status: 'ended'; outcome: LaterOutcome } | { status: 'not_due' };
+type LeaseAnswer = ApprovedCall | { status: 'ended'; outcome: SentOutcome } | { status: 'not_due' };
 
 interface Pass extends PassResult {
   readonly given: RunApprovedOptions;
@@ -73,29 +73,25 @@ async function handle(pass: Pass, due: DueCall): Promise<void> {
 }
 
 async function execute(pass: Pass, due: ApprovedCall): Promise<void> {
-  let finished: Finished | undefined;
+  let execution: Execution | undefined;
   let error: unknown;
   try {
-    finished = await runDue(pass.given, due, pass.leaseSeconds);
+    execution = await runDue(pass.given, due, pass.leaseSeconds);
   } catch (thrown) {
     error = thrown;
   }
   // Only Mandate knows how the call has ended. For example, a denial and a global stop both throw.
   const leased = await lease(pass, due);
-  if (leased.status === 'ended') await deliver(pass, due, addResult(leased.outcome, finished));
+  if (leased.status === 'ended') await deliver(pass, due, leased.outcome, execution);
   if (leased.status !== 'approved') return;
-  // The call had to wait again, and that wait has just ended, so the next pass runs it.
+  // The call had to wait again or failed temporarily, and that wait has just ended, so the next pass runs it.
   if (error instanceof LaterError) await send(pass, leased, 'release', {});
   else await keepDue(pass, leased, error ?? new Error('it has not ended.'), 'is not executed');
 }
 
-/** Mandate has no result with `store: false`, or if it is no JSON. */
-function addResult(outcome: LaterOutcome, finished: Finished | undefined): LaterOutcome {
-  if (outcome.status !== 'done' || 'result' in outcome || finished === undefined) return outcome;
-  return { ...outcome, result: finished.result };
-}
-
-async function deliver(pass: Pass, due: DueCall, outcome: LaterOutcome): Promise<void> {
+async function deliver(pass: Pass, due: DueCall, sent: SentOutcome, execution?: Execution): Promise<void> {
+  // `onOutcome` needs the rest of the lease.
+  const outcome = await completeOutcome(pass.given, sent, pass.leaseSeconds / 2, execution);
   const { id, actionId } = outcome;
   try {
     await withTimeLimit('onOutcome', pass.leaseSeconds, () => pass.given.onOutcome(outcome));

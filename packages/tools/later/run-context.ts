@@ -83,7 +83,7 @@ function isEmpty(value: unknown): boolean {
   return value === undefined || value === null || (isPlainObject(value) && Reflect.ownKeys(value).length === 0);
 }
 
-function createUnreadable(fail: () => never): object {
+export function createUnreadable(fail: () => never): object {
   const unreadable: object = new Proxy(
     {},
     {

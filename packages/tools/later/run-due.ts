@@ -1,11 +1,11 @@
-import type { Finished } from '../claim.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import { drain } from '../lazy-result.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, type Fields } from '../values.ts';
 import { rebuildInput, type Hints } from './hints.ts';
+import type { Execution } from './outcome-message.ts';
 import { explainMissingRuntime, withholdContext } from './run-context.ts';
-import { findRunner, readRunner, type Prepared, type Runner } from './runner.ts';
+import { findTool, type Prepared, type Runner } from './runner.ts';
 import { TimeLimit, withTimeLimit } from './time-limit.ts';
 import type { RunApprovedOptions } from './types.ts';
 
@@ -26,10 +26,10 @@ export interface ApprovedCall extends DueCall {
 }
 
 /** Makes an approved call again, with the rules, the facts and the claim of any other call. */
-export async function runDue(given: RunApprovedOptions, due: ApprovedCall, leaseSeconds: number): Promise<Finished> {
+export async function runDue(given: RunApprovedOptions, due: ApprovedCall, leaseSeconds: number): Promise<Execution> {
   const { dueId, session, tool, callId, hints = {} } = due;
-  const tools = await withTimeLimit('tools', leaseSeconds, () => findTools(given, session));
-  const runner = findRunner(tools, tool);
+  const found = await withTimeLimit('tools', leaseSeconds, () => findTool(given.tools, session, tool));
+  const { runner } = found;
   const input = await rebuildInput(runner.schema, due.input, hints);
   const givenRuntime = await withTimeLimit('runtime', leaseSeconds, () => given.runtime?.(session));
   const { runtime, execute, validateEdits } = prepareCall(runner, { ...due, input }, givenRuntime);
@@ -55,7 +55,8 @@ export async function runDue(given: RunApprovedOptions, due: ApprovedCall, lease
     limit.start();
     return drain(await execute(edited, actionId));
   };
-  return limit.apply(() => runOnce(options, call, run));
+  const finished = await limit.apply(() => runOnce(options, call, run));
+  return { ...finished, found };
 }
 
 function prepareCall(runner: Runner, due: Omit<ApprovedCall, 'input'> & { input: unknown }, given: unknown): Prepared {
@@ -68,11 +69,6 @@ function prepareCall(runner: Runner, due: Omit<ApprovedCall, 'input'> & { input:
   const missing = withholdContext(due.tool, guarded.runtime as Fields, members);
   if (missing.some((path) => path === runner.requiredMember)) throw explainMissingRuntime(due.tool);
   return guarded;
-}
-
-function findTools({ tools }: RunApprovedOptions, session: string): unknown {
-  // A governed plain function is a tool, and no function of the session.
-  return readRunner(tools) === undefined ? evaluate(tools, session) : tools;
 }
 
 /** A tool that was made for another chat would look up that chat's facts, and act for its customer. */

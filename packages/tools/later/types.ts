@@ -14,7 +14,10 @@ export interface LaterOutcome {
   readonly input?: Readonly<Record<string, unknown>>;
   /** The arguments that approvers changed. */
   readonly edits?: Readonly<Record<string, unknown>>;
-  /** Names the call and says how it ended, for the conversation. It never quotes an error of the tool. */
+  /**
+   * Names the call and says how it ended, for the conversation. It quotes the result as the model would have read it
+   * after a direct call, but never an error of the tool.
+   */
   readonly message: string;
   /** With `done`, if the result is stored, or if this pass has executed the call. */
   readonly result?: unknown;

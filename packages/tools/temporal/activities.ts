@@ -3,7 +3,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import { HELD, isFinal } from '../activity.ts';
 import { applyEdits } from '../arguments.ts';
 import { askOnce, withdrawQuietly } from '../ask.ts';
-import { AccessError, CallError, hadNoEffect } from '../errors.ts';
+import { AccessError, CallError, classifyFailure } from '../errors.ts';
 import { addNote } from '../hosts/results.ts';
 import { explain, OutageError } from '../outage.ts';
 import { runCall, type ModelCall } from '../own-host.ts';
@@ -65,7 +65,7 @@ async function executeActivity(
     }
   };
   try {
-    const finished = await runCall({ ...call, signal } as ModelCall<unknown>, run, options);
+    const finished = await runCall({ ...call, signal, isRetried: true } as ModelCall<unknown>, run, options);
     return given.forModel === true ? addNote(finished) : finished.result;
   } catch (error) {
     // The activity's own error keeps its type, so that retry policies and compensations work as before.
@@ -122,7 +122,7 @@ async function pollRequest(activityCall: PluginCall, requests: OpenRequests): Pr
     const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), id))().catch(() => undefined);
     if (found !== undefined && found !== null) return;
   }
-  const lacksFacts = status === 'failed' && cause !== undefined && !hadNoEffect(options, cause);
+  const lacksFacts = status === 'failed' && cause !== undefined && classifyFailure(options, cause) !== 'final';
   if (HELD.includes(status) || lacksFacts) keepWaiting(message);
 }
 

@@ -65,7 +65,7 @@ export async function runApproved(agent: RefundAgent, world: World, options: Run
 /** Matches a receipt, which may be JSON inside JSON. */
 export const receiptOf = (amount: number): RegExp => new RegExp(String.raw`refunded\\*": ?${amount}\b`);
 
-const UNKNOWN = 'not known whether';
+const UNKNOWN = 'Outcome unknown';
 
 async function checkCrashes(agent: RefundAgent, world: World): Promise<void> {
   const waiting = await agent.start();
@@ -76,7 +76,7 @@ async function checkCrashes(agent: RefundAgent, world: World): Promise<void> {
   const { told } = await agent.run();
 
   expect(agent.payments()).toEqual([`200 ${id}`]);
-  expect(told).toContain('already executed');
+  expect(told).toContain('Already done');
   expect(told).toContain('An approver changed');
   expect(told).toMatch(receiptOf(200));
 }
@@ -88,7 +88,7 @@ async function checkPause(agent: RefundAgent, world: World): Promise<void> {
   const early = await agent.run({ pause: true, resume: true });
   // Some frameworks cannot pause a second time.
   expect(early).toMatchObject(
-    early.isPaused ? { told: undefined } : { told: expect.stringContaining('Not executed yet') },
+    early.isPaused ? { told: undefined } : { told: expect.stringContaining('Pending review') },
   );
   expect(agent.payments()).toEqual([]);
 

@@ -1,0 +1,54 @@
+// What a model reads when the library answers for the tool. Models repeat these words to customers, so each text starts
+// with what has happened, says what to tell the user, and gives at most one id, at the end.
+
+export const CORRECT_OR_TELL =
+  'Correct the call if it has a mistake. Otherwise tell the user that it could not be done.';
+export const TELL_NOT_DONE = 'Tell the user that it could not be done.';
+export const TELL_NOT_NOW = 'Tell the user that it cannot be done right now.';
+
+// Servers up to 0.4.0 start with the second form.
+const NOT_DONE = /^Not (?:done|executed)[:.] /;
+
+export function notDone(reason: string, advice?: string): string {
+  const start = `Not done: ${endSentence(reason.replace(NOT_DONE, ''))}`;
+  return advice === undefined ? start : `${start} ${advice}`;
+}
+
+/** Returns the reason that `notDone` was given, for a developer. */
+export function readReason(message: string): string {
+  const reason = message.replace(NOT_DONE, '');
+  const advice = [CORRECT_OR_TELL, TELL_NOT_DONE, TELL_NOT_NOW].find((each) => reason.endsWith(` ${each}`));
+  return advice === undefined ? reason : reason.slice(0, -advice.length - 1);
+}
+
+export function describeTemporaryFailure(error: string): string {
+  return notDone(
+    error,
+    'The failure is temporary, so make exactly the same call again shortly. If you stop trying, tell the user that it cannot be done right now.',
+  );
+}
+
+export function describeDelay(actionId: string): string {
+  return `Delayed. Nothing has been done yet, because of a temporary failure. It will be tried again automatically. Tell the user only that it is delayed, and promise nothing until you are told the result. Do not repeat the call. (action ${actionId})`;
+}
+
+export function describeReversibleFailure(error: string): string {
+  return `Failed: ${endSentence(error)} Correct the call if it has a mistake. Otherwise tell the user that it failed.`;
+}
+
+export function describeUnknownOutcome(error: string, actionId: string): string {
+  return `Outcome unknown. This may or may not have been done: ${endSentence(error)} It will not be repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user what it says. Otherwise tell the user only that it is being checked, and do not try to do the same in another way. (action ${actionId})`;
+}
+
+export function describeDuplicate(time: string): string {
+  return `Already done: the same call was completed at ${time}. It was not done a second time, and this is its earlier result. Tell the user that it has already been done.`;
+}
+
+export function describeEdits(edits: object | undefined): string | undefined {
+  return edits && `An approver changed these arguments before the call ran: ${JSON.stringify(edits)}.`;
+}
+
+function endSentence(text: string): string {
+  const trimmed = text.trimEnd();
+  return /[.!?]$/.test(trimmed) ? trimmed : `${trimmed}.`;
+}

@@ -1,0 +1,146 @@
+import { throwForActivity } from './activity.ts';
+import type { RunAnswer } from './answer.ts';
+import { applyEdits } from './arguments.ts';
+import { isAborted } from './call.ts';
+import { post } from './connection.ts';
+import { CallError, classifyFailure, LaterError, TemporaryError, TooOldError } from './errors.ts';
+import { warnAboutContext } from './later/run-context.ts';
+import {
+  CORRECT_OR_TELL,
+  describeDelay,
+  describeEdits,
+  describeReversibleFailure,
+  describeTemporaryFailure,
+  describeUnknownOutcome,
+  notDone,
+} from './messages.ts';
+import { explain, OutageError } from './outage.ts';
+import { field, toText, type Fields } from './values.ts';
+import type { Asking } from './wait.ts';
+import { warnOnce } from './warnings.ts';
+
+// Reports how a claimed call has ended, and tells its caller.
+
+export interface Finished {
+  readonly result: unknown;
+  /** What the model must know besides the result. */
+  readonly note: string | undefined;
+}
+
+export interface FailureOptions {
+  /** Set if the tool has not said how it ended. */
+  readonly isSilent?: boolean;
+  /** Set if the caller gets the tool's own error, and so can't be told that the call will be retried. */
+  readonly isPassedOn?: boolean;
+}
+
+interface Action {
+  readonly id: string;
+  readonly edits?: Fields;
+}
+
+export async function finish(asking: Asking, action: Action, result: unknown): Promise<Finished> {
+  const stored = asking.options.store === false ? undefined : toStored(result);
+  await report(asking, action, { outcome: 'happened', result: stored });
+  return { result, note: describeEdits(action.edits) };
+}
+
+function toStored(result: unknown): unknown {
+  // The JSON of a command of LangGraph leaves out the graph that it is meant for.
+  return field(result, 'lg_name') === 'Command' ? { ...(result as Fields) } : (result ?? null);
+}
+
+/** Throws, unless the option `lookUp` finds the effect. */
+export async function fail(
+  asking: Asking,
+  answer: RunAnswer,
+  cause: unknown,
+  { isSilent = false, isPassedOn = false }: FailureOptions = {},
+): Promise<Finished> {
+  const { options, call } = asking;
+  const { id } = answer;
+  const error = toText(cause);
+  const failure = isSilent ? undefined : classifyFailure(options, cause);
+  const isWithdrawn = options.withdrawOnAbort === true && isAborted(call);
+  if (failure === 'temporary' && !isWithdrawn) return failTemporarily(asking, answer, cause, isPassedOn);
+
+  const isCertain = failure !== undefined;
+  const isHarmless = !isSilent && !isAborted(call) && answer.reversible === true;
+  await report(asking, answer, { outcome: isCertain || isHarmless ? 'failed' : 'unknown', error });
+  if (isCertain) throw toFinalFailure(id, cause);
+  if (isHarmless) throw new CallError('failed', describeReversibleFailure(error), id, cause, true);
+  return lookUp(asking, answer, describeUnknownOutcome(error, id), cause);
+}
+
+async function failTemporarily(asking: Asking, action: Action, cause: unknown, isPassedOn: boolean): Promise<never> {
+  const { options, call, described, attempt } = asking;
+  const error = toText(cause);
+  const runsLater = options.later === true && !isPassedOn;
+  const { session, tool, callId = attempt, input, hints } = described;
+  // A call that `runApproved` makes is already stored.
+  const later = runsLater && call.due === undefined ? { session, tool, callId, input, hints } : undefined;
+
+  const isRetried = await requestRetry(asking, action, error, later);
+  if (!isRetried) throw toFinalFailure(action.id, cause);
+  if (runsLater) leaveForLater(asking, describeDelay(action.id), action.id);
+  throw new TemporaryError(describeTemporaryFailure(error), action.id, cause);
+}
+
+/** Reports a temporary failure, and returns whether Mandate has confirmed another attempt. */
+async function requestRetry(asking: Asking, action: Action, error: string, later?: Fields): Promise<boolean> {
+  const failed = { outcome: 'failed', error };
+  try {
+    const { retryAt } = await send(asking, action, { ...failed, temporary: true, later });
+    return retryAt !== undefined;
+  } catch (refusal) {
+    if (refusal instanceof OutageError) return false;
+    const reason = refusal instanceof TooOldError ? 'this Mandate is too old. Upgrade it.' : explain(refusal);
+    warnOnce(`temporary failures are treated as final: ${reason}`);
+    await report(asking, action, failed);
+    return false;
+  }
+}
+
+function toFinalFailure(actionId: string, cause: unknown): CallError {
+  return new CallError('failed', notDone(toText(cause), CORRECT_OR_TELL), actionId, cause, true);
+}
+
+/** Tells the caller that `runApproved` will execute the call. */
+export function leaveForLater({ call }: Asking, message: string, actionId: string): never {
+  if (call.takesContext !== false && call.listContext?.() !== undefined) warnAboutContext(call.tool);
+  throwForActivity(new LaterError(message, actionId));
+}
+
+/** Settles an unknown outcome if the option `lookUp` finds the effect, and throws `message` otherwise. */
+export async function lookUp(asking: Asking, action: Action, message: string, cause?: unknown): Promise<Finished> {
+  let found: unknown;
+  try {
+    found = await asking.options.lookUp?.(applyEdits(asking.call.input, action.edits), action.id);
+  } catch {
+    // A search that fails has found nothing.
+  }
+  if (found === undefined || found === null) throw new CallError('unknown', message, action.id, cause, true);
+  return finish(asking, action, found);
+}
+
+/** Never throws: the caller needs the result even if Mandate is away, and then records the outcome as unknown. */
+export async function report(asking: Asking, action: Action, fields: Fields): Promise<void> {
+  try {
+    await send(asking, action, fields);
+  } catch (error) {
+    if (error instanceof OutageError) return;
+    // The outcome matters more than a result that is too large or no JSON.
+    const bare = { attempt: asking.attempt, outcome: fields['outcome'] };
+    await post(asking.options, pathOf(action), bare).catch(() => undefined);
+  }
+}
+
+function send({ options, call, attempt }: Asking, action: Action, fields: Fields): Promise<Fields> {
+  // Only a server that knows `later` accepts this field.
+  const aborted = options.later === true && isAborted(call) ? true : undefined;
+  return post(options, pathOf(action), { attempt, ...fields, aborted });
+}
+
+function pathOf({ id }: Action): string {
+  return `/${encodeURIComponent(id)}/outcome`;
+}
