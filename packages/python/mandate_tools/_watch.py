@@ -70,7 +70,7 @@ class _Watch:
         if error is None and attempt.call.find_error:
             error = attempt.call.find_error(result)
         if error is not None:
-            had_no_effect = attempt.options.had_no_effect(error)
+            had_no_effect = attempt.options.classify_error(error) is not None
             outcome = {"outcome": "failed" if had_no_effect else "unknown", "error": to_text(error)}
         try:
             report_queue.add(attempt.connection, {**attempt.body, "attempt": attempt.id, **outcome}, self.look_up)

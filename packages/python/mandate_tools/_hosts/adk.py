@@ -34,8 +34,9 @@ def is_adk_call(function: Callable[..., Any], arguments: Iterable[object]) -> bo
     return False
 
 
-def _is_wrapper(value: object, function: Callable[..., Any]) -> bool:
+def _is_wrapper(value: Any, function: Callable[..., Any]) -> bool:
     if isinstance(value, functools.partial):
         return _is_wrapper(value.func, function)
-    is_function = inspect.isfunction(value) or inspect.ismethod(value)
-    return is_function and inspect.unwrap(value) is inspect.unwrap(function)
+    if inspect.isfunction(value) or inspect.ismethod(value):
+        return inspect.unwrap(value) is inspect.unwrap(function)
+    return False
