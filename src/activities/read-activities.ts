@@ -51,11 +51,12 @@ export function createReadActivities({
       const context = item && (await readCurrentContext(item, state, store));
       const described = item && (await describeCall({ ...item, ...omitUndefined({ facts }) }, state, store));
       const unused = await store.unusedApprovals.find(state, Date.now());
+      const continuedAs = (await store.toolCalls.findContinuation(state))?.requestId;
       const outcome = draft && toDispatchOutcome(draft, question !== undefined);
       return {
         workflowId,
         ...(item && { item: { ...item, ...described, ...omitUndefined({ undelivered, review, facts, context }) } }),
-        ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused }) } }),
+        ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused, continuedAs }) } }),
       };
     },
 

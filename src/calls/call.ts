@@ -149,6 +149,11 @@ export function withEdits(call: Call, edits: JsonObject): Call {
   return { ...call, action: { ...call.action, payload }, question: { ...call.question, title } };
 }
 
+/** Returns whether equal calls with other call IDs are separate calls, even while they wait. */
+export function waitsAlone({ given }: Call): boolean {
+  return given.later === true && given.repeatable === true && given.key === undefined;
+}
+
 /** Returns whether the arguments identify a call. Otherwise its key does, or a hook's session can repeat it. */
 export function isIdentifiedByArguments({ given, action }: Call): boolean {
   return given.key === undefined && !isHookCall(action);
@@ -177,8 +182,8 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
     ruling.sources && Object.fromEntries(ruling.sources.map((each) => [each.folder, each.loaded.version ?? '']));
   const serverTool = rules === undefined ? undefined : ruling.serverTool;
   const judged = { concern, rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
-  const { repeatConcern, note, warning, shownFacts } = ruling;
-  const compared = omitUndefined({ ...describeGist(call), repeatConcern, note, warning, shownFacts });
+  const { repeatConcern, earlier, warning, shownFacts } = ruling;
+  const compared = omitUndefined({ ...describeGist(call), repeatConcern, earlier, warning, shownFacts });
   const ruled = {
     ...citeRuling(ruling),
     ...judged,

@@ -6,6 +6,7 @@ import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { RequestUpdate } from '../store/approval/requests.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
+import { SuccessionRace } from '../store/call/successors.ts';
 import { getErrorCode } from '../store/database/unavailable.ts';
 import type { Store } from '../store/open.ts';
 
@@ -13,6 +14,8 @@ import type { Store } from '../store/open.ts';
 export type Changed = StoredCall | 'changed';
 
 type CallUpdate = RequestUpdate<number> & { readonly state: CallRequest; readonly changes: RequestChanges };
+
+export type CallChange = Omit<CallUpdate, 'createCallerAnswer'>;
 
 /** Builds the update of a call's draft, whose answer is the new version number. `call` replaces parts of the call. */
 export function buildCallUpdate(
@@ -42,7 +45,7 @@ export function changeCall(
 export async function saveUpdate(
   stored: StoredCall,
   { requests }: Pick<Store, 'requests'>,
-  update: Omit<CallUpdate, 'createCallerAnswer'>,
+  update: CallChange,
 ): Promise<Changed> {
   const version = await requests.updateRequest<number | null>(createCaller(stored.state.requestId), (current) =>
     current?.version === stored.version
@@ -56,9 +59,9 @@ const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_UNIQUE'];
 
 /**
  * PostgreSQL cannot lock a row that does not exist yet, so an equal call may insert a new action first. And the action
- * of another call may claim the same arguments first.
+ * of another call may claim the same arguments first, or a withdrawal may race with the action that continues its call.
  */
 export function yieldToEqualCall(error: unknown): 'changed' {
-  if (UNIQUE_VIOLATIONS.includes(getErrorCode(error))) return 'changed';
+  if (error instanceof SuccessionRace || UNIQUE_VIOLATIONS.includes(getErrorCode(error))) return 'changed';
   throw error;
 }

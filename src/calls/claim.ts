@@ -6,6 +6,7 @@ import { getCallStatus } from '../policy/call/call-status.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
+import { checkPredecessor } from '../store/call/successors.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
@@ -100,7 +101,7 @@ async function saveClaim(
       if (unsaved === undefined && !isWaiting)
         update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
       ({ state } = update);
-      return update;
+      return unsaved === undefined ? update : { ...update, check: checkPredecessor(state) };
     },
     unsaved && { ...action, unsaved },
   );

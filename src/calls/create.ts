@@ -4,21 +4,22 @@ import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { deriveCallId, findChanges } from '../policy/call/call-request.ts';
-import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
+import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
+import { checkPredecessor } from '../store/call/successors.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import { toCallState, withEdits, type Call } from './call.ts';
 import { buildCallUpdate, yieldToEqualCall, type Changed } from './change.ts';
 import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
-import { inherit, resolveIdClash, type Predecessors } from './inherit.ts';
+import { describeSuccession, inherit, resolveIdClash, type Predecessors } from './inherit.ts';
 import { listCreationRecords } from './log.ts';
 import type { CallStep } from './step.ts';
 import type { Ruling } from './ruling.ts';
 
 const RESTORED =
-  "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";
+  "Outcome unknown: Mandate's database was restored, and this call may have run before. It was not done again. Stop now, and tell the person who runs you.";
 
 // An approval stays usable for at least this long after the deadline of its request.
 const USABLE_SECONDS = 86_400;
@@ -29,27 +30,25 @@ const USABLE_SECONDS = 86_400;
  */
 export async function createAction(
   given: Call,
-  { latest, sessionApproval, ruling, edits, replaces, isSavedLater }: Extract<CallStep, { do: 'create' }>,
+  { latest, sessionApproval, ruling, edits, replaced, isSavedLater }: Extract<CallStep, { do: 'create' }>,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
-  if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
+  const ended = replaced?.state.requestId === latest?.state.requestId ? [latest] : [latest, replaced];
+  for (const each of ended)
+    if (each !== undefined && (await hidesLostClaim(each, deps))) return { status: 'stopped', message: RESTORED };
   const before = latest?.state;
   const call = edits === undefined ? given : withEdits(given, edits);
   for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
-    const action = buildAction(call, ruling, { repetition, replaces }, { before, sessionApproval });
+    const action = buildAction(call, ruling, repetition, { before, replaced: replaced?.state, sessionApproval });
     const inserted = isSavedLater ? action : await insertAction(action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
   }
 }
 
-function buildAction(
-  call: Call,
-  ruling: Ruling,
-  place: Pick<CallState, 'repetition' | 'replaces'>,
-  earlier: Predecessors,
-): Required<StoredCall> {
-  const id = deriveCallId(call.identity, place.repetition);
+function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Predecessors): Required<StoredCall> {
+  const id = deriveCallId(call.identity, repetition);
+  const place = { repetition, ...describeSuccession(earlier.replaced) };
   const nowMs = Date.now();
   const state = { ...toCallState(call, ruling), ...place, edits: findChanges(call.given.input, call.action.payload) };
   const created = createDraft(toDispatch(id, call, state.question), nowMs);
@@ -78,7 +77,7 @@ async function insertAction(
   const version = await store.requests
     .upsertRequest<number | 'changed' | 'taken'>(caller, (existing) =>
       existing === undefined
-        ? { state, changes: unsaved, createCallerAnswer: (saved) => saved }
+        ? { state, changes: unsaved, check: checkPredecessor(state), createCallerAnswer: (saved) => saved }
         : resolveIdClash(existing, state),
     )
     .catch(yieldToEqualCall);

@@ -1,13 +1,8 @@
 import type { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from '../contract/call/due.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
-import {
-  findDueWork,
-  identifyOutcome,
-  toLaterOutcome,
-  type LaterCall,
-  type LaterContent,
-} from '../policy/call/later-call.ts';
+import { findDueWork, type LaterCall, type LaterContent } from '../policy/call/later-call.ts';
+import { identifyOutcome, toLaterOutcome } from '../policy/call/later-outcome.ts';
 import type { Store } from '../store/open.ts';
 import { readResult } from './report.ts';
 
@@ -29,15 +24,9 @@ export function createDueCalls(store: Store): DueCalls {
     },
 
     async lease(agent, id, { poller, seconds }) {
-      const isLeased = await laterCalls.lease(agent, id, poller, seconds);
-      const leased = isLeased ? await laterCalls.get(agent, id) : undefined;
+      const leased = await laterCalls.lease(agent, id, poller, seconds);
       if (leased === undefined) return { status: 'not_due' };
-      const { later, action } = leased;
-      const work = findDueWork(later, action, Date.now());
-      if (work === undefined) {
-        await laterCalls.release(id, poller, undefined);
-        return { status: 'not_due' };
-      }
+      const { later, action, work } = leased;
       if (work !== 'approved')
         return { status: 'ended', outcome: toLaterOutcome(later, action, work, await readResult(action, store)) };
       // Retention removes the content together with that of the action, which then is no longer approved.

@@ -37,7 +37,8 @@ export async function denyCall(
     await deps.store.callLog.add({ call: toLoggedCall(id, judged, ruling) });
   await deps.store.agentSessions.recordCall({ ...toRecord(call, toCallState(judged, ruling)), result: 'denied', id });
   const changed = edits === undefined ? '' : `An approver changed these arguments: ${JSON.stringify(edits)}. `;
-  return { status: 'denied', ...(kept && { id: kept.state.requestId }), message: changed + explainToolDenial(ruling) };
+  const message = `Not done. ${changed}${explainToolDenial(ruling)}`;
+  return { status: 'denied', ...(kept && { id: kept.state.requestId }), message };
 }
 
 /** Lists a call in its session whose facts could not be looked up, and which the rules have therefore not judged. */

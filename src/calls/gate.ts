@@ -9,6 +9,12 @@ import type {
   Withdrawal,
   WithdrawalAnswer,
 } from '../contract/call/call.ts';
+import type {
+  SessionWithdrawal,
+  SessionWithdrawalAnswer,
+  WaitingList,
+  WaitingQuery,
+} from '../contract/call/waiting.ts';
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
@@ -29,6 +35,7 @@ import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawReques
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { chooseForm, toFormerCall } from './former-call.ts';
 import { giveBackAttempt } from './give-back.ts';
+import { createLaterId } from './later-id.ts';
 import { followAction, matchDueCall, recordForPollers } from './later.ts';
 import { nextCallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
@@ -38,8 +45,9 @@ import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } fro
 import type { Ruling } from './ruling.ts';
 import type { CallStep } from './step.ts';
 import { Wait } from './wait.ts';
+import { listWaiting } from './waiting.ts';
 import { watchCall } from './watch.ts';
-import { withdrawOwnRequest } from './withdraw.ts';
+import { joinAction, withdrawOwnRequest, withdrawWaiting } from './withdraw.ts';
 
 /** The one way by which the calls of frameworks, MCP servers and coding agents are approved and claimed. */
 export interface Calls {
@@ -56,6 +64,8 @@ export interface Calls {
   watch(agent: string, call: WatchedCall): Promise<WatchAnswer>;
   /** Ends a request that its agent no longer needs. */
   withdraw(agent: string, id: string, withdrawal: Withdrawal): Promise<WithdrawalAnswer>;
+  listWaiting(agent: string, query: WaitingQuery): Promise<WaitingList>;
+  withdrawWaiting(agent: string, withdrawal: SessionWithdrawal): Promise<SessionWithdrawalAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
   withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
   /** Applies changes of rules and people to the requests of absent agents. Call it at intervals. */
@@ -87,6 +97,8 @@ export function createCalls(deps: CallDeps): Calls {
         if (former !== undefined) await giveBackAttempt(agent, former, deps);
         return giveBackAttempt(agent, given, deps);
       }
+      // Opening a request takes a varying time, so the call's place in its session is fixed now.
+      const laterId = given.later === true ? createLaterId(Date.now()) : undefined;
       await checkRestore();
       const toCall = (form: ToolCall): Call =>
         createCall(
@@ -102,7 +114,7 @@ export function createCalls(deps: CallDeps): Calls {
       if ('status' in call) return call;
       const { step, answer } = await passGate(call, deps);
       if (call.entrance.offersLater !== true) return answer;
-      if (step !== undefined) await recordForPollers(call, given, { step, answer }, deps);
+      if (step !== undefined) await recordForPollers(call, given, { step, answer, laterId }, deps);
       return addAdvice(call, answer, deps.store);
     },
 
@@ -125,6 +137,10 @@ export function createCalls(deps: CallDeps): Calls {
       ),
 
     withdraw: (agent, id, withdrawal) => withdrawOwnRequest({ agent, id }, withdrawal, deps),
+
+    listWaiting: (agent, { session }) => listWaiting({ agent, session }, deps.store),
+
+    withdrawWaiting: (agent, withdrawal) => withdrawWaiting(agent, withdrawal, deps),
 
     withdrawDenied: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
 
@@ -156,7 +172,7 @@ async function findForm(current: Call, former: Call | undefined, deps: CallDeps)
 /** Returns the answer to a call, and the step that has given it. */
 async function passGate(call: Call, deps: CallDeps): Promise<{ answer: CallAnswer; step?: CallStep }> {
   const tooLarge = validateActionSize(call.action);
-  if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not executed. ${tooLarge}` } };
+  if (tooLarge !== undefined) return { answer: { status: 'denied', message: `Not done. ${tooLarge}` } };
   const wait = new Wait(call, deps);
   try {
     for (let progress = START; ;) {
@@ -200,6 +216,8 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
     case 'wait':
       if ((await followTeamHook(call, step.action, step.ruling, deps)) !== undefined) return 'changed';
       return wait.forChange(step.action, step.ruling);
+    case 'join':
+      return joinAction(call, step.action, deps);
     case 'follow':
       return followAction(step, deps);
     case 'end':

@@ -1,17 +1,23 @@
-import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
+import type { CallAnswer, LaterAttempt, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
-import { identifyCall, isCall, type CallDraft } from '../policy/call/call-request.ts';
+import { identifyCall, isCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
+import type { CallState } from '../policy/call/call-state.ts';
 import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
+import { planRetry } from '../policy/call/retry.ts';
 import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
+import type { RequestUpdate } from '../store/approval/requests.ts';
+import { addLaterCall, type NewLaterCall } from '../store/call/later-calls.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { buildCallUpdate, changeCall } from './change.ts';
 import { endCopy, storeCopy } from './copy.ts';
 import type { OutcomeDeps } from './deps.ts';
+import { createLaterId } from './later-id.ts';
 import { signalWorkflow } from './workflow.ts';
 
 // A caller that disconnects before it reads `run` never starts its tool. Its claim is given back. An action never has a
-// second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval.
+// second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval. The same
+// happens after a temporary failure.
 
 export const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
 
@@ -20,7 +26,7 @@ const LOST_CLAIM_IN_FORMAT_4 = 'The database was restored to a time before an ea
 
 export const GIVEN_BACK = {
   status: 'failed',
-  message: `Not executed: ${UNSTARTED} You may call it again.`,
+  message: `Not done: ${UNSTARTED} Make exactly the same call again.`,
 } as const satisfies CallAnswer;
 
 /** Reads the stored status, because a restore also interrupts actions that were never claimed. */
@@ -59,32 +65,74 @@ export async function giveBackAttempt(agent: string, call: ToolCall, deps: Outco
   return GIVEN_BACK;
 }
 
+/** Ends a claimed action whose tool never started. Returns false if the claim stays. */
+export function giveBack(id: string, isUnused: (draft: CallDraft) => boolean, deps: OutcomeDeps): Promise<boolean> {
+  const mark = (draft: CallDraft): Partial<CallState> | undefined => {
+    if (!isUnused(draft)) return undefined;
+    return draft.call.isWithdrawnByAgent ? { endedAs: 'failed' } : {};
+  };
+  return interrupt(id, { error: UNSTARTED, mark }, deps);
+}
+
+/**
+ * Ends a claimed action after a temporary failure, and returns the time of the next attempt. Returns undefined, and
+ * changes nothing, if there is no next attempt. Safe to repeat.
+ */
+export async function scheduleRetry(
+  action: CallRequest,
+  { error, later }: { readonly error: string; readonly later: LaterAttempt | undefined },
+  deps: OutcomeDeps,
+): Promise<number | undefined> {
+  const id = action.requestId;
+  const mark = (draft: CallDraft): Partial<CallState> | undefined => planRetry(draft, Date.now());
+  const saveRelated: Interruption['saveRelated'] = later && ((tx) => addLaterCall(tx, toLaterCall(action, later)));
+  await interrupt(id, { error, mark, saveRelated }, deps);
+  return (await deps.store.toolCalls.get(id))?.state.draft.call.retryAtMs;
+}
+
+function toLaterCall({ requestId, createdAtMs, draft }: CallRequest, later: LaterAttempt): NewLaterCall {
+  const { session, tool, callId = draft.call.callId, input, hints } = later;
+  const { agent } = draft.request;
+  const content = { callId, input, hints };
+  return { id: createLaterId(createdAtMs), agent, session, tool, actionId: requestId, content };
+}
+
+interface Interruption extends Pick<RequestUpdate<unknown>, 'saveRelated'> {
+  readonly error: string;
+  /** Returns further fields of the ended call, or undefined if its claim must stay. */
+  readonly mark: (draft: CallDraft) => Partial<CallState> | undefined;
+}
+
 class ClaimInUse extends Error {}
 
 /** Ends a claimed action without an effect, and returns its budget. Returns false if the claim stays. */
-export async function giveBack(
-  id: string,
-  isUnused: (draft: CallDraft) => boolean,
-  deps: OutcomeDeps,
-): Promise<boolean> {
+async function interrupt(id: string, { error, mark, saveRelated }: Interruption, deps: OutcomeDeps): Promise<boolean> {
   const time = new Date().toISOString();
-  const settlement = { draftId: id, outcome: 'completed_with_error', by: 'attempt', time, error: UNSTARTED } as const;
+  const settlement = { draftId: id, outcome: 'completed_with_error', by: 'attempt', time, error } as const;
   try {
     await deps.store.requests.settleRequestEffect(createCaller(id), settlement, deps.limits, (state, { alerts }) => {
-      if (!isCall(state) || !isOpenClaim(state.draft) || !isUnused(state.draft)) throw new ClaimInUse();
-      return buildCallUpdate(state, (draft) => {
+      const marks = isCall(state) && isOpenClaim(state.draft) ? mark(state.draft) : undefined;
+      if (!isCall(state) || marks === undefined) throw new ClaimInUse();
+      const update = buildCallUpdate(state, (draft) => {
         draft.addLimitAlertNotifications(alerts);
-        draft.recordOutcome({ error: UNSTARTED }, { source: 'attempt', by: 'attempt' });
-        return STATUS_MARKS.interrupted;
+        draft.recordOutcome({ error }, { source: 'attempt', by: 'attempt', ...describeRetry(marks) });
+        return { ...STATUS_MARKS.interrupted, ...marks };
       });
+      return { ...update, saveRelated };
     });
-  } catch (error) {
-    if (error instanceof ClaimInUse) return false;
-    throw error;
+  } catch (thrown) {
+    if (thrown instanceof ClaimInUse) return false;
+    throw thrown;
   }
   // Temporal may be the cause, so the caller does not wait for it. A copy without an outcome is restored as unknown.
   void notifyTemporal(id, deps).catch(() => undefined);
   return true;
+}
+
+/** Returns what the ledger records about a temporary failure. */
+function describeRetry({ failedAttempts, retryAtMs }: Partial<CallState>): { attempt?: number; retryAt?: string } {
+  if (failedAttempts === undefined || retryAtMs === undefined) return {};
+  return { attempt: failedAttempts, retryAt: new Date(retryAtMs).toISOString() };
 }
 
 /** The holder of a second claim in a restored database cannot know how the first one went. */

@@ -2,6 +2,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { digestAsRequested, isCall, type CallRequest } from '../policy/call/call-request.ts';
+import type { CallState } from '../policy/call/call-state.ts';
 import { keepsApproval } from '../policy/call/call-status.ts';
 import { currentAction, currentDigest, isEndedAfterExecution } from '../policy/dispatch/draft-state.ts';
 import type { RequestUpdate, StoredRequest } from '../store/approval/requests.ts';
@@ -10,6 +11,8 @@ import type { Call } from './call.ts';
 export interface Predecessors {
   /** The latest action of an equal call. */
   readonly before: CallRequest | undefined;
+  /** The action whose call the new one continues. It is `before`, unless equal calls wait side by side. */
+  readonly replaced: CallRequest | undefined;
   /** The request in which people have approved an equal call for the whole session. It is `before`, or an earlier one. */
   readonly sessionApproval: CallRequest | undefined;
 }
@@ -19,26 +22,29 @@ export interface Predecessors {
  *
  * - An approval for the session. Ana allows `npm publish` for a session, and each repeat of exactly that command gets a
  *   new action that is already approved. (To allow an MCP tool with any arguments is the job of `applyToolApproval`.)
- * - An approval that was never used, because an outage ended its action before the tool started.
+ * - An approval that was never used, because an outage or a temporary failure ended its action without an effect.
  * - The hold after a restore, which lets no equal call run until an operator confirms that it has not run before.
  *
  * Rejections need not be inherited, because they are looked up by the arguments for each new request.
  */
-export function inherit(created: CallRequest, { before, sessionApproval }: Predecessors, call: Call): CallRequest {
+export function inherit(
+  created: CallRequest,
+  { before, replaced, sessionApproval }: Predecessors,
+  call: Call,
+): CallRequest {
   if (before === undefined) return created;
-  const { status, restoredFrom } = before.draft;
-  // The hold asks an operator whether the call ran after the backup. Once an outcome is recorded, that is known.
-  const hold = omitUndefined({ restoredFrom: isEndedAfterExecution(status) ? undefined : restoredFrom });
-  const approved = sessionApproval ?? (leavesApproval(before, call, created.createdAtMs) ? before : undefined);
+  const hold = omitUndefined({ restoredFrom: findHold(before) ?? (replaced && findHold(replaced)) });
+  const isLeft = replaced !== undefined && leavesApproval(replaced, call, created.createdAtMs);
+  const approved = sessionApproval ?? (isLeft ? replaced : undefined);
   if (approved?.question === undefined) return { ...created, draft: { ...created.draft, ...hold } };
 
   const { question } = approved;
   const { request, digests, edited, approvedBy, confirmedGapUntil, call: asked } = approved.draft;
   const { expiresAtMs } = (sessionApproval === undefined ? approved : created).draft;
   // The new action is neither claimed nor ended.
-  const { holder: _holder, repeats: _repeats, unanswered: _unanswered, ...unclaimed } = asked;
+  const { holder: _holder, repeats: _repeats, unanswered: _unanswered, retryAtMs: _retry, ...unclaimed } = asked;
   const { isWithdrawn: _withdrawn, isInterrupted: _interrupted, editedIdentity: _edited, ...terms } = unclaimed;
-  const { repetition, callId, replaces } = created.draft.call;
+  const { repetition, callId, replaces, failedAttempts, waiters } = created.draft.call;
   return {
     ...created,
     question: { ...question, approvedIn: question.approvedIn ?? approved.requestId },
@@ -50,9 +56,22 @@ export function inherit(created: CallRequest, { before, sessionApproval }: Prede
       status: 'approved',
       expiresAtMs,
       digests,
-      call: { ...terms, repetition, callId, replaces },
+      call: { ...terms, repetition, callId, replaces, failedAttempts, waiters },
     },
   };
+}
+
+/** Returns what an action takes over from the one that it replaces, whether or not that has an approval. */
+export function describeSuccession(
+  replaced: CallRequest | undefined,
+): Pick<CallState, 'replaces' | 'failedAttempts' | 'waiters'> {
+  const { failedAttempts, waiters } = replaced?.draft.call ?? {};
+  return omitUndefined({ replaces: replaced?.requestId, failedAttempts, waiters });
+}
+
+/** The hold asks an operator whether the call ran after the backup. Once an outcome is recorded, that is known. */
+function findHold({ draft: { status, restoredFrom } }: CallRequest): string | undefined {
+  return isEndedAfterExecution(status) ? undefined : restoredFrom;
 }
 
 /** Returns whether an outage has kept an approval from being used, and it is still valid for this call. */

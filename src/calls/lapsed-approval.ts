@@ -16,7 +16,7 @@ export async function explainLapse(request: CallRequest, store: Store): Promise<
 async function isTakenBackBefore(request: CallRequest, { requests }: Store): Promise<boolean> {
   const approvedIn = request.question?.approvedIn;
   if (approvedIn === undefined) return false;
-  const { identity, repetition } = request.draft.call;
-  const before = (await requests.get(deriveCallId(identity, repetition - 1)))?.state;
+  const { identity, repetition, replaces = deriveCallId(identity, repetition - 1) } = request.draft.call;
+  const before = (await requests.get(replaces))?.state;
   return before !== undefined && isCall(before) && getApprovalId(before) === approvedIn && isRejectedByPeople(before);
 }

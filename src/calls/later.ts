@@ -14,10 +14,13 @@ import type { CallStep } from './step.ts';
 
 // What the gate does for calls with `later`. `due.ts` has what pollers ask besides the gate.
 
+// If the facts of a call can't be looked up, it holds up the later calls of its session for this long. A brief outage
+// then doesn't change their order, and an order that no longer exists doesn't block them for days.
+const KEEP_TURN_MS = 300_000;
+
 const OTHER_CALL = {
   status: 'conflict',
-  message:
-    'Not executed: this is not the call that was approved. Its session, tool, arguments or key have changed since it was made.',
+  message: 'Not done: the session, tool, arguments or key of this call have changed since it was made.',
 } as const satisfies CallAnswer;
 
 /** Returns the form of a poller's call that the due call had, or the refusal if it is another call. */
@@ -45,19 +48,29 @@ export async function followAction(
   return 'changed';
 }
 
+interface Answered {
+  readonly step: CallStep;
+  readonly answer: CallAnswer;
+  /** Set if the call has `later`. */
+  readonly laterId: string | undefined;
+}
+
 /** Records what an answer means for pollers. `sent` is the call as the program has made it. */
 export async function recordForPollers(
   call: Call,
   sent: ToolCall,
-  { step, answer }: { readonly step: CallStep; readonly answer: CallAnswer },
+  { step, answer, laterId }: Answered,
   { store }: CallDeps,
 ): Promise<void> {
   const { agent, callId, attemptDigest, connection } = call;
-  const { session, tool, input, hints, later, dueId } = sent;
+  const { session, tool, input, hints, dueId } = sent;
+  if (dueId !== undefined && step.do === 'refuse without facts')
+    return store.laterCalls.keepTurn(agent, dueId, Date.now() + KEEP_TURN_MS);
   if (dueId !== undefined) return endDueCall({ agent, dueId }, step, answer, store);
   if (answer.status === 'waiting') {
-    if (later !== true || answer.waitsFor === 'call') return;
-    return store.laterCalls.add({ agent, session, tool, actionId: answer.id, content: { callId, input, hints } });
+    if (laterId === undefined || answer.waitsFor === 'call') return;
+    const content = { callId, input, hints };
+    return store.laterCalls.add({ id: laterId, agent, session, tool, actionId: answer.id, content });
   }
   const reachesModel = attemptDigest !== undefined && connection.signal?.aborted !== true;
   if (!reachesModel) return;

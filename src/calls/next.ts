@@ -1,7 +1,7 @@
 import { explainStop } from '../agent-runtime/calls/explain.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { describeConflict, describeWait, NOT_DUE } from '../policy/call/answer.ts';
+import { describeConflict, describeDelay, describeRetryDelay, NOT_DUE } from '../policy/call/answer.ts';
 import {
   deriveCallId,
   digestAsRequested,
@@ -14,12 +14,14 @@ import {
 import { getCallStatus, hasCallEnded, isReplaceable } from '../policy/call/call-status.ts';
 import { isSameEdit } from '../policy/call/executed-arguments.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
+import { isRetryDelayed } from '../policy/call/retry.ts';
 import { asksEnough } from '../policy/call/terms.ts';
+import { listWaiters } from '../policy/call/waiters.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findObstacle, type Obstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import { toQuestion, type Call } from './call.ts';
+import { toQuestion, waitsAlone, type Call } from './call.ts';
 import { isFromOtherSession, type Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findWithdrawal } from './renewal.ts';
@@ -44,9 +46,9 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
     case 'stale':
       return toLookUp(call, situation, nowMs);
     case 'new':
-      return findRefusal(call, situation) ?? toCreation(call, situation, nowMs);
+      return findRefusal(call, situation) ?? awaitRetry(call, situation, nowMs) ?? toCreation(call, situation, nowMs);
     case 'pending':
-      return findRefusal(call, situation) ?? findWithdrawal(call, situation) ?? toWait(situation);
+      return findRefusal(call, situation) ?? findWithdrawal(call, situation) ?? toWait(call, situation);
     case 'approved':
       return findRefusal(call, situation) ?? findWithdrawal(call, situation) ?? nextStepToClaim(call, situation, nowMs);
     case 'claimed':
@@ -57,7 +59,7 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
 /** A stopped agent starts nothing, but still learns how a claimed action has ended. */
 function checkStop({ stop, action }: Known): CallStep | undefined {
   if (stop === undefined || (action !== undefined && !isUnclaimed(action.state))) return undefined;
-  return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
+  return { do: 'answer', answer: { status: 'stopped', message: `Not done: ${explainStop(stop)}` } };
 }
 
 /** Returns the step of a call that can't simply adopt the action that it has found. */
@@ -77,13 +79,28 @@ function findRefusal(call: Call, { ruling, action, access, watched }: Judged): C
   return answer && { do: 'answer', answer };
 }
 
-function toWait({ action, ruling }: Pick<ApprovedSituation, 'action' | 'ruling'>): CallStep {
-  return { do: 'wait', action, ruling };
+function toWait(call: Call, { action, ruling }: Pick<ApprovedSituation, 'action' | 'ruling'>): CallStep {
+  return mustJoin(call, action.state) ? { do: 'join', action } : { do: 'wait', action, ruling };
+}
+
+/** A session that waits for a shared action must be on record, so that another one's withdrawal leaves it open. */
+function mustJoin({ given, entrance, sessionId, attemptDigest }: Call, request: CallRequest): boolean {
+  // A call with `later` is stored anyway. A poll continues an earlier wait, which may have been withdrawn since.
+  const isPoll = attemptDigest === undefined && given.waitSeconds > 0;
+  if (entrance.offersLater !== true || given.key === undefined || given.later === true || isPoll) return false;
+  return !listWaiters(request, []).includes(sessionId);
+}
+
+/** Only a call with `later` waits between attempts. Other callers choose the time themselves. */
+function awaitRetry(call: Call, situation: NewSituation, nowMs: number): CallStep | undefined {
+  const failed = call.given.later === true ? findReplaced(call, situation, nowMs)?.state : undefined;
+  if (failed === undefined || !isRetryDelayed(failed.draft, nowMs)) return undefined;
+  return { do: 'answer', answer: describeRetryDelay(failed) };
 }
 
 function nextStepToClaim(call: Call, situation: ApprovedSituation, nowMs: number): CallStep {
   const { action, ruling, approval, progress } = situation;
-  if (isDeferred(action.state, progress, nowMs)) return toWait(situation);
+  if (isDeferred(action.state, progress, nowMs)) return toWait(call, situation);
 
   const obstacle = findObstacle(approval.claim, nowMs);
   // People cannot remove these two obstacles. They can remove the others, unless they have been asked already.
@@ -104,9 +121,9 @@ function takesPlaceOf(due: LaterCall, other: CallRequest, { identity }: Call): b
   return other.draft.call.identity === identity || getCallStatus(other) === 'done';
 }
 
-function toPaused({ callId, given }: Call, request: CallRequest): CallStep {
+function toPaused({ given }: Call, request: CallRequest): CallStep {
   const cause = request.draft.deferred?.reason ?? 'the agent is paused.';
-  return { do: 'answer', answer: describeWait(request, { callId, isLater: given.later }, 'limit', cause) };
+  return { do: 'answer', answer: describeDelay(request, given.later, cause) };
 }
 
 /** Returns the step of a call that must not learn of another session's action, or not yet. It leaves the action alone. */
@@ -136,34 +153,36 @@ function toReady(id: string, edits: JsonObject | undefined): CallStep {
   return { do: 'answer', answer: { status: 'ready', id, ...omitUndefined({ edits }) } };
 }
 
-function toCreation(
-  { attemptDigest, given }: Call,
-  { progress, latest, sessionApproval, replaced, ruling }: NewSituation,
-  nowMs: number,
-): CallStep {
+function toCreation(call: Call, situation: NewSituation, nowMs: number): CallStep {
+  const { progress, latest, sessionApproval, ruling } = situation;
+  const replaced = findReplaced(call, situation, nowMs);
+  const earlier = (replaced ?? latest)?.state;
   // An action that inherits edits must outlast this request, because its caller has to look up their facts. One that
   // inherits an approval must be stored before its claim, so that an approver who takes that back finds it.
   const mayInherit =
-    latest !== undefined &&
-    (findEdits(latest.state.draft) !== undefined ||
-      (latest.state.question !== undefined && getCallStatus(latest.state) === 'interrupted'));
+    earlier !== undefined &&
+    (findEdits(earlier.draft) !== undefined ||
+      (earlier.question !== undefined && getCallStatus(earlier) === 'interrupted'));
   return {
     do: 'create',
     latest,
     sessionApproval,
     ruling,
     edits: progress.replaced?.edits,
-    replaces: (replaced ?? findReplaced(given, latest, nowMs))?.state.requestId,
+    replaced,
     isSavedLater:
-      ruling.verdict === 'allow' && attemptDigest !== undefined && progress.stage !== 'unsaved' && !mayInherit,
+      ruling.verdict === 'allow' && call.attemptDigest !== undefined && progress.stage !== 'unsaved' && !mayInherit,
   };
 }
 
-/** Returns the latest action if a new one continues its call. Under a key, it may have had other arguments. */
-function findReplaced({ input }: Call['given'], latest: StoredCall | undefined, nowMs: number): StoredCall | undefined {
+/** Returns the action whose call a new one continues. Under a key, the latest one may have had other arguments. */
+function findReplaced(call: Call, { replaced, latest }: NewSituation, nowMs: number): StoredCall | undefined {
+  if (replaced !== undefined) return replaced;
   if (latest === undefined || !isReplaceable(latest.state, nowMs)) return undefined;
   const { draft } = latest.state;
-  return draft.digests.includes(digestAsRequested(draft, input)) ? latest : undefined;
+  // A second mug is added to the cart while the first awaits its retry.
+  if (waitsAlone(call) && draft.call.retryAtMs !== undefined) return undefined;
+  return draft.digests.includes(digestAsRequested(draft, call.given.input)) ? latest : undefined;
 }
 
 function nextStepAfterClaim({ attemptDigest }: Call, action: StoredCall, nowMs: number): CallStep {

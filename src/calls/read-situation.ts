@@ -13,7 +13,7 @@ import { preventsRepetition, isSameEdit, listExecutions } from '../policy/call/e
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { isIdentifiedByArguments, identifyEdited, type Call } from './call.ts';
+import { isIdentifiedByArguments, identifyEdited, waitsAlone, type Call } from './call.ts';
 import { addConcerns } from './concerns.ts';
 import type { CallDeps } from './deps.ts';
 import { isGivenBack } from './give-back.ts';
@@ -106,15 +106,15 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
   const related = await store.toolCalls.listEqual(identity, callId, joinedId);
   const equal = related.filter(({ state }) => state.draft.call.identity === identity);
   const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && hadNoEffect(equal.at(-1)));
-  const waitsAlone = given.later === true && given.repeatable === true && given.key === undefined;
-  const lookup = { callId, attemptDigest, mayReuseId, repeatable: given.repeatable !== false, waitsAlone, joinedId };
+  const repeatable = given.repeatable !== false;
+  const lookup = { callId, attemptDigest, mayReuseId, repeatable, waitsAlone: waitsAlone(call), joinedId };
   const sessionApproval = await findSessionApproval(call, deps);
   // A session whose call is approved for all its length neither waits for the requests of others, nor uses up their approvals.
   const usable =
     sessionApproval === undefined ? equal : equal.filter(({ state }) => entrance.isSessionApproval?.(state));
   const chosen = chooseCall(usable, { ...lookup, isDecidedFor: (request) => entrance.isDecidedFor(request) });
   const ofEqualCall = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
-  const polled = await findDue(call, deps);
+  const polled = await findOwn(call, equal, deps);
   if (polled === 'gone') return polled;
   const { due, own, replaced } = polled;
   const action = own ?? ofEqualCall;
@@ -127,18 +127,29 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
 }
 
 /**
- * Returns the due call of a poller, with its action. It is read after the equal calls: if another poller replaces the
- * action in between, this one finds the new action here, or else fails to create one with the same id.
+ * Returns the action that a call continues, if the call names it: a poller by its due call, and one of several equal
+ * calls by its call ID. It is read after the equal calls: if another caller replaces the action in between, this one
+ * finds the new action here, or else fails to create one with the same id.
  */
-async function findDue(
-  { agent, given }: Call,
-  { store }: CallDeps,
-): Promise<(Pick<Found, 'due' | 'replaced'> & { readonly own?: StoredCall }) | 'gone'> {
-  if (given.dueId === undefined) return {};
-  const due = (await store.laterCalls.get(agent, given.dueId))?.later;
-  const action = due && (await store.toolCalls.get(due.actionId));
-  if (due === undefined || action === undefined || due.endedAs !== undefined) return 'gone';
-  return isReplaceable(action.state, Date.now()) ? { due, replaced: action } : { due, own: action };
+async function findOwn(call: Call, equal: readonly StoredCall[], { store }: CallDeps): Promise<Own | 'gone'> {
+  const { agent, callId, given } = call;
+  if (given.dueId !== undefined) {
+    const due = (await store.laterCalls.get(agent, given.dueId))?.later;
+    const action = due && (await store.toolCalls.get(due.actionId));
+    if (due === undefined || action === undefined || due.endedAs !== undefined) return 'gone';
+    return { due, ...(await continueAction(action, store)) };
+  }
+  const last = waitsAlone(call) ? equal.findLast(({ state }) => state.draft.call.callId === callId) : undefined;
+  const awaitsRetry = last?.state.draft.call.retryAtMs !== undefined && isReplaceable(last.state, Date.now());
+  return awaitsRetry ? continueAction(last, store) : {};
+}
+
+type Own = Pick<Found, 'due' | 'replaced'> & { readonly own?: StoredCall };
+
+/** An action is replaced only once, or two actions would inherit its approval. */
+async function continueAction(action: StoredCall, { toolCalls }: CallDeps['store']): Promise<Own> {
+  const current = await toolCalls.findCurrent(action);
+  return current === action && isReplaceable(action.state, Date.now()) ? { replaced: action } : { own: current };
 }
 
 /** Returns whether an action was claimed, and is known to have had no effect. */

@@ -15,7 +15,7 @@ import type { Store } from '../store/open.ts';
 import type { CallerLink } from './call.ts';
 import { endCopy } from './copy.ts';
 import type { OutcomeDeps } from './deps.ts';
-import { giveBack } from './give-back.ts';
+import { giveBack, scheduleRetry } from './give-back.ts';
 import { signalWorkflow, startMissingWorkflow, wakeWorkflow } from './workflow.ts';
 
 // A receipt is also in the ledger and in Temporal.
@@ -28,7 +28,7 @@ const PAGE = 200;
 /** Records the outcome that an agent reports. The first outcome counts; a later one of the holder is added. */
 export async function reportOutcome(
   { agent, id, connection }: { readonly agent: string; readonly id: string; readonly connection: CallerLink },
-  { attempt, outcome, result, error, unstarted, aborted }: CallOutcome,
+  { attempt, outcome, result, error, unstarted, temporary, later, aborted }: CallOutcome,
   deps: OutcomeDeps,
 ): Promise<OutcomeAnswer> {
   const stored = await findCall(agent, id, deps.store);
@@ -49,6 +49,11 @@ export async function reportOutcome(
     await giveBack(id, () => true, deps);
     return { status: 'recorded', id };
   }
+  const failure = sanitizeError(error ?? 'the tool reported that nothing happened');
+  if (outcome === 'failed' && temporary === true) {
+    const retryAtMs = await scheduleRetry(state, { error: failure, later }, deps);
+    if (retryAtMs !== undefined) return { status: 'recorded', id, retryAt: new Date(retryAtMs).toISOString() };
+  }
   if (isHolder && call.isClaimedByRepeat && aborted !== true) {
     const session = call.sessionId.slice(`${agent}/`.length);
     await deps.store.laterCalls.markRead(id, session, outcome === 'unknown');
@@ -60,7 +65,7 @@ export async function reportOutcome(
   const acted =
     outcome === 'happened'
       ? { happened: await createReceipt(id, call.store ? result : undefined, deps.store) }
-      : { failed: sanitizeError(error ?? 'the tool reported that nothing happened') };
+      : { failed: failure };
   const source = isHolder ? ({ kind: 'attempt', provider: undefined } as const) : ({ kind: 'witness' } as const);
   await recordOutcome(draftIdentity(state.draft), acted, source, `report/${source.kind}/${outcome}`, deps);
   if (hasCallEnded(state)) return { status: 'recorded', id };
@@ -120,7 +125,7 @@ export async function readCallAnswer(
   callId: string,
   { store }: OutcomeDeps,
 ): Promise<CallAnswer> {
-  return describeCall(state, { callId }, await readResult(state, store));
+  return describeCall(state, { callId, earlier: state.draft.call.earlier }, await readResult(state, store));
 }
 
 /** Returns the result of an action's tool, if it is stored. */

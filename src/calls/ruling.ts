@@ -33,7 +33,7 @@ export interface Ruling extends Pick<
   | 'because'
   | 'concern'
   | 'repeatConcern'
-  | 'note'
+  | 'earlier'
   | 'warning'
   | 'shownFacts'
   | 'rules'

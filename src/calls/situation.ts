@@ -59,7 +59,7 @@ export interface Found {
   readonly sameArguments?: StoredCall | undefined;
   /** Set for the call of a poller. */
   readonly due?: LaterCall | undefined;
-  /** The action of `due`, if a new one must replace it. */
+  /** The action of `due`, or the call's own last attempt, if a new action must replace it. */
   readonly replaced?: StoredCall | undefined;
 }
 

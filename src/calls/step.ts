@@ -17,7 +17,8 @@ export type CallStep =
       readonly sessionApproval: CallRequest | undefined;
       readonly ruling: Ruling;
       readonly edits: JsonObject | undefined;
-      readonly replaces: string | undefined;
+      /** The action whose call the new one continues. */
+      readonly replaced: StoredCall | undefined;
       /** Set if the transaction of the claim saves the new action too, which spares an allowed call a second one. */
       readonly isSavedLater: boolean;
     }
@@ -31,6 +32,7 @@ export type CallStep =
       /** Set if the next action is for another call, so that a poller delivers the end of this one. */
       readonly isSuperseded?: boolean;
     }
+  | { readonly do: 'join'; readonly action: StoredCall }
   | { readonly do: 'follow'; readonly action: StoredCall; readonly due: LaterCall }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
   | {

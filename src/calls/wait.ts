@@ -39,7 +39,8 @@ export class Wait {
     const { call, deps, waitMs } = this;
     const { requestId, draft, question } = state;
     const { signal } = call.connection;
-    const answer = describeCall(state, { callId: call.callId, isLater: call.given.later, note: ruling?.note });
+    const { earlier } = ruling ?? draft.call;
+    const answer = describeCall(state, { callId: call.callId, isLater: call.given.later, earlier });
     // A deferral has ended since the step was chosen.
     if (answer.status !== 'waiting') return 'changed';
     call.connection.beforeWait?.();

@@ -14,7 +14,7 @@ export async function findWatchedRun({ given, identity }: Call, { store }: CallD
 /** Returns the refusal of a call whose key is used up. The watched call may have had other arguments. */
 export function refuseAfterWatched({ given }: Call, { outcome, time }: WatchedRun): CallAnswer | undefined {
   if (outcome !== 'happened' || given.repeatable !== false) return undefined;
-  const message = `Not executed: ${given.tool} was already executed for the same subject at ${time}. Its arguments and its result are not available.`;
+  const message = `Not done again: ${given.tool} was already completed for the same subject at ${time}. Its arguments and its result are not available. Tell the user that it was already completed, and that this call changed nothing.`;
   return { status: 'conflict', message };
 }
 

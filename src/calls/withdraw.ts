@@ -1,19 +1,38 @@
 import { cancelUnstartedParts } from '../activities/approval/request-change.ts';
 import type { Withdrawal, WithdrawalAnswer } from '../contract/call/call.ts';
+import type { SessionWithdrawal, SessionWithdrawalAnswer, WithdrawnCalls } from '../contract/call/waiting.ts';
 import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';
-import { createEmptyChanges } from '../policy/approval/request-state.ts';
-import { deriveCallId, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
-import { getCallStatus, isReplaceable, type CallStatus } from '../policy/call/call-status.ts';
+import { createEmptyChanges, type Fact } from '../policy/approval/request-state.ts';
+import { isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
+import { getCallStatus, hasCallEnded, hasStarted, isReplaceable } from '../policy/call/call-status.ts';
+import type { LaterCall } from '../policy/call/later-call.ts';
+import { explainWithdrawal } from '../policy/call/model-messages.ts';
+import { hasLeft, isOwner, listWaiters } from '../policy/call/waiters.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { toEscapedJson } from '../values/plain-text.ts';
 import { redactSecrets } from '../values/secrets.ts';
+import { leaveLaterCall } from '../store/call/later-calls.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
-import { saveUpdate, type Changed } from './change.ts';
+import type { Call } from './call.ts';
+import { buildCallUpdate, changeCall, saveUpdate, yieldToEqualCall, type CallChange, type Changed } from './change.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { findCall } from './report.ts';
+import { listOpenCalls, describeForSession, toSessionKey, type NamedSession, type CallOfSession } from './waiting.ts';
 import { notifyWorkflow } from './workflow.ts';
 
-const CLAIMED: readonly CallStatus[] = ['running', 'unknown', 'done', 'failed'];
+type Result = keyof WithdrawnCalls;
+
+const RECORDED_RESULTS: Readonly<Record<Result, string>> = {
+  withdrawn: 'withdrawn',
+  tooLate: 'too_late',
+  continuing: 'continuing',
+};
+
+/** Who withdraws a call, and why. */
+interface Withdrawer extends Withdrawal {
+  readonly agent: string;
+}
 
 /** Ends a request that its agent no longer needs, with its approval if it has one. Safe to repeat. */
 export async function withdrawOwnRequest(
@@ -22,39 +41,149 @@ export async function withdrawOwnRequest(
   deps: OutcomeDeps,
 ): Promise<WithdrawalAnswer> {
   const refuse = (message: string): WithdrawalAnswer => ({ status: 'refused', message });
-  // The agent's words are quoted, so that approvers do not take them for Mandate's.
-  const why = `Withdrawn by agent ${agent}${reason === undefined ? '.' : `: ${toEscapedJson(redactSecrets(reason))}`}`;
   for (;;) {
     const named = await findCall(agent, id, deps.store);
     if (named === undefined) return refuse(`Agent ${agent} has no call with the id ${id}.`);
-    const action = await findReplacement(named, deps.store);
-    if (session !== undefined && action.state.draft.call.sessionId !== `${agent}/${session}`)
+    const action = await deps.store.toolCalls.findCurrent(named);
+    if (session !== undefined && action.state.draft.call.sessionId !== toSessionKey({ agent, session }))
       return refuse(`Request ${id} belongs to another session, so it stays.`);
-    if (CLAIMED.includes(getCallStatus(action.state)))
+    const result = await endForAgent(action, { agent, session, reason }, deps);
+    if (result === 'changed') continue;
+    if (result === 'tooLate' || getCallStatus(action.state) === 'failed')
       return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
-    const isOpen = isUnclaimed(action.state) || isReplaceable(action.state, Date.now());
-    if (!isOpen || (await saveWithdrawal(action, why, deps)) !== 'changed') return { status: 'withdrawn', id };
+    return { status: 'withdrawn', id };
   }
 }
 
-/** Returns the action that continues a call by now. A poller can replace a request without telling the agent. */
-async function findReplacement(action: StoredCall, store: Store): Promise<StoredCall> {
-  const { identity, repetition } = action.state.draft.call;
-  const next = await store.toolCalls.get(deriveCallId(identity, repetition + 1));
-  return next?.state.draft.call.replaces === action.state.requestId ? findReplacement(next, store) : action;
+/** Withdraws one or all of the calls of a session. Safe to repeat. */
+export async function withdrawWaiting(
+  agent: string,
+  { session, actionId, reason }: SessionWithdrawal,
+  deps: OutcomeDeps,
+): Promise<SessionWithdrawalAnswer> {
+  const owner = { agent, session };
+  const calls = await (actionId === undefined
+    ? listAffected(owner, deps.store)
+    : findNamed(owner, actionId, deps.store));
+  if (calls === undefined) {
+    const message =
+      'this conversation has no call with that ID. Check the ID, or tell the user that nothing was cancelled.';
+    return { status: 'refused', message };
+  }
+  const results: WithdrawnCalls = { withdrawn: [], tooLate: [], continuing: [] };
+  // Withdrawing the first call would let a poller start the second.
+  for (const { action, later } of calls.toReversed()) {
+    const { result, current } = await withdrawForSession(action, { ...owner, reason }, deps);
+    results[result].unshift(describeForSession({ action: current, later }, owner));
+  }
+  return { status: 'answered', ...results, message: explainWithdrawal(results) };
+}
+
+/** Records that a session waits for a shared action. */
+export function joinAction({ sessionId }: Call, action: StoredCall, { store }: OutcomeDeps): Promise<Changed> {
+  return changeCall(action, store, () => ({ waiters: { ...action.state.draft.call.waiters, [sessionId]: true } }));
+}
+
+/** Leaves out calls that have ended by themselves without an effect, such as rejected ones. */
+async function listAffected(owner: NamedSession, store: Store): Promise<CallOfSession[]> {
+  return (await listOpenCalls(owner, store)).filter(({ action: { state }, later }) => {
+    if (later?.endedAs !== undefined) return hasLeft(state, toSessionKey(owner));
+    return mayGoOn(state) || hasStarted(state) || state.draft.call.isWithdrawnByAgent === true;
+  });
+}
+
+async function findNamed(owner: NamedSession, id: string, store: Store): Promise<CallOfSession[] | undefined> {
+  const named = await findCall(owner.agent, id, store);
+  if (named === undefined) return undefined;
+  const action = await store.toolCalls.findCurrent(named);
+  const laterCalls = await store.laterCalls.listOfAction(action.state.requestId);
+  const later = laterCalls.find(({ session }) => session === owner.session);
+  const sessionId = toSessionKey(owner);
+  const hasJoined = action.state.draft.call.waiters?.[sessionId] !== undefined;
+  const isOwn = later !== undefined || hasJoined || [named, action].some(({ state }) => isOwner(state, sessionId));
+  return isOwn ? [{ action, later }] : undefined;
+}
+
+async function withdrawForSession(
+  found: StoredCall,
+  withdrawer: Withdrawer & NamedSession,
+  deps: OutcomeDeps,
+): Promise<{ readonly result: Result; readonly current: StoredCall }> {
+  const { toolCalls, laterCalls } = deps.store;
+  const sessionId = toSessionKey(withdrawer);
+  for (let current = found; ;) {
+    const ofAction = await laterCalls.listOfAction(current.state.requestId);
+    const isShared = mayGoOn(current.state) && listWaiters(current.state, ofAction).some((each) => each !== sessionId);
+    const result = isShared
+      ? await leaveAction(current, withdrawer, ofAction, deps.store)
+      : await endForAgent(current, withdrawer, deps);
+    if (result !== 'changed') return { result, current };
+    current = await toolCalls.findCurrent((await toolCalls.get(current.state.requestId)) ?? current);
+  }
+}
+
+/** Returns whether an action, or one that replaces it, may still have an effect. */
+function mayGoOn(action: CallRequest): boolean {
+  return !hasCallEnded(action) || isReplaceable(action, Date.now());
+}
+
+/** Ends the wait of one session. The new version of the action makes a simultaneous withdrawal look again. */
+async function leaveAction(
+  action: StoredCall,
+  withdrawer: Withdrawer & NamedSession,
+  laterCalls: readonly LaterCall[],
+  store: Store,
+): Promise<'continuing' | 'changed'> {
+  const { state } = action;
+  const sessionId = toSessionKey(withdrawer);
+  if (!listWaiters(state, laterCalls).includes(sessionId)) return 'continuing';
+  const later = laterCalls.find(({ session }) => session === withdrawer.session);
+  const update = buildCallUpdate(state, () => ({ waiters: { ...state.draft.call.waiters, [sessionId]: false } }));
+  update.changes.facts.push(toFact(state, withdrawer, 'continuing'));
+  const saved = await saveUnlessReplaced(action, store, {
+    ...update,
+    saveRelated: later && ((tx) => leaveLaterCall(tx, later.id)),
+  });
+  return saved === 'changed' ? saved : 'continuing';
+}
+
+/** Ends an action that hasn't started. One that has gets no further attempt. */
+async function endForAgent(action: StoredCall, withdrawer: Withdrawer, deps: OutcomeDeps): Promise<Result | 'changed'> {
+  const { state } = action;
+  const result = hasStarted(state) ? 'tooLate' : 'withdrawn';
+  if (!mayGoOn(state) || state.draft.call.isWithdrawnByAgent === true) return result;
+  const update =
+    result === 'tooLate' ? buildCallUpdate(state, () => ({ isWithdrawnByAgent: true })) : cancel(state, withdrawer);
+  update.changes.facts.push(toFact(state, withdrawer, result));
+  const saved = await saveUnlessReplaced(action, deps.store, update);
+  if (saved === 'changed') return saved;
+  if (result === 'withdrawn') await notifyWorkflow(deps.client, saved);
+  return result;
 }
 
 /** A call that waits for the action learns of its end. Any later call asks anew, also with the same call id. */
-async function saveWithdrawal(action: StoredCall, why: string, { client, store }: OutcomeDeps): Promise<Changed> {
+function cancel(action: CallRequest, { agent, reason }: Withdrawer): CallChange {
+  // The agent's words are quoted, so that approvers do not take them for Mandate's.
+  const why = `Withdrawn by agent ${agent}${reason === undefined ? '.' : `: ${toEscapedJson(redactSecrets(reason))}`}`;
   const changes = createEmptyChanges();
   const nowMs = Date.now();
-  const asked = action.state.question && new ApprovalLifecycle(action.state, action.state.question, changes);
+  const asked = action.question && new ApprovalLifecycle(action, action.question, changes);
   asked?.withdraw(why, nowMs);
-  const told = { ...action.state, ...(asked && { question: asked.question }) };
+  const told = { ...action, ...(asked && { question: asked.question }) };
   const ended = cancelUnstartedParts(told, why, changes, nowMs) as CallRequest;
-  // An interrupted action has already ended. Its approval expires now, so that no call inherits it.
-  const call = { ...ended.draft.call, toldTo: '', endedAs: 'failed' } as const;
-  const draft = { ...ended.draft, error: why, expiresAtMs: nowMs, call };
-  const state = { ...ended, draft };
-  return notifyWorkflow(client, await saveUpdate(action, store, { state, changes }));
+  const call = { ...ended.draft.call, toldTo: '', endedAs: 'failed', isWithdrawnByAgent: true } as const;
+  return { state: { ...ended, draft: { ...ended.draft, error: why, expiresAtMs: nowMs, call } }, changes };
+}
+
+/** Replacing an action doesn't change its version, so that has to be checked as well. */
+function saveUnlessReplaced(action: StoredCall, store: Store, change: CallChange): Promise<Changed> {
+  const check: CallChange['check'] = (tx) => store.toolCalls.requireNoSuccessor(tx, action.state);
+  return saveUpdate(action, store, isUnclaimed(action.state) ? change : { ...change, check }).catch(yieldToEqualCall);
+}
+
+function toFact({ requestId, draft }: CallRequest, { agent, session, reason }: Withdrawer, result: Result): Fact {
+  const sessionId = session === undefined ? undefined : toSessionKey({ agent, session });
+  const details = omitUndefined({ session: sessionId, reason });
+  const body = { requestId, by: agent, call: draft.call.question.title, result: RECORDED_RESULTS[result], ...details };
+  return { type: 'call.withdrawn', run: draft.request.run, agent, body };
 }

@@ -22,6 +22,7 @@ import {
   WithdrawalAnswer,
 } from './call/call.ts';
 import { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from './call/due.ts';
+import { SessionWithdrawal, SessionWithdrawalAnswer, WaitingList, WaitingQuery } from './call/waiting.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { UnusedApprovals } from './call/unused-approval.ts';
 import { LimitView } from './dispatch/limits.ts';
@@ -267,6 +268,19 @@ export const OPERATIONS = {
     input: CallOutcome,
     answer: OutcomeAnswer,
     agents: { maxBytes: MAX_REPORT_BYTES },
+  }),
+  waitingCalls: definePost('/calls/waiting', {
+    what: "list the calls of one of the agent's sessions that haven't ended",
+    input: WaitingQuery,
+    answer: WaitingList,
+    agents: { maxBytes: MAX_CALL_BYTES },
+  }),
+  // The path also matches that of withdrawCall, so this one comes first.
+  withdrawWaitingCalls: definePost('/calls/waiting/withdraw', {
+    what: "withdraw one or all of a session's calls, and report which were too late; safe to retry",
+    input: SessionWithdrawal,
+    answer: SessionWithdrawalAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES },
   }),
   withdrawCall: definePost('/calls/{actionId}/withdraw', {
     what: "withdraw the agent's own request, unless its call has been claimed; safe to retry",

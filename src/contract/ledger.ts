@@ -90,6 +90,7 @@ export const LedgerEntryType = z.enum([
   'call.asked',
   'call.approved',
   'call.answered',
+  'call.withdrawn',
   'rules.stored',
   'rules.removed',
   'mail.refused',

@@ -157,7 +157,7 @@ export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
 /** Returns the text that explains a denied call to the model. */
 export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' | 'because'>): string {
   const sentence = /[.?!]$/.test(because) ? because : `${because}.`;
-  return `Denied by rule ${rule}: ${sentence} Nothing was executed. If the call has a mistake, correct it. Do not try to do the same in another way.`;
+  return `Denied by rule ${rule}: ${sentence} If the call has a mistake, correct it. Otherwise tell the user that it is not allowed, and do not try to do the same in another way.`;
 }
 
 /** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */

@@ -17,7 +17,7 @@ import {
   type RpcFields,
 } from './message.ts';
 import type { RenewLogin } from './oauth/renewal.ts';
-import { NOT_SENT, refuse } from './results.ts';
+import { refuseUnsent } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
 import { ToolCaller, type ClientRequest } from './tool-calls.ts';
 import { Upstream } from './upstream.ts';
@@ -116,9 +116,7 @@ export class Relay {
     };
     const work = this.answer(request)
       .catch(({ message }: Error) =>
-        method === 'tools/call'
-          ? answerWith(packet, { result: refuse(`${message} ${NOT_SENT}`) })
-          : failWith(packet, message),
+        method === 'tools/call' ? answerWith(packet, { result: refuseUnsent(message) }) : failWith(packet, message),
       )
       .then((answer) => {
         this.open.delete(id);

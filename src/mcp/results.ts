@@ -3,7 +3,7 @@ import type { JsonObject } from '../contract/json.ts';
 
 export const CHANGED_TOOL = 'The definition of the tool has changed since the request. You may call it again.';
 
-export const NOT_SENT = 'This call was not executed. Continue with other work, and tell the person who runs you.';
+const NOT_SENT = 'Continue with other work, and tell the user that it could not be done.';
 
 export const OUTDATED = 'Mandate was upgraded during this session. Tell the person who runs you to restart the client.';
 
@@ -16,8 +16,20 @@ export function refuse(text: string): CallToolResult {
   return { ...say(text), isError: true };
 }
 
-export function explainUnknown(id: string, checkTool: string): string {
-  return `It is not known whether this call took effect (request_id "${id}"). A person will find out. Do not do the same in another way; ${checkTool} tells you the outcome later.`;
+/** Refuses a call that never reached its server. `cause` is a whole sentence. */
+export function refuseUnsent(cause: string): CallToolResult {
+  return refuse(`Not done: ${cause} ${NOT_SENT}`);
+}
+
+/** `cause` is a whole sentence. */
+export function explainUnknown(id: string, checkTool: string, cause?: string): string {
+  const state = `Outcome unknown. This may or may not have been done${cause === undefined ? '.' : `: ${cause}`}`;
+  return `${state} Tell the user only that a person will check, and do not try to do the same in another way. ${offerCheck(id, checkTool)}`;
+}
+
+/** Ends a message with its only ID. */
+export function offerCheck(id: string, checkTool: string): string {
+  return `You can ask ${checkTool} for the result. (request_id "${id}")`;
 }
 
 export function describeEdits(edits: JsonObject | undefined): string[] {

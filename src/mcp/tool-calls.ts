@@ -20,7 +20,7 @@ import {
   type RpcFields,
 } from './message.ts';
 import { needsInput, readError, readOutcome } from './outcome.ts';
-import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, NOT_SENT, refuse, say } from './results.ts';
+import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, refuseUnsent, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';
 
 const RETRY_DELAYS_MS = [200, 1_000];
@@ -70,7 +70,7 @@ export class ToolCaller {
     const name = packet.rpc.params?.['name'] as string;
     const definition = name === GATEWAY_CHECK.name ? undefined : await served?.catalog.find(name, packet);
     if (definition !== undefined && isFailure(definition))
-      return answerCall(packet, refuse(`${served?.upstream.explain(definition)} ${NOT_SENT}`));
+      return answerCall(packet, refuseUnsent(`${served?.upstream.explain(definition)}`));
     const mismatch = headers && findHeaderMismatch(packet, headers, definition?.inputSchema);
     if (mismatch !== undefined) return refuseHeader(packet, mismatch);
     const rounds = [...this.rounds].filter((round) => round.name === name).map(({ run }) => run.permit.key);
@@ -90,15 +90,12 @@ export class ToolCaller {
     const misspelled = findMisspelledArgument(call.input, definition?.inputSchema);
     if (misspelled !== undefined) {
       const why = `the argument ${JSON.stringify(misspelled)} differs from a declared one only in case`;
-      return answerCall(packet, refuse(`Not executed: ${why}. Spell it as in the tool's schema.`));
+      return answerCall(packet, refuse(`Not done: ${why}. Spell it as in the tool's schema.`));
     }
     const placeholder = served?.upstream.redact.findPlaceholder(JSON.stringify(call.input));
     if (placeholder !== undefined) {
       const why = `${placeholder} stands for a secret that Mandate hides, and would be stored in its place`;
-      return answerCall(
-        packet,
-        refuse(`Not executed: ${why}. Leave that value as it is, or ask the person who runs you.`),
-      );
+      return answerCall(packet, refuse(`Not done: ${why}. Leave that value as it is, or ask the user.`));
     }
 
     const caller: RelayCaller = { ...request, fetch: served && ((wanted) => fetchFact(wanted, served, packet)) };
@@ -158,7 +155,7 @@ export class ToolCaller {
       return answer;
     };
     const fail = (outcome: 'failed' | 'unsent', error: string): Promise<Packet> =>
-      end({ outcome, error }, answerCall(packet, refuse(`This call did not take effect: ${error}`)));
+      end({ outcome, error }, answerCall(packet, refuse(`Not done: ${error}`)));
     // An earlier round has reached the server, so the permit is used.
     const unsent = isLaterRound(packet) ? 'failed' : 'unsent';
 
@@ -187,7 +184,7 @@ export class ToolCaller {
         return fail(answer.isSent ? 'failed' : unsent, `${error} You may call it again.`);
       return end(
         { outcome: 'unknown', error },
-        answerCall(packet, say(`${error} ${explainUnknown(permit.id, GATEWAY_CHECK.name)}`), definition),
+        answerCall(packet, say(explainUnknown(permit.id, GATEWAY_CHECK.name, error)), definition),
       );
     }
     if (needsInput(answer)) {

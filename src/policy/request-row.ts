@@ -130,7 +130,7 @@ function measureWait(answer: RequestAnswer, decisions: readonly RowDecision[], a
 
 function findOutcome(draft: DraftState | undefined): RequestOutcome {
   if (draft === undefined) return 'none';
-  if (draft.call?.isInterrupted) return 'not_run';
+  if (draft.call?.isInterrupted) return draft.call.retryAtMs === undefined ? 'not_run' : 'failed';
   // It may have run after the backup that was restored.
   if (draft.status === 'approved' && draft.restoredFrom !== undefined) return 'unknown';
   if (draft.status === 'completed' && isHookCall(draft.request.action)) return 'allowed';

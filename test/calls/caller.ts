@@ -1,6 +1,7 @@
 import type { Call } from '../../src/calls/call.ts';
 import type { CallDeps } from '../../src/calls/deps.ts';
 import { remember, takeStep } from '../../src/calls/gate.ts';
+import { createLaterId } from '../../src/calls/later-id.ts';
 import { recordForPollers } from '../../src/calls/later.ts';
 import { nextCallStep } from '../../src/calls/next.ts';
 import type { CallStep } from '../../src/calls/step.ts';
@@ -26,6 +27,7 @@ export class Caller {
   asked: CallRequest | undefined;
   readonly call: Call;
   private readonly deps: CallDeps;
+  private readonly laterId = createLaterId(Date.now());
   private progress: Progress = START;
   private step: CallStep | undefined;
 
@@ -47,7 +49,8 @@ export class Caller {
       this.progress = remember(this.progress, step, result);
       return;
     }
-    if (call.given.later === true) await recordForPollers(call, call.given, { step, answer: result }, its);
+    const { laterId } = this;
+    if (call.given.later === true) await recordForPollers(call, call.given, { step, answer: result, laterId }, its);
     this.answer = result.status;
     this.id = step.do === 'wait' ? '' : (result.id ?? '');
     this.edits = 'edits' in result ? result.edits : undefined;

@@ -30,15 +30,19 @@ export async function takeBack(order: Verified<'takeBack'>, store: TakeBackStore
 }
 
 /** Returns the latest action that has inherited the approval of an interrupted one. */
-async function findHeir(id: string, { requests, toolCalls }: TakeBackStore): Promise<string | undefined> {
-  const state = (await requests.get(id))?.state;
-  if (state === undefined || !isCall(state) || !state.draft.call.isInterrupted) return undefined;
+async function findHeir(id: string, { toolCalls }: Pick<Store, 'toolCalls'>): Promise<string | undefined> {
+  const action = await toolCalls.get(id);
+  if (action === undefined || !action.state.draft.call.isInterrupted) return undefined;
+  const { state } = action;
+  const current = (await toolCalls.findCurrent(action)).state;
+  if (current !== state && getApprovalId(current) === getApprovalId(state)) return current.requestId;
+  // Up to 0.3.0, an action didn't name the one that it replaced.
   const { identity, repetition } = state.draft.call;
   const later = await toolCalls.listEqual(identity, '', deriveCallId(identity, repetition + 1));
   const heir = later.findLast(
     (each) => each.state.draft.call.repetition > repetition && getApprovalId(each.state) === getApprovalId(state),
   );
-  return heir && ((await findHeir(heir.state.requestId, { requests, toolCalls })) ?? heir.state.requestId);
+  return heir && ((await findHeir(heir.state.requestId, { toolCalls })) ?? heir.state.requestId);
 }
 
 function rejectApproved(order: Verified<'takeBack'>, { requests }: TakeBackStore): Promise<Answer> {

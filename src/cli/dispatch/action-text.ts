@@ -2,6 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
+import { describeAttempt } from '../../policy/call/retry.ts';
 import { adviseOnUnused, explainUnused } from '../../policy/call/unused-approval.ts';
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -34,6 +35,7 @@ export function actionResultText(action: DispatchOutcome, { status }: Pick<Inbox
 }
 
 function describeResult(action: DispatchOutcome): string {
+  if (action.isInterrupted && action.attempt !== undefined) return STATUS_LABELS.failed_temporarily.toLowerCase();
   if (action.isInterrupted) return STATUS_LABELS.interrupted.toLowerCase();
   // A hook only lets a call pass. The client may still refuse it.
   if (action.status === 'completed' && isHookCall(action)) return STATUS_LABELS.allowed.toLowerCase();
@@ -41,12 +43,15 @@ function describeResult(action: DispatchOutcome): string {
 }
 
 function resultRows(action: DispatchOutcome): Rows {
-  const { draftId, status, deferred, error, isInterrupted, unused, receipt = {} } = action;
+  const { draftId, status, deferred, error, isInterrupted, attempt, continuedAs, unused, receipt = {} } = action;
   const { url, ...rest } = receipt;
   const hasLink = typeof url === 'string';
   const reconcile = `mandate reconcile ${escapeControls(draftId)}`;
   return [
-    ['result', describeResult(action)],
+    [
+      'result',
+      attempt === undefined ? describeResult(action) : `${describeResult(action)} (${describeAttempt(attempt)})`,
+    ],
     [
       'waits',
       deferred && !unused
@@ -57,6 +62,7 @@ function resultRows(action: DispatchOutcome): Rows {
       status === 'cancelled' || status === 'expired' || isInterrupted ? 'reason' : 'error',
       error && escapeControls(error),
     ],
+    ['tried again', continuedAs && `mandate show ${escapeControls(continuedAs)}`],
     ...(unused === undefined ? [] : unusedRows(unused)),
     [
       'next',

@@ -128,7 +128,7 @@ export const CallAnswer = z.discriminatedUnion('status', [
     status: z.enum(['waiting', 'unknown']),
     ...ACTION,
     message: z.string(),
-    /** With `waiting`. `limit` includes a pause, and `call` is an equal call that is being executed. */
+    /** With `waiting`. `limit` includes a pause and the delay before a retry, and `call` is an equal call that is being executed. */
     waitsFor: z.enum(['person', 'limit', 'call']).exactOptional(),
     /** The same as `waitsFor: 'call'`, for older clients. */
     isRunning: z.literal(true).exactOptional(),
@@ -145,6 +145,13 @@ export const CallAnswer = z.discriminatedUnion('status', [
 ]);
 export type CallAnswer = z.infer<typeof CallAnswer>;
 
+/** What a poller needs to make a call again. */
+export const LaterAttempt = ToolCall.pick({ session: true, tool: true, callId: true, input: true, hints: true }).refine(
+  ({ input }) => new TextEncoder().encode(JSON.stringify(input)).length <= MAX_CALL_BYTES,
+  `must have at most ${MAX_CALL_BYTES} bytes of JSON`,
+);
+export type LaterAttempt = z.infer<typeof LaterAttempt>;
+
 /** The outcome of a call. `failed` means that the tool certainly had no effect. */
 export const CallOutcome = z.strictObject({
   /** Other attempts than the one that claimed can only report that an unknown effect happened. */
@@ -154,13 +161,22 @@ export const CallOutcome = z.strictObject({
   error: z.string().max(10_000).optional(),
   /** With `failed`: the tool was never started. Gives the claim back, so that an approval stays usable. */
   unstarted: z.boolean().optional(),
+  /** With `failed`: another attempt may succeed. Unless this was the last one, an approval stays usable. */
+  temporary: z.boolean().optional(),
+  /** With `temporary`: the call as it was sent, if it has `later`. It becomes due after a delay. */
+  later: LaterAttempt.optional(),
   /** With `later`: the run was aborted, so no model reads this outcome, and a poller must deliver it. */
   aborted: z.boolean().optional(),
 });
 export type CallOutcome = z.infer<typeof CallOutcome>;
 
 export const OutcomeAnswer = z.discriminatedUnion('status', [
-  z.object({ status: z.literal('recorded'), id: z.string() }),
+  z.object({
+    status: z.literal('recorded'),
+    id: z.string(),
+    /** Set if a temporary failure gets another attempt. Only a call with `later` waits until this time. */
+    retryAt: z.string().exactOptional(),
+  }),
   z.object({ status: z.literal('refused'), message: z.string() }),
 ]);
 export type OutcomeAnswer = z.infer<typeof OutcomeAnswer>;

@@ -54,6 +54,10 @@ export const LaterOutcome = z.object({
   edits: JsonObject.exactOptional(),
   /** Names the call and says how it ended, for the conversation. It never quotes an error of the tool. */
   message: z.string(),
+  /** `message` without the result, which it quotes if that is a string. Clients add the result in their own form. */
+  summary: z.string(),
+  /** With `failed`: the application has withdrawn the call. */
+  isWithdrawn: z.literal(true).exactOptional(),
   /** With `done`, if the result is stored. */
   result: JsonValue.exactOptional(),
   /** With `failed` and `unknown`: the error of the execution. */
@@ -71,7 +75,7 @@ export const LeaseAnswer = z.discriminatedUnion('status', [
     hints: JsonObject.exactOptional(),
   }),
   z.object({ status: z.literal('ended'), outcome: LaterOutcome }),
-  /** The call waits again, is running, was delivered, or another poller has leased it. It needs no release. */
+  /** The call waits again, is running, was delivered, or has to wait for its turn or another poller. Don't release it. */
   z.object({ status: z.literal('not_due') }),
 ]);
 export type LeaseAnswer = z.infer<typeof LeaseAnswer>;

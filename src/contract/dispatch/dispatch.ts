@@ -104,8 +104,12 @@ export const DispatchOutcome = z.object({
     .exactOptional(),
   receipt: JsonObject.exactOptional(),
   error: z.string().exactOptional(),
-  /** Set if a tool call has ended before its tool started, so that the next equal call can use its approval. */
+  /** Set if a tool call has ended without an effect, and the next equal call can use its approval. */
   isInterrupted: z.literal(true).exactOptional(),
+  /** Set once a tool call has failed temporarily: which of its attempts this action is, from 1. */
+  attempt: z.number().exactOptional(),
+  /** Set in the status of a single interrupted tool call: the action that continues it. */
+  continuedAs: z.string().exactOptional(),
   /** Set in the status of a single tool call that may run, and that no program has started. */
   unused: UnusedApproval.exactOptional(),
   /** This field and the following ones are set only for the calls of tools in the list of unknown outcomes. */

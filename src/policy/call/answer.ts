@@ -6,87 +6,80 @@ import { truncate } from '../../contract/text.ts';
 import { listRejecters } from '../approval/earlier-rejection.ts';
 import { isErased, REMOVED } from '../retention.ts';
 import { findEdits, getArguments, getTool, type CallRequest } from './call-request.ts';
+import type { EarlierCall } from './call-state.ts';
 import { getCallStatus } from './call-status.ts';
 import { isRejectedByPeople } from './choose-call.ts';
-
-const AGAIN = 'Continue with other work, and make exactly the same call again later.';
-const LATER = {
-  person: 'It runs by itself if it is approved. Tell the user so, and do not call it again.',
-  limit: 'It runs by itself as soon as it may. Tell the user so, and do not call it again.',
-} as const;
-const AFTER_UNKNOWN =
-  'It may have had an effect, so it is not repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.';
+import {
+  adviseOnRejection,
+  explainDelay,
+  explainRestoreHold,
+  explainRetryDelay,
+  explainReview,
+  explainRunning,
+  explainUnknownOutcome,
+  explainUnopened,
+  NO_OTHER_WAY,
+  TELL_FAILURE,
+} from './model-messages.ts';
 
 export const NO_CONTEXT = {
   status: 'failed',
-  message:
-    'Not executed: the facts for checking this call could not be looked up. Check that the arguments name something that exists. If they do, make the same call again later, or tell the user. Do not try to do the same in another way.',
+  message: `Not done: the facts for checking this call could not be looked up. Check that the arguments name something that exists. If they do, make the same call again later, or tell the user that it cannot be done right now, and ${NO_OTHER_WAY}`,
 } as const satisfies CallAnswer;
 
 export const NOT_DUE = {
   status: 'failed',
-  message: 'Not executed: this call is no longer due.',
+  message: 'Not done: this call is no longer due.',
 } as const satisfies CallAnswer;
+
+const WITHDRAWN = 'Not done: this call was withdrawn. Tell the user that it was cancelled.';
+const TELL_DONE = 'Tell the user that it has already been done.';
 
 /** What the answer to a call depends on, besides its action. */
 export interface CallReader {
   readonly callId: string;
   readonly isLater?: boolean | undefined;
-  /** Replaces the stored note about possible repeats, which may be outdated. */
-  readonly note?: string | undefined;
+  /** Set if the call may be a duplicate. */
+  readonly earlier?: EarlierCall | undefined;
 }
 
 /** Returns how an action stands, for a call that does not claim it. `result` is the stored result of its tool. */
 export function describeCall(request: CallRequest, reader: CallReader, result?: Json): CallAnswer {
-  const { callId } = reader;
+  const { callId, isLater, earlier } = reader;
   const { requestId: id, draft } = request;
   const action = { id, ...omitUndefined({ edits: findEdits(draft) }) };
   const error = explainActionEnd(request);
-  if (getCallStatus(request) === 'rejected') {
-    const message = joinSentences(
-      `Not executed: ${error}`,
-      draft.call.note,
-      'Do not try to do the same in another way.',
-    );
-    return { status: 'rejected', id, message };
-  }
+  if (getCallStatus(request) === 'rejected')
+    return { status: 'rejected', id, message: `Not done: ${error} ${adviseOnRejection(earlier)}` };
+  if (draft.call.isWithdrawnByAgent && draft.call.endedAs !== undefined)
+    return { status: 'failed', id, message: WITHDRAWN };
   switch (draft.status) {
-    case 'pending':
-      return request.question === undefined
-        ? describeWait(request, reader, 'person', `no worker of Mandate has opened request ${id}.`)
-        : describeWait(request, reader, 'person', `request ${id} waits for approval.`);
+    case 'pending': {
+      const isOpened = request.question !== undefined;
+      const message = isOpened ? explainReview({ id, isLater }, earlier) : explainUnopened({ id, isLater });
+      return toWaiting(request, 'person', message);
+    }
     case 'approved':
       return draft.deferred === undefined || draft.deferred.untilMs <= Date.now()
         ? { status: 'ready', ...action }
-        : describeWait(request, reader, 'limit', draft.deferred.reason);
+        : describeDelay(request, isLater, draft.deferred.reason);
     case 'executing':
-      return {
-        status: 'waiting',
-        ...action,
-        message: `An equal call is running as action ${id}. ${AGAIN}`,
-        waitsFor: 'call',
-        isRunning: true,
-      };
+      return { status: 'waiting', ...action, message: explainRunning(id), waitsFor: 'call', isRunning: true };
     case 'needs_reconciliation':
-      return {
-        status: 'unknown',
-        ...action,
-        error: draft.error ?? '',
-        message: `It is not known whether this call took effect (action ${id}): ${error} ${AFTER_UNKNOWN}`,
-      };
+      return { status: 'unknown', ...action, error: draft.error ?? '', message: explainUnknownOutcome(id, error) };
     case 'completed':
       return {
         status: 'done',
         ...action,
         at: new Date(draft.begunAtMs ?? request.createdAtMs).toISOString(),
         isReplay: callId !== '' && draft.call.callId === callId,
-        ...(result === undefined ? { message: explainMissingResult(request) } : { result }),
+        ...(result === undefined ? { message: `${explainMissingResult(request)} ${TELL_DONE}` } : { result }),
       };
     case 'completed_with_error':
       return {
         status: 'failed',
         id,
-        message: `This call did not take effect: ${error} You may call it again.`,
+        message: `Not done: ${error} You may make the call again. Otherwise tell the user that it could not be done.`,
         error: draft.error ?? '',
       };
     case 'rejected':
@@ -94,19 +87,23 @@ export function describeCall(request: CallRequest, reader: CallReader, result?: 
     case 'cancelled':
     case 'verify_failed':
     case 'terminal_unrecoverable':
-      return { status: 'failed', id, message: `Not executed: ${error}` };
+      return { status: 'failed', id, message: `Not done: ${error} ${TELL_FAILURE}` };
   }
 }
 
-/** Returns the answer to a call that waits for people, a limit or a pause. */
-export function describeWait(
-  { requestId: id, draft }: CallRequest,
-  { isLater, note = draft.call.note }: CallReader,
-  waitsFor: keyof typeof LATER,
-  cause: string,
-): CallAnswer {
-  const advice = isLater === true ? LATER[waitsFor] : AGAIN;
-  const message = joinSentences(`Not executed yet: ${ensureEndPunctuation(cause)}`, note, advice);
+/** Returns the answer to a call that waits for a limit or a pause. */
+export function describeDelay(request: CallRequest, isLater: boolean | undefined, cause: string): CallAnswer {
+  const waiting = { id: request.requestId, isLater };
+  const isHeld = request.draft.restoredFrom !== undefined;
+  return toWaiting(request, 'limit', isHeld ? explainRestoreHold(waiting) : explainDelay(waiting, cause));
+}
+
+/** Returns the answer to a call with `later` between two attempts. */
+export function describeRetryDelay({ requestId: id }: CallRequest): CallAnswer {
+  return { status: 'waiting', id, waitsFor: 'limit', message: explainRetryDelay(id) };
+}
+
+function toWaiting({ requestId: id, draft }: CallRequest, waitsFor: 'person' | 'limit', message: string): CallAnswer {
   const details = omitUndefined({ edits: findEdits(draft), warning: draft.call.warning });
   return { status: 'waiting', id, ...details, waitsFor, message };
 }
@@ -117,16 +114,13 @@ export function explainActionEnd(request: CallRequest): string {
   return ensureEndPunctuation(error === REMOVED ? explainErasedError(request) : error);
 }
 
-function joinSentences(...sentences: readonly (string | undefined)[]): string {
-  return sentences.filter((each) => each !== undefined).join(' ');
-}
-
 /** Returns the answer to a call whose key belongs to an action with other arguments. */
 export function describeConflict({ requestId: id, draft }: CallRequest, showsArguments: boolean): CallAnswer {
-  const quoted = showsArguments ? `: ${truncate(JSON.stringify(getArguments(draft)), 1_000)}` : '.';
+  const quoted = showsArguments ? `: ${truncate(JSON.stringify(getArguments(draft)), 1_000)}.` : '.';
   const its = isErased(draft.call) ? '. Retention has removed them.' : quoted;
-  const state = draft.status === 'completed' ? 'was already executed' : 'was already requested';
-  const message = `Not executed: ${getTool(draft)} ${state} for the same subject with other arguments (action ${id})${its}`;
+  const state = draft.status === 'completed' ? 'was already completed' : 'was already requested';
+  const advice = `Tell the user that it ${state}, and that this call changed nothing.`;
+  const message = `Not done: ${getTool(draft)} ${state} for the same subject with other arguments${its} ${advice} (action ${id})`;
   return { status: 'conflict', id, message };
 }
 
@@ -136,8 +130,10 @@ function explainErasedError(request: CallRequest): string {
 }
 
 function explainMissingResult({ draft: { receipt = {}, call } }: CallRequest): string {
-  if (isErased(call)) return 'This call took effect earlier, and was not repeated. Retention has removed its result.';
+  const opening = 'Already done: this call was completed earlier, and was not done a second time.';
+  if (isErased(call)) return `${opening} Retention has removed its result.`;
   const { settledBy, reason } = receipt;
-  if (typeof settledBy !== 'string') return 'This call took effect. Its result was not stored.';
-  return `A person (${settledBy}) has confirmed that this call took effect${typeof reason === 'string' ? `: ${ensureEndPunctuation(reason)}` : '.'}`;
+  if (typeof settledBy !== 'string') return `${opening} Its result was not stored.`;
+  const why = typeof reason === 'string' ? `: ${ensureEndPunctuation(reason)}` : '.';
+  return `${opening} A person (${settledBy}) has confirmed that it took effect${why}`;
 }

@@ -28,6 +28,9 @@ export interface HookTerms {
   readonly platform?: Platform | undefined;
 }
 
+/** What has become of the call that a model may have duplicated. `open`: it hasn't started. */
+export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected';
+
 /** Which call the action belongs to. */
 interface CallOrigin {
   /** The digest that equal calls share. */
@@ -46,6 +49,13 @@ interface CallOrigin {
   readonly gist?: string | undefined;
   /** The action that has ended before it could run, and whose calls with `later` now wait for this one. */
   readonly replaces?: string | undefined;
+  /** How often the call has failed temporarily, in this action and in those that it replaces. */
+  readonly failedAttempts?: number | undefined;
+  /**
+   * The sessions that share the action through its key: `true` for one that has joined without `later`, and `false` for
+   * one that has withdrawn.
+   */
+  readonly waiters?: Readonly<Record<string, boolean>> | undefined;
 }
 
 /** What the rules said about the call. */
@@ -78,8 +88,8 @@ interface CallJudgement {
   readonly concern?: string | undefined;
   /** The part of `concern` that names possible repeats. An open request shows their current state in its place. */
   readonly repeatConcern?: string | undefined;
-  /** Tells the model of the calls that this one may repeat. */
-  readonly note?: string | undefined;
+  /** The state of the call that this one may duplicate, when people were asked. */
+  readonly earlier?: EarlierCall | undefined;
   /** Advice for the developer. */
   readonly warning?: string | undefined;
   /** The facts that the request shows, such as `order.total`. If one of them changes, people are asked again. */
@@ -128,6 +138,10 @@ interface CallEnd {
    * or has made the call anew with other facts.
    */
   readonly endedAs?: 'denied' | 'failed';
+  /** Also set on a running action, which then gets no further attempt. */
+  readonly isWithdrawnByAgent?: true;
+  /** Set if a temporary failure has interrupted the action: when a call with `later` is tried again. */
+  readonly retryAtMs?: number;
   /** The digest of the attempt whose model has read of the end. A later call with the same call id starts anew. */
   readonly toldTo?: string;
 }

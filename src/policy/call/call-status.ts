@@ -20,7 +20,7 @@ export type CallStatus =
   | 'lapsed'
   /** The rules have changed, or an approver was disabled. An equal call is judged as if it had never existed. */
   | 'withdrawn'
-  /** An outage has ended it before the tool started. The action of the next equal call inherits its approval. */
+  /** An outage or a temporary failure has ended it without an effect. The next equal call inherits its approval. */
   | 'interrupted';
 
 /** Returns the state of a call's action. It is stored as the status of the draft, and two marks. */
@@ -66,9 +66,8 @@ export function hasCallEnded(action: CallRequest): boolean {
 /** Returns whether an interrupted action has people's approval, which the next equal call can still use. */
 export function keepsApproval(request: CallRequest, nowMs: number): boolean {
   const { question, draft } = request;
-  return (
-    getCallStatus(request) === 'interrupted' && question?.approval.status === 'approved' && nowMs < draft.expiresAtMs
-  );
+  const isUsable = draft.call.endedAs === undefined && nowMs < draft.expiresAtMs;
+  return getCallStatus(request) === 'interrupted' && question?.approval.status === 'approved' && isUsable;
 }
 
 /** Returns whether an action has ended without a decision against its call, which a new action then continues. */

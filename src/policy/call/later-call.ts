@@ -1,15 +1,13 @@
 import type { LaterOutcome } from '../../contract/call/due.ts';
-import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import { omitUndefined } from '../../values/omit-undefined.ts';
-import { truncate } from '../../contract/text.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import { isErased } from '../retention.ts';
-import { explainActionEnd } from './answer.ts';
-import { findChanges, getArguments, type CallRequest } from './call-request.ts';
+import { getDueMs, type CallRequest } from './call-request.ts';
 import { getCallStatus, isReplaceable } from './call-status.ts';
+import { isRetryDelayed } from './retry.ts';
 
 /** A call with `later` that had to wait. It is stored until its application has learned how it has ended. */
 export interface LaterCall {
+  /** Sorts the calls in the order in which they were made. */
   readonly id: string;
   readonly agent: string;
   readonly session: string;
@@ -22,6 +20,15 @@ export interface LaterCall {
   readonly endedAs: 'denied' | 'failed' | undefined;
   /** Whether the application has learned that the outcome is unknown. */
   readonly knowsUnknown: boolean;
+  /** Whether the last poller has failed to run the call. */
+  readonly hasError: boolean;
+  /** Until when the call holds up later ones despite an error, because only the lookup of its facts has failed. */
+  readonly keepsTurnUntilMs: number;
+}
+
+export interface LaterCallWithAction {
+  readonly later: LaterCall;
+  readonly action: CallRequest;
 }
 
 export interface LaterContent {
@@ -32,10 +39,7 @@ export interface LaterContent {
   readonly reason?: string | undefined;
 }
 
-type Ending = LaterOutcome['status'];
-
-const MAX_QUOTED_ARGUMENTS = 500;
-const MAX_QUOTED_RESULT = 2_000;
+export type Ending = LaterOutcome['status'];
 
 /** Returns what a poller must do for a call: run it (`approved`), deliver its outcome, or nothing. */
 export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number): 'approved' | Ending | undefined {
@@ -59,67 +63,18 @@ export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number
     case 'withdrawn':
     case 'interrupted':
       if (draft.call.endedAs !== undefined) return draft.call.endedAs;
-      if (isReplaceable(action, nowMs)) return 'approved';
+      if (isReplaceable(action, nowMs)) return isRetryDelayed(draft, nowMs) ? undefined : 'approved';
       return isErased(draft.call) ? 'failed' : 'expired';
   }
 }
 
-export function identifyOutcome({ id, actionId }: LaterCall, status: Ending): string {
-  return `${id}/${actionId}/${status}`;
-}
-
-/** Describes how a call has ended. `stored` is the stored result of its action. */
-export function toLaterOutcome(later: LaterCall, action: CallRequest, status: Ending, stored?: Json): LaterOutcome {
-  const { session, tool, actionId, content } = later;
-  const { draft } = action;
-  const changes = content && findChanges(content.input, getArguments(draft));
-  // The rules have judged a session that joined by its key only for its own arguments.
-  const mayRead = later.endedAs === undefined && (changes === undefined || isOwnAction(later, action));
-  const edits = mayRead ? changes : undefined;
-  const result = mayRead && status === 'done' ? stored : undefined;
-  const hasToolError = mayRead && draft.begunAtMs !== undefined && (status === 'failed' || status === 'unknown');
-  const error = hasToolError ? draft.error : undefined;
-
-  const sentences = [`${nameCall(later)} ${describeEnding(later, action, status)}`];
-  if (edits !== undefined) sentences.push(`An approver changed these arguments: ${quote(edits)}.`);
-  if (typeof result === 'string') sentences.push(`Result: ${truncate(result, MAX_QUOTED_RESULT)}`);
-  if (content === undefined) sentences.push('Retention has removed its arguments.');
-  return {
-    id: identifyOutcome(later, status),
-    status,
-    actionId,
-    session,
-    tool,
-    callId: content?.callId ?? '',
-    message: sentences.join(' '),
-    ...omitUndefined({ input: content?.input, edits, result, error }),
-  };
-}
-
-function isOwnAction({ agent, session }: LaterCall, { draft }: CallRequest): boolean {
-  const sessionId = `${agent}/${session}`;
-  return draft.call.sessionId === sessionId || draft.request.run === codingAgentSessionLedgerRun(sessionId);
-}
-
-function nameCall({ tool, content }: LaterCall): string {
-  const hasArguments = content !== undefined && Object.keys(content.input).length > 0;
-  return hasArguments ? `The call ${tool} ${quote(content.input)}` : `The call ${tool}`;
-}
-
-function quote(values: JsonObject): string {
-  return truncate(JSON.stringify(values), MAX_QUOTED_ARGUMENTS);
-}
-
-function describeEnding({ endedAs, content }: LaterCall, action: CallRequest, status: Ending): string {
-  if (endedAs !== undefined) return `was not executed. ${content?.reason ?? ''}`.trim();
-  if (status === 'done') return 'was executed.';
-  if (status === 'unknown')
-    return 'was started, but it is not known whether it took effect. A person will check that. Do not call it again.';
-  if (status === 'expired') {
-    const isUndecided = action.question?.approval.status === 'expired';
-    const cause = isUndecided ? 'no approver decided before the deadline' : 'it expired before it could run';
-    return `was not executed, because ${cause}.`;
-  }
-  if (getCallStatus(action) === 'failed') return 'has failed, and did not take effect.';
-  return `was not executed. ${explainActionEnd(action)}`;
+/** Returns whether a call keeps another approved call of its session from starting. */
+export function holdsUp({ later, action }: LaterCallWithAction, other: LaterCall, nowMs: number): boolean {
+  if (later.endedAs !== undefined) return false;
+  const status = getCallStatus(action);
+  if (status === 'running') return nowMs <= getDueMs(action.draft);
+  // The application must be corrected first, for example because the tool is missing. That can take days.
+  const isStuck = later.hasError && nowMs >= later.keepsTurnUntilMs;
+  if (isStuck || later.id > other.id) return false;
+  return status === 'approved' || isReplaceable(action, nowMs);
 }

@@ -3,6 +3,7 @@ import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { isErased } from '../retention.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import { getArguments, type CallRequest } from './call-request.ts';
+import type { EarlierCall } from './call-state.ts';
 import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 
 // A possible repeat differs only in remarks from another call of its session. It may be a retry, or a second broken mug,
@@ -35,10 +36,16 @@ export function warnOfRepeat(others: readonly CallRequest[]): string {
   return `This may be a reworded repeat. ${named.join(' ')}${more} An approval executes this call too.`;
 }
 
-/** Tells the model what became of the call that it may have repeated. */
-export function noteRepeat(others: readonly CallRequest[]): string {
-  const named = selectNamed(others).map((other) => `action ${other.requestId}, which ${describeState(other)}`);
-  return `Except for its wording, this call equals ${named.join(', and ')}.`;
+const BY_IMPORTANCE: readonly EarlierCall[] = ['done', 'unknown', 'running', 'open'];
+
+/** Returns the state that matters most to the user. `others` isn't empty. */
+export function summarizeEarlier(others: readonly CallRequest[]): EarlierCall {
+  const states = others.map((other) => (hasStarted(other) || isRejected(other) ? getCallStatus(other) : 'open'));
+  return BY_IMPORTANCE.find((state) => states.includes(state)) ?? 'rejected';
+}
+
+function isRejected(other: CallRequest): boolean {
+  return getCallStatus(other) === 'rejected';
 }
 
 /** Puts those that have started first, because they matter most. */

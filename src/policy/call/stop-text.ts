@@ -28,5 +28,5 @@ export function explainStop({ what, by, reason }: SessionStop): string {
 
 export function explainPause({ target, by, reason }: SessionPause): string {
   const why = reason === '' ? '' : `: ${reason}`;
-  return `Not executed: ${by ?? 'a policy'} has paused ${describeTarget(target)}${why}. Do not try to do the same in another way. An operator resumes with: ${resumeCommand(target)}`;
+  return `Not done: ${by ?? 'a policy'} has paused ${describeTarget(target)}${why}. Do not try to do the same in another way. An operator resumes with: ${resumeCommand(target)}`;
 }

@@ -1,5 +1,8 @@
 import type { AttemptOutcome, LimitAlert, Limits } from '../../contract/dispatch/limits.ts';
 
+/** `failed again`: a further attempt of a call whose failure the breaker has already counted. */
+export type PermitOutcome = AttemptOutcome | 'failed again';
+
 type BreakerLimits = NonNullable<Limits['breaker']>;
 
 /**
@@ -52,7 +55,7 @@ export function admitCall(breaker: Breaker, limits: BreakerLimits, lease: string
 export function recordCallResultInBreaker(
   breaker: Breaker,
   limits: BreakerLimits,
-  { lease, outcome }: { readonly lease: string; readonly outcome: AttemptOutcome },
+  { lease, outcome }: { readonly lease: string; readonly outcome: PermitOutcome },
   nowMs: number,
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   return breaker.status === 'closed'
@@ -63,11 +66,12 @@ export function recordCallResultInBreaker(
 function recordCallWhileClosed(
   breaker: ClosedBreaker,
   limits: BreakerLimits,
-  outcome: AttemptOutcome,
+  outcome: PermitOutcome,
   nowMs: number,
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   switch (outcome) {
     case 'waiting':
+    case 'failed again':
       return { breaker, alerts: [] };
     case 'success':
       return { breaker: { ...breaker, consecutive: 0 }, alerts: [] };
@@ -86,7 +90,7 @@ function recordCallWhileClosed(
 function recordProbe(
   breaker: OpenBreaker,
   limits: BreakerLimits,
-  { lease, outcome }: { readonly lease: string; readonly outcome: AttemptOutcome },
+  { lease, outcome }: { readonly lease: string; readonly outcome: PermitOutcome },
   nowMs: number,
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   // The call was admitted while the breaker was not configured, so it was no probe.
@@ -99,6 +103,10 @@ function recordProbe(
     case 'failure':
     case 'unknown':
       return { breaker: openBreakerForRecoverySeconds(breaker, limits, nowMs), alerts: [] };
+    case 'failed again': {
+      const reopened = openBreakerForRecoverySeconds(breaker, limits, nowMs);
+      return { breaker: { ...reopened, consecutive: breaker.consecutive }, alerts: [] };
+    }
   }
 }
 

@@ -85,6 +85,12 @@ export function draftIdentity({ request }: DraftState): DraftIdentity {
   return { id, kind: action.kind, run, agent };
 }
 
+/** Returns which attempt of its call an action is, or undefined if the call has never failed temporarily. */
+function countAttempts({ failedAttempts, retryAtMs }: CallState): number | undefined {
+  if (failedAttempts === undefined) return undefined;
+  return retryAtMs === undefined ? failedAttempts + 1 : failedAttempts;
+}
+
 /** Returns the result of the workflow `action`. */
 export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean): DispatchOutcome {
   const { request, digests, edited, deferred, mandate, result, receipt, error } = draft;
@@ -100,7 +106,7 @@ export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean
     ...(digests.length === 1 ? {} : { digests }),
     ...(hasApprovalRequest ? { requestId: draftId } : {}),
     ...omitUndefined({ edited, mandate, default: draft.default, result, receipt, error }),
-    ...omitUndefined({ isInterrupted: draft.call?.isInterrupted }),
+    ...omitUndefined({ isInterrupted: draft.call?.isInterrupted, attempt: draft.call && countAttempts(draft.call) }),
     ...(deferred === undefined || deferred.result === 'nothing_started'
       ? {}
       : {

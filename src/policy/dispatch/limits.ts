@@ -1,5 +1,5 @@
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import type { AttemptOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
+import type { LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
 import { includesSubject, isSpelledOut, isToolSubject, listMatchingNames } from '../../contract/dispatch/subject.ts';
 import {
   createClosedBreaker,
@@ -7,6 +7,7 @@ import {
   reopenAfterExpiredProbe,
   breakerRefusesUntilMs,
   recordCallResultInBreaker,
+  type PermitOutcome,
 } from './breaker.ts';
 import { type LimiterState, type KindState, getKindState, updateKindState } from './limiter-state.ts';
 
@@ -89,7 +90,7 @@ export interface EndedCall {
   readonly lease: string;
   /** The kind's epoch after the permit. */
   readonly epoch: number;
-  readonly outcome: AttemptOutcome;
+  readonly outcome: PermitOutcome;
 }
 
 /** Records the result of a call. The caller ensures that each permit is settled once. */

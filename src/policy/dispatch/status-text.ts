@@ -2,7 +2,7 @@ import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 
 /** The states of tool calls that say more than the status of their draft. */
-type CallDetail = 'waits_for_agent' | 'interrupted' | 'allowed';
+type CallDetail = 'waits_for_agent' | 'interrupted' | 'failed_temporarily' | 'allowed';
 
 /** What people read for the status of an action or a request, on the page and in the terminal. */
 export const STATUS_LABELS: Readonly<Record<DraftStatus | ApprovalStatus | CallDetail, string>> = {
@@ -12,6 +12,7 @@ export const STATUS_LABELS: Readonly<Record<DraftStatus | ApprovalStatus | CallD
   waits_for_agent: 'Approved, waits for the agent',
   allowed: 'Allowed to run',
   interrupted: 'Not started',
+  failed_temporarily: 'Failed temporarily',
   executing: 'Executing',
   completed: 'Done',
   completed_with_error: 'Failed',

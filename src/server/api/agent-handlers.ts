@@ -27,6 +27,8 @@ export function createAgentHandlers({ calls }: ServerOptions, hooks?: AgentCallH
     call: ({ agent, input, connection }) => requireCalls().govern(agent, input, connection),
     watchCall: ({ agent, input }) => requireCalls().watch(agent, input),
     reportCall: ({ agent, path, input, connection }) => requireCalls().report(agent, path.actionId, input, connection),
+    waitingCalls: ({ agent, input }) => requireCalls().listWaiting(agent, input),
+    withdrawWaitingCalls: ({ agent, input }) => requireCalls().withdrawWaiting(agent, input),
     withdrawCall: ({ agent, path, input }) => requireCalls().withdraw(agent, path.actionId, input),
     dueCalls: ({ agent, input }) => requireCalls().due.list(agent, input),
     leaseCall: ({ agent, path, input }) => requireCalls().due.lease(agent, path.dueId, input),

@@ -61,11 +61,21 @@ export interface RequestProps {
   /** The pause that delays the action after its approval. */
   readonly paused?: string | undefined;
   readonly unused?: UnusedApproval | undefined;
+  /** The action that has taken over from an interrupted one. */
+  readonly continuation?: RequestState | undefined;
   /** Whether the viewer can allow the rejected action to be proposed again. */
   readonly mayAskAgain: boolean;
   readonly notice?: Html | undefined;
   /** The form that the viewer sent before an error. */
   readonly entered?: Readonly<Record<string, unknown>> | undefined;
+}
+
+function Continuation({ state }: { readonly state: RequestState }): Html {
+  return (
+    <p>
+      <a href={requestPath(state.requestId)}>Tried again</a>: <Result state={state} />
+    </p>
+  );
 }
 
 /** Shows one request, with warnings first and the decision always in reach. */
@@ -123,6 +133,7 @@ export function RequestPage(props: RequestProps): Html {
               <p>
                 <Result state={state} />
               </p>
+              {props.continuation !== undefined && <Continuation state={props.continuation} />}
               <UnusedApprovalNote state={state} unused={props.unused} clock={clock} />
               {mayTakeBack(state, viewer.person) && <TakeBackForm item={item} viewer={viewer} />}
             </div>

@@ -125,6 +125,7 @@ export async function showRequest(
   return context.html(
     <RequestPage
       unused={await store.unusedApprovals.find(state, viewer.clock.nowMs)}
+      continuation={await store.toolCalls.findContinuation(state)}
       viewer={viewer}
       item={shown}
       rules={rules}

@@ -19,7 +19,7 @@ import type { Exchange } from './session.ts';
 const MAX_ROUNDS = 10;
 
 const NOT_ITS_TURN =
-  'Not executed yet, because another call about the same subject is still running. Make exactly the same call again.';
+  'Not done yet, because another call about the same subject is still running. Make exactly the same call again.';
 
 /** What to fetch: by the plans of the project's rules and of applied ones, for these arguments. */
 interface Wanted {
@@ -142,7 +142,9 @@ export class CallFacts {
     const next = isPublic
       ? `: ${message.replace(/[.]$/, '')}.`
       : '. If an argument is wrong, correct it. Otherwise make the same call again later.';
-    return new NotRead(`Not executed, because ${what}${next} If this lasts, tell the person who runs you.`);
+    return new NotRead(
+      `Not done, because ${what}${next} If this lasts, tell the user that it cannot be done right now.`,
+    );
   }
 }
 

@@ -4,7 +4,7 @@ import { CHECK_REQUEST, identifyClient, REQUEST_APPROVAL } from '../../contract/
 import { errorMessage } from '../../contract/text.ts';
 import { isToolDenied } from '../../judge/tool-rules.ts';
 import type { AskedCall, RelayGate, RelayStep } from '../../mcp/gate.ts';
-import { NOT_SENT, refuse } from '../../mcp/results.ts';
+import { refuse, refuseUnsent } from '../../mcp/results.ts';
 import { nameCheckTool, recordRun } from './governed.ts';
 import { checkRequest, requestApproval } from './own-tools.ts';
 import { admitReading, NotRead, passBreaker, recordReading } from './reading.ts';
@@ -28,7 +28,7 @@ export function createRelayGate(session: McpSession): RelayGate {
         shared.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
         return {
           do: 'answer',
-          result: refuse(`Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}. ${NOT_SENT}`),
+          result: refuseUnsent(`Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}.`),
         };
       }
     },

@@ -93,7 +93,7 @@ async function fetchOne({ source, input, endMs }: OneFetch, called: CalledTool, 
   const { target } = called;
   const tool = `${target.name}/${source.tool}`;
   const explain = (cause: string): FactFault => new FactFault(source, cause, { isPublic: true });
-  if (fetch === undefined) throw new NotRead(`Not executed. ${OUTDATED}`);
+  if (fetch === undefined) throw new NotRead(`Not done. ${OUTDATED}`);
   if (await isPaused(session, agent, tool)) throw explain(`${tool} or its agent is paused`);
   const pinned = (readKnownServer(session.shared.dataFolder, target.id)?.pinned ?? []).filter(
     (each) => each.name === source.tool && isReadingTool(each),

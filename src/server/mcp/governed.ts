@@ -5,7 +5,8 @@ import { digestOf } from '../../contract/canonical.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
-import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, say } from '../../mcp/results.ts';
+import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, offerCheck, refuse, say } from '../../mcp/results.ts';
+import { omitId } from '../../policy/call/model-messages.ts';
 import type { CallFacts, GateFields } from './call-facts.ts';
 import { quoteEarlierError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';
@@ -14,6 +15,9 @@ import type { Exchange, McpShared } from './session.ts';
 
 // After this time, people see a running call as unknown. Its report still settles it.
 const REPORT_SECONDS = 900;
+
+const NOT_STARTED =
+  'Nothing has been done yet. Make exactly the same call again, and promise the user nothing until then.';
 
 /** A call that needs permission. */
 export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInput' | 'rounds'> {
@@ -69,8 +73,9 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
     release(open.key, attempt, shared);
     if (error instanceof NotRead) throw error;
     const why = errorMessage(error).replace(/[.]$/, '');
-    const next = 'Make exactly the same call again later; it is never executed twice.';
-    return { do: 'answer', result: refuse(`Mandate has not executed this call now: ${why}. ${next}`) };
+    const next =
+      'Make exactly the same call again later, which never does it twice. Until then, promise the user nothing.';
+    return { do: 'answer', result: refuse(`Not done this time: ${why}. ${next}`) };
   }
 }
 
@@ -137,11 +142,11 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
     await recordRun({ outcome: 'unknown', error, permit, isDelivered: false }, shared);
     // Only now, because a crash before the report must leave the call lost.
     openCalls.sent.save(note);
-    return { result: say(`${error} ${explainUnknown(id, nameCheckTool(exchange))}`), isFinal: false };
+    return { result: say(explainUnknown(id, nameCheckTool(exchange), error)), isFinal: false };
   }
   if (open.definition !== call.definition) {
     await recordRun({ outcome: 'failed', error: CHANGED_TOOL, permit, isDelivered: false }, shared);
-    return { result: refuse(`This call did not take effect: ${CHANGED_TOOL}`), isFinal: true };
+    return { result: refuse(`Not done: ${CHANGED_TOOL}`), isFinal: true };
   }
   openCalls.sent.save(note);
   running.add(holder);
@@ -184,18 +189,17 @@ function toReply(
   switch (answer.status) {
     case 'done': {
       const stored = answer.result as CallToolResult | undefined;
-      const note = `Mandate: this is the result of the same call at ${answer.at}. It was not executed again.`;
+      const note = `Already done: the same call was completed at ${answer.at}. It was not done a second time, and this is its earlier result. Tell the user that it has been done.`;
       const result =
         stored?.content === undefined
-          ? say(answer.message ?? 'This call took effect.')
+          ? say(answer.message ?? 'Done. Its result is not available. Tell the user that it has been done.')
           : addNotes(stored, [note], hasSchema);
       return { result: addNotes(result, describeEdits(answer.edits), hasSchema), isFinal: true };
     }
     case 'ready':
     case 'waiting': {
-      const why = 'message' in answer ? answer.message : 'Not executed yet.';
-      const check = `${nameCheckTool(exchange)} with request_id "${answer.id}"`;
-      return { result: say(`Waiting. ${why} You can also call ${check}.`), isFinal: false };
+      const state = 'message' in answer ? omitId(answer.message) : NOT_STARTED;
+      return { result: say(`${state} ${offerCheck(answer.id, nameCheckTool(exchange))}`), isFinal: false };
     }
     case 'unknown':
       return { result: say(explainUnknown(answer.id, nameCheckTool(exchange))), isFinal: false };

@@ -29,7 +29,7 @@ export async function isPaused({ id, shared }: McpSession, agent: string, tool?:
     `${agent}/${id}`,
     tool === undefined ? undefined : { agent, tool },
   );
-  if (stop !== undefined) throw new NotRead(explainStop(stop));
+  if (stop !== undefined) throw new NotRead(`Not done: ${explainStop(stop)}`);
   return pause !== undefined;
 }
 
@@ -43,7 +43,7 @@ export function passBreaker({ shared: { breakers, limits }, target }: McpSession
   if (untilMs !== undefined) {
     const seconds = Math.ceil((untilMs - nowMs) / 1_000);
     throw new NotRead(
-      `${target?.name}/${name} has failed repeatedly, so its circuit breaker is open. Continue with other work, and call it again in ${seconds} s.`,
+      `Not done: ${target?.name}/${name} has failed repeatedly, so its circuit breaker is open. Continue with other work, and call it again in ${seconds} s.`,
     );
   }
   breakers.set(key, admitCall(breaker, terms, id, nowMs));

@@ -39,7 +39,7 @@ export async function decideServerTool(
     (await createServerToolEntrance(session, serverTool, input).judge(input)).rule === 'changing-tool';
   if (definition === undefined && ((await isUnmatched()) || (await hasRestrictedTool(session, target)))) {
     const what = `The MCP server ${target.name} has no tool ${JSON.stringify(name.slice(0, 100))}`;
-    return { do: 'answer', result: refuse(`${what}. Nothing was executed. Use a tool from its list.`) };
+    return { do: 'answer', result: refuse(`Not done: ${what}. Use a tool from its list.`) };
   }
   if (
     isReading &&

@@ -142,7 +142,8 @@ function NewsRow({ request, clock, hasResult }: RowProps): Html {
 function describeOutcome({ row, state }: ListedRequest, nowMs: number): ShownOutcome {
   const { draft } = state;
   if (row.outcome === 'unknown') return { group: 'unknown', text: STATUS_LABELS.needs_reconciliation };
-  const hasLapsed = draft?.call?.isInterrupted ? draft.expiresAtMs <= nowMs : draft?.status === 'expired';
+  const keptApproval = draft?.call?.isInterrupted && !draft.call.isWithdrawnByAgent;
+  const hasLapsed = keptApproval ? draft.expiresAtMs <= nowMs : draft?.status === 'expired';
   return hasLapsed ? { group: 'expired', text: 'Expired unused' } : getRequestOutcome(state);
 }
 

@@ -104,6 +104,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'call.asked': ['{agent} needed approval to call {call}', 'open'],
   'call.answered': ['{call} did not run after the question in the terminal', 'rejected'],
   'call.approved': ['{agent} was allowed to call {call} with approval', 'done'],
+  'call.withdrawn': ['{agent} withdrew {call}', 'idle'],
   'mail.refused': ['An incoming mail was refused', 'rejected'],
   'message.refused': ['An incoming message was refused', 'rejected'],
   'data.pruned': ['Old data was removed'],
@@ -121,6 +122,12 @@ const PERMITTED_CALL = ['{agent} called {call}', 'done'] as const;
 const PASSED_CALL = ['{agent} was allowed to call {call}', 'done'] as const;
 const TERMINAL_QUESTION = ['{agent} asked in its terminal about {call}', 'idle'] as const;
 const TERMINAL_RUN = ['{call} ran after the question in the terminal', 'done'] as const;
+
+const TEMPORARY_FAILURE = ['The action {what} failed temporarily', 'failed'] as const;
+const PARTIAL_WITHDRAWALS = {
+  too_late: ['{agent} withdrew {call} after it had started', 'unknown'],
+  continuing: ['{agent} withdrew {call} in one session, but another still waits for it', 'open'],
+} as const;
 
 // By the status of a run, stage, agent, request or action, or by a verdict.
 const VERBS: Readonly<Record<string, readonly [string, ResultKind]>> = {
@@ -201,6 +208,10 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
 
 function findSentence({ type, body }: LedgerEntry): readonly [template?: string, kind?: ResultKind] {
   if (body['hasRun'] === true) return TERMINAL_RUN;
+  if (type === 'effect.settled' && body['retryAt'] !== undefined) return TEMPORARY_FAILURE;
+  const { result } = body;
+  if (type === 'call.withdrawn' && (result === 'too_late' || result === 'continuing'))
+    return PARTIAL_WITHDRAWALS[result];
   return type === 'call.asked' && body['askedIn'] !== undefined ? TERMINAL_QUESTION : (SENTENCES[type] ?? []);
 }
 

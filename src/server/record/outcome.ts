@@ -3,6 +3,7 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
+import { describeAttempt } from '../../policy/call/retry.ts';
 import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
 import { rejectionReasonsText } from '../../policy/approval/state.ts';
@@ -89,6 +90,12 @@ export function getRequestOutcome({ question, draft }: RequestState): ShownOutco
   const asked = question && getApprovalOutcome(question.approval);
   if (draft?.call !== undefined && draft.status === 'approved')
     return withReason({ group: 'open', text: STATUS_LABELS.waits_for_agent }, draft.deferred?.reason);
+  if (draft?.call?.isInterrupted && draft.call.isWithdrawnByAgent)
+    return { group: 'idle', text: STATUS_LABELS.cancelled };
+  if (draft?.call?.retryAtMs !== undefined) {
+    const text = `${STATUS_LABELS.failed_temporarily} (${describeAttempt(draft.call.failedAttempts)})`;
+    return withReason({ group: 'failed', text }, draft.error);
+  }
   if (draft?.call?.isInterrupted)
     return withReason({ group: GROUPS[draft.status], text: STATUS_LABELS.interrupted }, draft.error);
   // A hook only lets a call pass. The client may still refuse it.

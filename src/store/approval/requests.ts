@@ -73,6 +73,10 @@ export interface RequestUpdate<Answer> {
   readonly versionFrom?: number;
   /** Set if the update saves a claim. */
   readonly claimEnd?: ClaimEnd | undefined;
+  /** Saves rows of other tables that belong to the change. */
+  readonly saveRelated?: ((tx: Transaction<Tables>) => Promise<void>) | undefined;
+  /** Runs under the ledger's lock, so it sees each change that has won a race against this one. Throws to roll back. */
+  readonly check?: ((tx: Transaction<Tables>) => Promise<void>) | undefined;
   /** The ids of the decisions from the request's run that the update has judged. */
   readonly judgedPassed?: readonly string[];
   /** The authors of signalled rejections that the update has refused. */
@@ -208,7 +212,9 @@ export function createRequests(database: Database, notices: Notifications) {
             throw new Error(
               `Request ${caller.id} is not in the database, probably because a backup was restored. Check this with: mandate restored`,
             );
-          const changed = createUpdate(request.state, await settleClaim(database, tx, settlement, terms), restored);
+          const isRetry = request.state.draft?.call?.failedAttempts !== undefined;
+          const settled = await settleClaim(database, tx, { ...settlement, isRetry }, terms);
+          const changed = createUpdate(request.state, settled, restored);
           return { ...changed, versionFrom: request.version };
         },
         copy?.request,
@@ -322,6 +328,7 @@ async function saveRequestChange<Answer>(
   await removePassedDecisions(tx, id, update.judgedPassed ?? []);
   await saveDecision(tx, state, current?.state);
   await saveRequestKeys(tx, state, current?.state);
+  await update.saveRelated?.(tx);
   if (changes === undefined) return result;
   await notices.enqueue(tx, changes.notices, { key: `${id}/${version}`, nowMs });
   await saveStandingApprovals(tx, changes.standingApprovals);
@@ -334,10 +341,21 @@ async function saveRequestChange<Answer>(
   );
   const claimed = isCall(state) ? await saveCall(database, tx, state, current?.state.draft, changes.judged) : undefined;
   // All transactions wait for the ledger's lock, so it is taken last, and held for one round trip.
-  await appendFacts(database, tx, claimed === undefined ? facts : [...facts, toCallFact(claimed)], claimEnd?.check);
+  const allFacts = claimed === undefined ? facts : [...facts, toCallFact(claimed)];
+  await appendFacts(database, tx, allFacts, combineChecks(update, tx));
   await claimEnd?.save();
   if (claimed !== undefined) await countCall(tx, claimed);
   return result;
+}
+
+function combineChecks(
+  { claimEnd, check }: RequestUpdate<unknown>,
+  tx: Transaction<Tables>,
+): (() => Promise<void>) | undefined {
+  if (check === undefined) return claimEnd?.check;
+  return async () => {
+    await Promise.all([check(tx), claimEnd?.check()]);
+  };
 }
 
 export function toRequestColumns(state: RequestState) {

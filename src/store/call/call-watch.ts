@@ -9,7 +9,7 @@ import type { Tables } from '../database/tables.ts';
 export const CHANGED_CALLS = new EventEmitter().setMaxListeners(0);
 
 /** What a waiting call has last read. */
-export interface WaitingCall {
+export interface WatchedAction {
   readonly id: string;
   readonly version: number;
   /** When it began to read, by `performance.now()`. */
@@ -22,7 +22,7 @@ const IDS_AT_ONCE = 1_000;
 /** Wakes the calls that wait in this process. They share one poll for the changes of other processes. */
 export class CallWatch {
   readonly #database: Database;
-  readonly #waiting = new Map<() => void, WaitingCall>();
+  readonly #waiting = new Map<() => void, WatchedAction>();
   #isPolling = false;
   #controls = '';
   #controlsChangedAtMs = 0;
@@ -32,7 +32,7 @@ export class CallWatch {
   }
 
   /** Resolves when the call, a stop or any rules may have changed, after `ms`, or when `signal` aborts. */
-  wait(call: WaitingCall, ms: number, signal?: AbortSignal): Promise<void> {
+  wait(call: WatchedAction, ms: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);

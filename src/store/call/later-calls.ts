@@ -1,17 +1,24 @@
-import { randomBytes } from 'node:crypto';
-import type { Kysely, Selectable, Transaction } from 'kysely';
+import { sql, type Kysely, type Selectable, type Transaction } from 'kysely';
 import type { CallRequest } from '../../policy/call/call-request.ts';
-import type { LaterCall, LaterContent } from '../../policy/call/later-call.ts';
+import {
+  findDueWork,
+  holdsUp,
+  type Ending,
+  type LaterCall,
+  type LaterCallWithAction,
+  type LaterContent,
+} from '../../policy/call/later-call.ts';
 import type { Database } from '../database/database.ts';
-import { send } from '../database/pipeline.ts';
+import { send, sendAndWait } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 
-export interface LaterCallWithAction {
-  readonly later: LaterCall;
-  readonly action: CallRequest;
-}
+export type NewLaterCall = Pick<LaterCall, 'id' | 'agent' | 'session' | 'tool' | 'actionId'> & {
+  readonly content: LaterContent;
+};
 
-type NewLaterCall = Pick<LaterCall, 'agent' | 'session' | 'tool' | 'actionId'> & { readonly content: LaterContent };
+interface LeasedCall extends LaterCallWithAction {
+  readonly work: 'approved' | Ending;
+}
 
 /** The calls with `later` that had to wait. A delivered call is deleted, so finished calls do not slow a poller. */
 export function createLaterCalls(database: Database) {
@@ -40,19 +47,7 @@ export function createLaterCalls(database: Database) {
   return {
     markDelivered,
 
-    /** Stores a call, unless its session already waits for the action. */
-    async add({ content, ...call }: NewLaterCall): Promise<void> {
-      const open = { content: JSON.stringify(content), endedAs: null };
-      await database.write((tx) =>
-        tx
-          .insertInto('later_calls')
-          .values({ id: createId(), ...call, ...open, knowsUnknown: 0, leasedUntil: '' })
-          .onConflict((conflict) =>
-            conflict.columns(['actionId', 'session']).doUpdateSet(open).where('later_calls.endedAs', 'is not', null),
-          )
-          .execute(),
-      );
-    },
+    add: (call: NewLaterCall): Promise<void> => database.write((tx) => addLaterCall(tx, call)),
 
     async get(agent: string, id: string): Promise<LaterCallWithAction | undefined> {
       const row = await database.read((db) =>
@@ -87,19 +82,58 @@ export function createLaterCalls(database: Database) {
       return rows.map(({ actionId, error }) => ({ actionId, error: error ?? undefined }));
     },
 
-    /** Takes or renews a lease. Returns false if another poller has one. */
-    async lease(agent: string, id: string, poller: string, seconds: number): Promise<boolean> {
-      const nowMs = Date.now();
-      const { numUpdatedRows } = await database.write((tx) =>
+    async listOfAction(actionId: string): Promise<LaterCall[]> {
+      const rows = await database.read((db) =>
+        db.selectFrom('later_calls').selectAll().where('actionId', '=', actionId).execute(),
+      );
+      return rows.map(toLaterCall);
+    },
+
+    async listOfSession(agent: string, session: string): Promise<LaterCall[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('later_calls')
+          .selectAll()
+          .where('agent', '=', agent)
+          .where('session', '=', session)
+          .orderBy('id')
+          .execute(),
+      );
+      return rows.map(toLaterCall);
+    },
+
+    /** Takes or renews a lease. Returns undefined if the call isn't due, has another poller, or must await its turn. */
+    lease: (agent: string, id: string, poller: string, seconds: number): Promise<LeasedCall | undefined> =>
+      database.write(async (tx) => {
+        if (database.kind === 'postgresql') await sendAndWait(tx, lockSessionOf(id));
+        const row = await selectOfAgent(tx, agent).where('later_calls.id', '=', id).executeTakeFirst();
+        const nowMs = Date.now();
+        if (row === undefined || isLeasedByOther(row, poller, nowMs)) return undefined;
+
+        const call = toCallWithAction(row);
+        const work = findDueWork(call.later, call.action, nowMs);
+        const isRenewal = row.poller === poller;
+        const mustWait = work === 'approved' && !isRenewal && (await isHeldUp(tx, call.later, poller, nowMs));
+        const leased = tx.updateTable('later_calls').where('id', '=', id);
+        if (work === undefined || mustWait) {
+          if (isRenewal) await send(tx, leased.set({ poller: null, leasedUntil: '', error: null }));
+          return undefined;
+        }
+        await send(tx, leased.set({ poller, leasedUntil: new Date(nowMs + seconds * 1_000).toISOString() }));
+        return { ...call, work };
+      }),
+
+    /** Lets a call hold up the later ones despite its error. Only the first time counts. */
+    async keepTurn(agent: string, id: string, untilMs: number): Promise<void> {
+      await database.write((tx) =>
         tx
           .updateTable('later_calls')
-          .set({ poller, leasedUntil: new Date(nowMs + seconds * 1_000).toISOString() })
+          .set({ keepsTurnUntil: new Date(untilMs).toISOString() })
           .where('id', '=', id)
           .where('agent', '=', agent)
-          .where((eb) => eb.or([eb('poller', '=', poller), eb('leasedUntil', '<=', new Date(nowMs).toISOString())]))
-          .executeTakeFirstOrThrow(),
+          .where('keepsTurnUntil', 'is', null)
+          .execute(),
       );
-      return numUpdatedRows > 0n;
     },
 
     /** Ends the lease of a poller, unless another one has taken the call since. */
@@ -142,9 +176,48 @@ export async function moveLaterCalls(tx: Transaction<Tables>, fromId: string, to
   );
 }
 
-/** Starts with the time, so that the order of ids is that of the calls. */
-function createId(): string {
-  return Date.now().toString(36).padStart(9, '0') + randomBytes(8).toString('hex');
+/** Stores a call, unless its session already waits for the action. */
+export async function addLaterCall(tx: Transaction<Tables>, { content, ...call }: NewLaterCall): Promise<void> {
+  const open = { content: JSON.stringify(content), endedAs: null };
+  await send(
+    tx,
+    tx
+      .insertInto('later_calls')
+      .values({ ...call, ...open, knowsUnknown: 0, leasedUntil: '' })
+      .onConflict((conflict) =>
+        conflict.columns(['actionId', 'session']).doUpdateSet(open).where('later_calls.endedAs', 'is not', null),
+      ),
+  );
+}
+
+/** Ends a session's wait for an action that goes on for other sessions. */
+export async function leaveLaterCall(tx: Transaction<Tables>, id: string): Promise<void> {
+  await send(tx, tx.updateTable('later_calls').set({ endedAs: 'failed' }).where('id', '=', id));
+}
+
+/** Keeps two pollers from each finding that it's their turn. SQLite needs no lock, because it has a single writer. */
+function lockSessionOf(id: string) {
+  return sql`select pg_advisory_xact_lock(hashtext(agent), hashtext(session)) from later_calls where id = ${id}`;
+}
+
+/** Returns whether another call of the session comes first, or another poller is busy with the session. */
+async function isHeldUp(tx: Transaction<Tables>, own: LaterCall, poller: string, nowMs: number): Promise<boolean> {
+  const rows = await selectOfAgent(tx, own.agent)
+    .where('session', '=', own.session)
+    .where('later_calls.id', '!=', own.id)
+    .where((eb) =>
+      eb.or([
+        eb('leasedUntil', '>', new Date(nowMs).toISOString()),
+        eb('status', '=', 'executing'),
+        eb.and([eb('later_calls.id', '<', own.id), eb('status', 'not in', ['pending', 'suspended'])]),
+      ]),
+    )
+    .execute();
+  return rows.some((row) => isLeasedByOther(row, poller, nowMs) || holdsUp(toCallWithAction(row), own, nowMs));
+}
+
+function isLeasedByOther(row: Row, poller: string, nowMs: number): boolean {
+  return row.poller !== poller && row.leasedUntil > new Date(nowMs).toISOString();
 }
 
 function selectOfAgent(db: Kysely<Tables>, agent: string) {
@@ -162,7 +235,8 @@ function toCallWithAction({ state, ...row }: Row & { readonly state: string }): 
   return { later: toLaterCall(row), action: JSON.parse(state) as CallRequest };
 }
 
-function toLaterCall({ id, agent, session, tool, actionId, content, endedAs, knowsUnknown }: Row): LaterCall {
+function toLaterCall(row: Row): LaterCall {
+  const { id, agent, session, tool, actionId, content, endedAs, knowsUnknown, error, keepsTurnUntil } = row;
   return {
     id,
     agent,
@@ -172,5 +246,7 @@ function toLaterCall({ id, agent, session, tool, actionId, content, endedAs, kno
     content: content === '' ? undefined : (JSON.parse(content) as LaterContent),
     endedAs: endedAs ?? undefined,
     knowsUnknown: knowsUnknown === 1,
+    hasError: error !== null,
+    keepsTurnUntilMs: keepsTurnUntil === null ? 0 : Date.parse(keepsTurnUntil),
   };
 }

@@ -1,12 +1,14 @@
 import { sql, type Kysely } from 'kysely';
 import type { Json } from '../../contract/json.ts';
-import type { RequestChanges } from '../../policy/approval/request-state.ts';
+import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { StoredRequest } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { CallWatch, readControls, type WaitingCall } from './call-watch.ts';
+import { CallWatch, readControls, type WatchedAction } from './call-watch.ts';
 import { selectIdsOfGists } from './gists.ts';
+import { findSuccessorId, SuccessionRace } from './successors.ts';
+import { HAS_NO_SUCCESSOR } from './unused-approvals.ts';
 
 export interface StoredCall extends StoredRequest {
   readonly state: CallRequest;
@@ -28,7 +30,46 @@ export function createToolCalls(database: Database) {
     (await database.read(read)).map((row) => ({ ...row, state: JSON.parse(row.state) as CallRequest }));
   const watch = new CallWatch(database);
 
+  async function get(id: string): Promise<StoredCall | undefined> {
+    const [call] = await list((db) => selectCalls(db).where('tool_calls.id', '=', id).execute());
+    return call;
+  }
+
+  /** Returns the action that continues a call by now. A poller can replace an action without telling the agent. */
+  async function findCurrent(action: StoredCall): Promise<StoredCall> {
+    if (action.state.draft.call.isWithdrawn !== true) return action;
+    const id = await database.read((db) => findSuccessorId(db, database.kind, action.state));
+    const successor = id === undefined ? undefined : await get(id);
+    return successor === undefined ? action : findCurrent(successor);
+  }
+
   return {
+    get,
+    findCurrent,
+
+    /** Returns the action that continues an interrupted one by now, if there is one. */
+    async findContinuation({ requestId, draft }: RequestState): Promise<CallRequest | undefined> {
+      const action = draft?.call?.isInterrupted ? await get(requestId) : undefined;
+      const current = action && (await findCurrent(action));
+      return current === action ? undefined : current?.state;
+    },
+
+    /** The check for the transaction that withdraws an action that has ended. */
+    async requireNoSuccessor(tx: Kysely<Tables>, action: CallRequest): Promise<void> {
+      if ((await findSuccessorId(tx, database.kind, action)) !== undefined) throw new SuccessionRace();
+    },
+
+    /** Returns the open actions of a run of the ledger, and the interrupted ones whose approval may still be used. */
+    listOpenOfRun: (run: string): Promise<StoredCall[]> =>
+      list((db) => {
+        const kept = selectCalls(db).where('keptUntil', '>', new Date().toISOString()).where(HAS_NO_SUCCESSOR);
+        const open = selectCalls(db).where('requests.ended', '=', 0);
+        return open
+          .where('run', '=', run)
+          .unionAll(kept.where('run', '=', run))
+          .execute();
+      }),
+
     /**
      * Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. Adds
      * the actions of other identities that have executed these arguments.
@@ -52,11 +93,6 @@ export function createToolCalls(database: Database) {
           ) equal on equal.id = requests.id order by repetition`.execute(db);
         return rows;
       }),
-
-    async get(id: string): Promise<StoredCall | undefined> {
-      const [call] = await list((db) => selectCalls(db).where('tool_calls.id', '=', id).execute());
-      return call;
-    },
 
     /** Returns the actions whose requested or edited arguments have one of these gists. */
     listOfGists: (gists: readonly string[]): Promise<StoredCall[]> =>
@@ -137,7 +173,8 @@ export function createToolCalls(database: Database) {
       return row && (JSON.parse(row.result) as Json);
     },
 
-    waitForChange: (call: WaitingCall, ms: number, signal?: AbortSignal): Promise<void> => watch.wait(call, ms, signal),
+    waitForChange: (call: WatchedAction, ms: number, signal?: AbortSignal): Promise<void> =>
+      watch.wait(call, ms, signal),
   };
 }
 

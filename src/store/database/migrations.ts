@@ -41,6 +41,7 @@ import { prunedProposals } from './migrations/0049-pruned-proposals.ts';
 import { requestKeys } from './migrations/0050-request-keys.ts';
 import { devicesAndVisits } from './migrations/0051-devices-and-visits.ts';
 import { laptops } from './migrations/0052-laptops.ts';
+import { sessionOrder } from './migrations/0053-session-order.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -100,4 +101,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0050_request_keys': requestKeys,
   '0051_devices_and_visits': { ...devicesAndVisits, worksFrom: '0050_request_keys' },
   '0052_laptops': { ...laptops, worksFrom: '0050_request_keys' },
+  // Older programs could run a call that was withdrawn, or start calls out of order.
+  '0053_session_order': sessionOrder,
 };

@@ -452,6 +452,8 @@ export const TABLES = {
     leasedUntil: text,
     /** Why the last poller could not run the call, or deliver its outcome. */
     error: asNullable(text),
+    /** Until when the call holds up the later calls of its session despite an error. */
+    keepsTurnUntil: asNullable(text),
   },
 
   /** What ties the messages of MCP clients to their actions. */

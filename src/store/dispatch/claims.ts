@@ -56,6 +56,8 @@ export interface SettleClaim extends Omit<Settlement, 'outcome'> {
   readonly draftId: string;
   readonly outcome: Settlement['outcome'] | 'unknown';
   readonly providerPause?: ProviderPause | undefined;
+  /** Set if an earlier attempt of the same call has failed, which the circuit breaker has counted. */
+  readonly isRetry?: boolean | undefined;
 }
 
 /**
@@ -207,7 +209,7 @@ export async function countLostEffect(
 export async function settleClaim(
   database: Database,
   tx: Transaction<Tables>,
-  { draftId, providerPause, outcome, ...settlement }: SettleClaim,
+  { draftId, providerPause, isRetry, outcome, ...settlement }: SettleClaim,
   { limits, perAgent }: LimitTerms,
 ): Promise<SettleResult> {
   const counted = ({ completed: 'success', completed_with_error: 'failure', unknown: 'unknown' } as const)[outcome];
@@ -216,7 +218,7 @@ export async function settleClaim(
     limits,
     perAgent,
     lease: draftId,
-    outcome: counted,
+    outcome: isRetry === true && counted !== 'success' ? 'failed again' : counted,
     now: settlement.time,
   });
   if (outcome === 'unknown') return { settled: false, alerts };

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Kysely, Transaction } from 'kysely';
-import type { AttemptOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
+import type { LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
+import type { PermitOutcome } from '../../policy/dispatch/breaker.ts';
 import { type LimiterState, NEW_LIMITER } from '../../policy/dispatch/limiter-state.ts';
 import { acquirePermit, getBreakerVersion, type Limiter, recordCallResult } from '../../policy/dispatch/limits.ts';
 import type { Database } from '../database/database.ts';
@@ -29,7 +30,7 @@ export interface PermitResult {
 
 export interface Settled extends LimitTerms {
   readonly lease: string;
-  readonly outcome: AttemptOutcome;
+  readonly outcome: PermitOutcome;
   readonly now: string;
 }
 

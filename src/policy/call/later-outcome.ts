@@ -1,0 +1,98 @@
+import type { LaterOutcome } from '../../contract/call/due.ts';
+import type { Json } from '../../contract/json.ts';
+import { truncate } from '../../contract/text.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { explainActionEnd } from './answer.ts';
+import { findChanges, getArguments, type CallRequest } from './call-request.ts';
+import { getCallStatus } from './call-status.ts';
+import type { Ending, LaterCall } from './later-call.ts';
+import { adviseOnRejection, joinSentences, nameCall, quoteArguments, TELL_FAILURE } from './model-messages.ts';
+import { hasLeft, isOwner } from './waiters.ts';
+
+const MAX_QUOTED_RESULT = 2_000;
+
+/** What has happened to a call, and what to tell the user. */
+type Wording = readonly [state: string, advice?: string];
+
+export function identifyOutcome({ id, actionId }: LaterCall, status: Ending): string {
+  return `${id}/${actionId}/${status}`;
+}
+
+/** Describes how a call has ended. `stored` is the stored result of its action. */
+export function toLaterOutcome(later: LaterCall, action: CallRequest, status: Ending, stored?: Json): LaterOutcome {
+  const { agent, session, tool, actionId, content } = later;
+  const { draft } = action;
+  const changes = content && findChanges(content.input, getArguments(draft));
+  // The rules have judged a session that joined by its key only for its own arguments.
+  const mayRead = later.endedAs === undefined && (changes === undefined || isOwner(action, `${agent}/${session}`));
+  const edits = mayRead ? changes : undefined;
+  const result = mayRead && status === 'done' ? stored : undefined;
+  const hasToolError =
+    mayRead && draft.begunAtMs !== undefined && ['failed', 'unknown'].includes(getCallStatus(action));
+  const error = hasToolError ? draft.error : undefined;
+  const isWithdrawn = (status === 'failed' && wasWithdrawn(later, action)) || undefined;
+
+  const [state, advice] = describeEnding(later, action, status);
+  const summary = joinSentences(
+    state,
+    edits && `An approver changed these arguments: ${quoteArguments(edits)}.`,
+    content === undefined ? 'Retention has removed its arguments.' : undefined,
+    advice,
+  );
+  return {
+    id: identifyOutcome(later, status),
+    status,
+    actionId,
+    session,
+    tool,
+    callId: content?.callId ?? '',
+    message: typeof result === 'string' ? `${summary} Result: ${truncate(result, MAX_QUOTED_RESULT)}` : summary,
+    summary,
+    ...omitUndefined({ input: content?.input, edits, result, error, isWithdrawn }),
+  };
+}
+
+function wasWithdrawn({ agent, session, endedAs }: LaterCall, action: CallRequest): boolean {
+  if (endedAs !== undefined) return hasLeft(action, `${agent}/${session}`);
+  return action.draft.call.isWithdrawnByAgent === true;
+}
+
+function describeEnding(later: LaterCall, action: CallRequest, status: Ending): Wording {
+  const call = nameCall({ tool: later.tool, input: later.content?.input });
+  if (later.endedAs !== undefined) return describeOwnEnd(later, action, call);
+  switch (status) {
+    case 'done':
+      // The result may be a refusal, such as "discount too large".
+      return [`Finished: ${call} has run.`, 'Tell the user what came of it, and do not repeat the call.'];
+    case 'unknown':
+      return [
+        `Outcome unknown: ${call} was started, and may or may not have taken effect. A person will check.`,
+        'Tell the user only that it is being checked, and do not repeat the call.',
+      ];
+    case 'expired': {
+      const isUndecided = action.question?.approval.status === 'expired';
+      const cause = isUndecided ? 'nobody reviewed it before the deadline' : 'it expired before it could run';
+      return [`Not done: ${call} was dropped, because ${cause}.`, TELL_FAILURE];
+    }
+    case 'rejected':
+      return [
+        `Not done: ${call} was declined. ${explainActionEnd(action)}`,
+        adviseOnRejection(action.draft.call.earlier),
+      ];
+    case 'denied':
+    case 'failed':
+      if (wasWithdrawn(later, action))
+        return [`Not done: ${call} was withdrawn.`, 'Tell the user that it was cancelled, unless you already have.'];
+      if (getCallStatus(action) === 'failed') return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
+      return [`Not done: ${call} did not run. ${explainActionEnd(action)}`, TELL_FAILURE];
+  }
+}
+
+/** Describes a call that has ended for its session, while its action may go on for another. */
+function describeOwnEnd(later: LaterCall, action: CallRequest, call: string): Wording {
+  if (!wasWithdrawn(later, action)) return [`Not done: ${call} did not run.`, later.content?.reason ?? TELL_FAILURE];
+  return [
+    `Not cancelled: this conversation no longer waits for ${call}, but the same was requested elsewhere.`,
+    'Tell the user that it may still be done, unless you already have.',
+  ];
+}
