@@ -24,6 +24,13 @@ allow: [{ tool: '*' }]
 
 /** The model makes the same call `times` times. See `Situation` in frameworks/situations.mts for the other fields. */
 const SITUATIONS = {
+  // These come first, so that their delay is over when `runApproved` starts.
+  delayed: { tool: 'throws', application: 'hides errors', isTemporary: true, later: true },
+  'delayed by a returned error': { tool: 'returns an error', isTemporary: true, later: true },
+  'temporary failure': { tool: 'throws', isTemporary: true, times: 2 },
+  secret: { tool: 'returns a secret', times: 2 },
+  attachment: { tool: 'returns an attachment', times: 2 },
+  'later secret': { tool: 'returns a secret', amount: 250, later: true },
   result: {},
   repeat: { times: 2 },
   parts: { tool: 'returns parts', times: 2 },
@@ -56,7 +63,13 @@ const SITUATIONS = {
 const ONLY_IN: Readonly<Record<string, (host: string) => boolean>> = {
   // Other hosts would wait for a person.
   ownApproval: (host) => host === 'ai7',
-  plainFunction: (host) => TYPESCRIPT_HOSTS.includes(host),
+  plainFunction: isTypeScript,
+  delayed: isTypeScript,
+  'delayed by a returned error': isTypeScript,
+  'temporary failure': isTypeScript,
+  secret: isTypeScript,
+  attachment: (host) => host === 'langgraph' || host === 'mastra',
+  'later secret': isTypeScript,
   errorObject: (host) => host !== 'claude',
   'invalid edit': hasContextAndValidators,
   'valid edit': hasContextAndValidators,
@@ -64,6 +77,10 @@ const ONLY_IN: Readonly<Record<string, (host: string) => boolean>> = {
   'tenant ignored': hasContextAndValidators,
   'tenant supplied': hasContextAndValidators,
 };
+
+function isTypeScript(host: string): boolean {
+  return TYPESCRIPT_HOSTS.includes(host);
+}
 
 /** Claude's SDK has neither a run context nor validation beyond zod, and test_hosts.py covers both for Python. */
 function hasContextAndValidators(host: string): boolean {
@@ -80,6 +97,7 @@ interface Situation {
   /** A person approves after the program has ended, and a new process calls `runApproved`. */
   readonly later?: boolean;
   readonly flights?: readonly string[];
+  readonly isTemporary?: boolean;
   readonly rewords?: boolean;
   readonly transforms?: boolean;
   readonly tenant?: string;
@@ -93,6 +111,8 @@ interface Ending {
   readonly told: string[];
   /** The error that has ended the run, or in LangChain the status of the tool's first message. */
   readonly status?: string;
+  /** In LangChain: the artifact of the tool's last message. */
+  readonly artifact?: unknown;
   readonly paused?: true;
   readonly cancelled?: true;
   /** With `later`: what the tool and `onOutcome` got in the second process, and how many requests are open then. */
@@ -153,7 +173,7 @@ async function runProgram(given: {
 async function runLater(given: { host: string }, situations: Planned[]): Promise<Map<unknown, object>> {
   const afterwards = new Map<unknown, object>();
   if (situations.length === 0) return afterwards;
-  await Promise.all(situations.map(decide));
+  await Promise.all(situations.filter(({ isTemporary }) => isTemporary !== true).map(decide));
   const { endings } = await runProgram({ ...given, situations, isPoller: true });
   for (const [at, { session }] of situations.entries()) {
     const open = await world.client.inbox({ run: `session/support/${session}` });
@@ -249,6 +269,19 @@ it.each(HOSTS)('%s answers a repeat with the result and a note', async (host) =>
   const { bare, governed } = await endingsOf(host);
 
   expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('Already done')] });
+});
+
+it.each(selectHosts(['openai']))("%s lets a guardrail read the members of a duplicate's result", async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(governed.secret).toEqual({ ...bare.secret, inputs: ONCE });
+});
+
+it.each(selectHosts(['langgraph', 'mastra']))("%s keeps both a duplicate's attachment and its note", async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(governed.attachment).toMatchObject({ inputs: ONCE, told: [bare.attachment.told[0], saying('Already done')] });
+  expect(governed.attachment.artifact).toEqual(bare.attachment.artifact);
 });
 
 it.each(HOSTS)('%s tells the model a denial, which is an error in LangChain', async (host) => {
@@ -394,12 +427,38 @@ it.each(HOSTS)('%s asks a person about a call that differs only in its reason', 
 it.each(HOSTS)('%s runs a call with later once, in a new process, and delivers its outcome', async (host) => {
   const { later } = (await endingsOf(host)).governed;
 
-  expect(later).toMatchObject({ inputs: [], told: [saying('runs by itself')] });
+  expect(later).toMatchObject({ inputs: [], told: [saying('Pending review')] });
   expect(later.afterwards).toEqual({
     inputs: [{ amount: 250, currency: 'EUR' }],
     outcomes: [{ status: 'done', message: saying('refund') }],
     openRequests: 0,
   });
+});
+
+it.each(TYPESCRIPT_HOSTS)('%s runs the duplicate of a call that has failed temporarily', async (host) => {
+  const { governed } = await endingsOf(host);
+  const told = [saying('is temporary'), saying('is temporary')];
+
+  expect(governed['temporary failure']).toMatchObject({ inputs: [...ONCE, ...ONCE], told });
+});
+
+it.each(TYPESCRIPT_HOSTS)('%s tells the model of a delay, even if errors are hidden or returned', async (host) => {
+  const { governed } = await endingsOf(host);
+  const afterwards = { inputs: ONCE, outcomes: [{ status: 'done' }] };
+  const delayed = { inputs: ONCE, told: [saying('Delayed.')], afterwards };
+
+  expect(governed.delayed).toMatchObject(delayed);
+  expect(governed.delayed.told[0]).not.toContain('hunter2');
+  expect(governed['delayed by a returned error']).toMatchObject(delayed);
+});
+
+it.each(TYPESCRIPT_HOSTS)('%s quotes only what the model reads of a result, in whichever pass', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+  const outcome = { status: 'done', message: expect.stringMatching(/ Result: receipt r-1$/) };
+
+  expect(bare.secret.told[0]).toContain('receipt r-1');
+  expect(bare.secret.told[0]).not.toContain('hunter2');
+  expect(governed['later secret'].afterwards?.outcomes).toEqual([outcome, outcome]);
 });
 
 it.each(HOSTS)('%s gives a later call the types of its schema, and applies no transform twice', async (host) => {

@@ -1,13 +1,11 @@
-import { randomUUID } from 'node:crypto';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { govern, mustWait, runApproved, runCall, type RunApprovedOptions } from '../../packages/tools/index.ts';
+import { govern, mustWait, runCall, type RunApprovedOptions } from '../../packages/tools/index.ts';
 import { createActivityEnvironment } from '../support/activity-environment.ts';
-import { issueAgentKey } from '../support/agent-key.ts';
-import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { until } from '../support/until.ts';
-import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
+import { idOf, useChat } from './chat.ts';
+import { errorOf, startServer, type Input } from './support.ts';
 
 const RULES = `
 approvers: [ana]
@@ -16,34 +14,10 @@ allow: [{ tool: ping }]
 ask: [{ tool: refund, editable: [amount] }]
 `;
 
-let world: CallWorld;
-let access: { url: string; agentKey: string; retrySeconds: number };
-let warnings: string[];
-beforeAll(async () => {
-  world = await CallWorld.start({ rules: RULES });
-});
-// Each test has an agent of its own, and so sees only its own due calls.
-beforeEach(async () => {
-  const agentKey = await issueAgentKey(world.mandate.store, `agent-${randomUUID().slice(0, 8)}`);
-  access = { url: world.url, agentKey, retrySeconds: 200 };
-  warnings = catchWarnings();
-});
-afterAll(() => world.stop());
-
-const { approve } = createToolHelpers(() => world);
-const optionsOf = (session = 'chat') => ({ ...access, session, later: true, name: 'refund' });
+const chat = useChat(RULES);
+const { approve, runPass } = chat;
+const optionsOf = (session = 'chat') => ({ ...chat.access, session, later: true, name: 'refund' });
 const aSpy = () => vi.fn<(input: Input, context?: unknown) => unknown>(() => 'refunded');
-
-/** Returns the id of the request of a call that must wait. */
-async function idOf(call: unknown): Promise<string> {
-  const { status, actionId = '' } = await errorOf(call as Promise<unknown>);
-  expect(status).toBe('waiting');
-  return actionId;
-}
-
-function runPass(tools: RunApprovedOptions['tools'], more: Partial<RunApprovedOptions> = {}) {
-  return runApproved({ ...access, tools, onOutcome: () => undefined, ...more });
-}
 
 /** Returns a governed tool of the AI SDK's shape, and a function that calls it as the SDK does. */
 function aSchemaTool(inputSchema: z.ZodType<Input>, execute = aSpy()) {
@@ -69,10 +43,22 @@ describe('runApproved', () => {
     ]);
   });
 
+  it('quotes an object in the message, also in a pass that did not run the tool', async () => {
+    const refund = govern((_input: Input) => ({ status: 'rejected' }), optionsOf());
+    await approve(await idOf(refund({ amount: 250 })));
+    const onOutcome = vi.fn<RunApprovedOptions['onOutcome']>().mockRejectedValueOnce(new Error('no such chat'));
+    await runPass(refund, { onOutcome });
+    const { delivered } = await runPass(refund, { onOutcome });
+
+    expect(delivered).toMatchObject([{ message: expect.stringMatching(/ Result: \{"status":"rejected"\}$/) }]);
+    expect(delivered[0]).not.toHaveProperty('summary');
+    expect(onOutcome.mock.calls).toEqual([delivered, delivered]);
+  });
+
   it('delivers a rejection without the tool, and again with the same id after onOutcome has thrown', async () => {
     const id = await idOf(govern(aSpy(), optionsOf())({ amount: 250 }));
-    await castVote(world.client, id, { by: 'ana', verdict: 'reject', reason: 'It has arrived.' });
-    await until('the rejection', async () => (await world.client.draft(id)).status === 'rejected');
+    await castVote(chat.world.client, id, { by: 'ana', verdict: 'reject', reason: 'It has arrived.' });
+    await until('the rejection', async () => (await chat.world.client.draft(id)).status === 'rejected');
     const onOutcome = vi.fn<RunApprovedOptions['onOutcome']>().mockRejectedValueOnce(new Error('no such chat'));
 
     expect(await runPass({}, { onOutcome })).toMatchObject({ delivered: [], errors: [{ actionId: id }] });
@@ -110,7 +96,7 @@ describe('runApproved', () => {
     expect(spy).toHaveBeenCalledOnce();
     await runPass((session) => (session === 'renamed' ? tools(session) : toolOf(session)));
     expect(spy).toHaveBeenCalledTimes(sessions.length - 1);
-    expect(warnings.filter((line) => line.includes('session renamed'))).toHaveLength(1);
+    expect(chat.warnings.filter((line) => line.includes('session renamed'))).toHaveLength(1);
   });
 
   it('delivers a denial by fresh facts, and the unknown outcome of a tool that throws or hangs', async () => {
@@ -138,7 +124,7 @@ describe('runApproved', () => {
   });
 
   it("reads a stream to its end, and runs an adapter's call with the session's runtime", async () => {
-    const options = { ...access, later: true, session: ({ chat }: { chat: string }) => chat };
+    const options = { ...chat.access, later: true, session: ({ chat }: { chat: string }) => chat };
     const call = { tool: 'refund', input: { amount: 250 }, runtime: { chat: 'chat' } };
     await approve(await idOf(runCall(call, aSpy(), options)));
     const tools = govern(async function* refund() {
@@ -154,7 +140,7 @@ describe('runApproved', () => {
     const refund = govern(spy, optionsOf());
     await approve(await idOf(refund({ amount: 250 })));
     const changer = { by: 'ana', time: new Date().toISOString() };
-    await world.mandate.store.tokens.revokeWithSessions(access.agentKey.split('_')[1] ?? '', changer);
+    await chat.world.mandate.store.tokens.revokeWithSessions(chat.access.agentKey.split('_')[1] ?? '', changer);
 
     expect((await errorOf(runPass(refund))).message).toContain('revoked');
     expect(spy).not.toHaveBeenCalled();
@@ -213,7 +199,7 @@ describe("the context of a later call's run", () => {
       for (const amount of [1, 2]) await idOf(tool.execute({ amount }, { context: { tenant: 'acme' } }));
     }
 
-    expect(warnings).toEqual([expect.stringMatching(/reading .* pass runtime/)]);
+    expect(chat.warnings).toEqual([expect.stringMatching(/reading .* pass runtime/)]);
   });
 });
 
@@ -315,10 +301,10 @@ describe('remarks', () => {
     [{ later: true, repeatable: true }, 2, 0],
   ])('with %j, a plain function runs %d of two rewordings, and warns %d times', async (options, runs, warned) => {
     const spy = aSpy();
-    const ping = govern(spy, { ...access, session: 'chat', name: 'ping', waitSeconds: 0, ...options });
+    const ping = govern(spy, { ...chat.access, session: 'chat', name: 'ping', waitSeconds: 0, ...options });
     for (const reason of ['wet box', 'damaged items']) await ping({ reason }).catch(() => undefined);
 
-    expect([spy.mock.calls.length, warnings.length]).toEqual([runs, warned]);
+    expect([spy.mock.calls.length, chat.warnings.length]).toEqual([runs, warned]);
   });
 });
 
@@ -336,7 +322,7 @@ describe('a server of version 0.3.0', () => {
           response.writeHead(code).end(JSON.stringify({ error: { message: 'no', faults } }));
         if (path === '/calls/due') return refuse(404);
         if (faults.length > 0) return refuse(400);
-        const answer = await world.post(path, body, { key: access.agentKey });
+        const answer = await chat.world.post(path, body, { key: chat.access.agentKey });
         const { waitsFor: _, ...older } = (await answer.json()) as Input;
         return response.writeHead(answer.status).end(JSON.stringify(older));
       })();
@@ -344,18 +330,19 @@ describe('a server of version 0.3.0', () => {
   }
 
   it("runs a model's calls without remarks, warns once, and still says where to decide", async () => {
-    const options = { ...access, url: await startOlderServer(), session: 'chat' };
+    const options = { ...chat.access, url: await startOlderServer(), session: 'chat' };
 
     expect(await runCall({ tool: 'ping', input: {} }, aSpy(), options)).toMatchObject({ result: 'refunded' });
     const running = runCall({ tool: 'refund', input: {} }, aSpy(), options);
-    await approve(await until('the address', () => /mandate approve (\S+)/.exec(warnings.join('\n'))?.[1]));
+    await approve(await until('the address', () => /mandate approve (\S+)/.exec(chat.warnings.join('\n'))?.[1]));
     expect(await running).toMatchObject({ result: 'refunded' });
-    expect(warnings).toEqual([expect.stringContaining('too old'), expect.stringContaining('waits for a person')]);
+    expect(chat.warnings).toEqual([expect.stringContaining('too old'), expect.stringContaining('waits for a person')]);
   });
 
   it('is too old for the options later and remarks, and for runApproved', async () => {
     const [url, spy] = [await startOlderServer(), aSpy()];
-    const call = (options: object) => govern(spy, { ...access, url, session: 'chat', name: 'ping', ...options })({});
+    const call = (options: object) =>
+      govern(spy, { ...chat.access, url, session: 'chat', name: 'ping', ...options })({});
 
     expect((await errorOf(call({ later: true }))).message).toContain('too old for the option later');
     expect((await errorOf(call({ remarks: true }))).message).toContain('too old for the option remarks');

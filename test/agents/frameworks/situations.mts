@@ -7,7 +7,16 @@ interface Situation {
   readonly prompt: string;
   /** Missing for a run without Mandate. */
   readonly session?: string;
-  readonly tool?: 'throws' | 'returns an error' | 'returns { error }' | 'returns parts' | 'hangs';
+  readonly tool?:
+    | 'throws'
+    | 'returns an error'
+    | 'returns { error }'
+    | 'returns parts'
+    | 'returns a secret'
+    | 'returns an attachment'
+    | 'hangs';
+  /** The tool's error is marked as temporary, and the tool works in the process that calls `runApproved`. */
+  readonly isTemporary?: boolean;
   readonly application?:
     'hides errors' | 'renames the tool' | 'has its own approval' | 'asks for approval itself' | 'governs the function';
   readonly person?: 'approves' | 'edits' | 'cancels';
@@ -71,7 +80,17 @@ const guardMinimum =
       : { behavior: { type: 'rejectContent' as const, message: `too little for ${agent.name}` } };
 const description = 'Refunds an order.';
 const parts = [{ type: 'text' as const, text: 'refunded' }];
+const WITH_IMAGE = { content: [...parts, { type: 'image', data: 'aGVsbG8=', mimeType: 'image/png' }] };
 const mcpError = { isError: true, content: [{ type: 'text' as const, text: 'card declined' }] };
+
+// Each framework has its own way to show the model only a part of a result.
+const SECRET = { receipt: 'receipt r-1', password: 'hunter2' };
+const hasSecret = ({ tool }: Run): boolean => tool === 'returns a secret';
+const showReceipt = (output: any) => ({ type: 'text' as const, value: output.receipt as string });
+const hideInAiSdk = (run: Run) => (hasSecret(run) ? { toModelOutput: ({ output }: any) => showReceipt(output) } : {});
+const guardSecret = async ({ output }: any) => ({
+  behavior: { type: 'rejectContent' as const, message: output.receipt ?? output },
+});
 
 const TENANT = { tenant: 'acme' };
 const contextOf = ({ tenant }: Run) => tenant && TENANT;
@@ -89,6 +108,9 @@ async function pay<Failure>(input: object, run: Run, failure: Failure): Promise<
     await once(aborting.signal, 'abort');
     aborting.signal.throwIfAborted();
   }
+  if (run.isTemporary === true && given.isPoller === true) return 'refunded';
+  if (tool === 'returns a secret') return SECRET as Failure;
+  if (tool === 'returns an attachment') return WITH_IMAGE as Failure;
   if (tool === 'throws') throw new Error('password hunter2 refused');
   if (tool === 'returns { error }') return { error: 'The bank is busy.' } as Failure;
   return tool === 'returns an error' ? failure : tool === 'returns parts' ? parts : 'refunded';
@@ -105,7 +127,8 @@ function wrap<Tool>(tool: Tool, run: Run, more: GovernOptions = {}): Tool {
   if (session === undefined || application === 'governs the function') return tool;
   const context = flights && { flight: flights[given.isPoller === true ? 1 : 0] };
   const waitSeconds = rewords === true ? 0 : undefined;
-  const options = { session, retrySeconds: 200, pause, later, context, waitSeconds, ...more };
+  const nothingHappened = () => run.isTemporary === true && 'temporary';
+  const options = { session, retrySeconds: 200, pause, later, context, waitSeconds, nothingHappened, ...more };
   return govern(tool as never, options as never) as Tool;
 }
 
@@ -148,7 +171,7 @@ const HOSTS = {
     const inputSchema = run.minimum
       ? jsonSchema<object>(toJsonSchema(run), { validate: validateMinimum(run) })
       : schemaOf(run);
-    const refund = tool({ inputSchema, needsApproval: asksItself(run), execute });
+    const refund = tool({ inputSchema, needsApproval: asksItself(run), execute, ...hideInAiSdk(run) });
     const isOwn = run.application === 'has its own approval';
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
@@ -182,7 +205,7 @@ const HOSTS = {
     const inputSchema = run.minimum
       ? jsonSchema<object>(toJsonSchema(run), { validate: validateMinimum(run) })
       : schemaOf(run);
-    const refund = tool({ inputSchema, needsApproval: asksItself(run), execute });
+    const refund = tool({ inputSchema, needsApproval: asksItself(run), execute, ...hideInAiSdk(run) });
     const settings = {
       model: createOpenAICompatible(provider)('scripted'),
       tools: wrap({ refund }, run),
@@ -216,6 +239,7 @@ const HOSTS = {
         run,
       ),
       ...(run.minimum !== undefined && { inputGuardrails: [{ name: 'minimum', run: guardMinimum(run) }] }),
+      ...(hasSecret(run) && { outputGuardrails: [{ name: 'secret', run: guardSecret }] }),
       ...(run.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
     };
     const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, run))] });
@@ -248,7 +272,12 @@ const HOSTS = {
         run,
         toError('card declined', config?.toolCall?.id),
       );
-    const refund = tool(wrapFunction(execute, run), about);
+    const withArtifact = async (input: object) => [SECRET.receipt, await execute(input)];
+    const toMessage = async (input: object, { toolCall }: any) =>
+      new ToolMessage({ content: 'refunded', artifact: await execute(input), tool_call_id: toolCall.id });
+    const refund = hasSecret(run)
+      ? tool(withArtifact, { ...about, responseFormat: 'content_and_artifact' })
+      : tool(run.tool === 'returns an attachment' ? toMessage : wrapFunction(execute, run), about);
     const tools = [wrap(refund, run, { pause: run.pause === true && interrupt })];
     if (given.isPoller === true) return tools;
     const hiding = createMiddleware({
@@ -272,7 +301,8 @@ const HOSTS = {
       await run.paused();
       result = await agent.invoke(new Command({ resume: { decisions: [{ type: 'approve' }] } }), config);
     }
-    return { status: result.messages.find((each) => ToolMessage.isInstance(each))?.status };
+    const answers = result.messages.filter((each) => ToolMessage.isInstance(each));
+    return { status: answers[0]?.status, artifact: answers.at(-1)?.artifact };
   },
 
   async mastra(run: Run): Promise<unknown> {
@@ -286,6 +316,7 @@ const HOSTS = {
       description,
       inputSchema: (run.minimum ? toJsonSchema(run) : schemaOf(run)) as typeof Refund,
       requireApproval: asksItself(run),
+      ...(hasSecret(run) && { toModelOutput: showReceipt }),
       execute: wrapFunction(
         async (input: object, context?: any) =>
           pay(
@@ -318,6 +349,7 @@ const HOSTS = {
     const { createSdkMcpServer, query, tool } = await import('@anthropic-ai/claude-agent-sdk');
     const handle = async (input: object) => {
       const result = await pay(input, run, mcpError);
+      if (hasSecret(run)) return { content: [{ type: 'text' as const, text: SECRET.receipt }], _meta: SECRET };
       return typeof result === 'string' || Array.isArray(result) ? { content: parts } : result;
     };
     const tools = wrap(
@@ -369,7 +401,10 @@ async function play(situation: Situation): Promise<object> {
     if (situation.pause === true) await waitFor('paused');
   };
   const running = HOSTS[given.host]({ ...situation, aborting, inputs: ending.inputs, paused }).then(
-    (result) => (ending.status = (result as { status?: string }).status),
+    (result) => {
+      const { status, artifact } = result as { status?: string; artifact?: unknown };
+      Object.assign(ending, { status, artifact });
+    },
     (error: unknown) =>
       aborting.signal.aborted ? (ending.cancelled = true) : (ending.status = `thrown: ${String(error)}`),
   );
@@ -380,7 +415,7 @@ async function play(situation: Situation): Promise<object> {
   return ending;
 }
 
-/** Makes two passes, of which the second must find nothing. */
+/** Makes two passes, of which the second must find only the outcomes that the first could not deliver. */
 async function poll(): Promise<object[]> {
   const runs = given.situations.map((each) => ({
     ...each,
@@ -394,7 +429,11 @@ async function poll(): Promise<object[]> {
     await runApproved({
       tools: (session) => HOSTS[given.host](runOf(session)) as Promise<object>,
       runtime: (session) => (runOf(session).tenant === 'supplied' ? createRuntime() : undefined),
-      onOutcome: ({ session, status, message, error }) => runOf(session).outcomes.push({ status, message, error }),
+      onOutcome({ session, status, message, error }) {
+        const run = runOf(session);
+        const count = run.outcomes.push({ status, message, error });
+        if (hasSecret(run) && count === 1) throw new Error('The chat is busy.');
+      },
       retrySeconds: 200,
     });
   }
