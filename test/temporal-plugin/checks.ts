@@ -274,6 +274,32 @@ export function checkActivities(shop: Shop): void {
   });
 }
 
+export function checkTemporaryFailures(shop: Shop): void {
+  describe.concurrent('a retry after a failure without an effect', () => {
+    it.for([
+      ['refund', 'down'],
+      ['refund', 'returnedDown'],
+      ['governed', 'down'],
+    ])('of %s keeps the approval if the failure is temporary: %s', async ([name, fault]) => {
+      const handle = await shop.start([[name, { amount: 250, fault }]]);
+      await shop.approve(handle);
+
+      expect(await handle.result()).toEqual([250]);
+      expect(shop.paidBy(handle).filter((each) => each === '250')).toHaveLength(1);
+    });
+
+    it('needs a new approval if the failure is unmarked', async () => {
+      const handle = await shop.start([refund(250, { fault: 'refused' })]);
+      const first = await shop.askedBy(handle);
+      await shop.approve(handle);
+      await until('the second request', async () => (await shop.askedBy(handle)) !== first);
+
+      expect(shop.paidBy(handle)).toEqual([]);
+      await handle.terminate();
+    });
+  });
+}
+
 /** Older SDKs cannot run these. */
 export function checkStandaloneActivities(shop: Shop): void {
   it('governs an activity without a workflow', async () => {

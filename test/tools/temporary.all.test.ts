@@ -1,7 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
 import { govern, NothingHappened, runCall, type GovernOptions, type LaterOutcome } from '../../packages/tools/index.ts';
-import { MandatePlugin } from '../../packages/tools/temporal/index.ts';
-import { createActivityEnvironment } from '../support/activity-environment.ts';
 import { until } from '../support/until.ts';
 import { idOf, useChat } from './chat.ts';
 import { errorOf, type Input } from './support.ts';
@@ -87,20 +85,6 @@ describe('a temporary failure without later', () => {
     const refund = govern(failingOnce(), optionsOf({ context: throwOutage }));
 
     expect(await errorOf(refund({ amount: 5 }))).toMatchObject({ status: 'failed', message: saying('is temporary') });
-  });
-
-  it("runs a plugin's activity six times, however often Temporal retries it", async () => {
-    const spy = vi.fn<Run>(throwOutage);
-    const plugin = new MandatePlugin({ ...chat.access, activities: { refund: spy } });
-    const { refund } = plugin.configureWorker({ taskQueue: 'shop' }).activities as Record<
-      'refund',
-      (input: Input) => Promise<unknown>
-    >;
-    const attempt = () => createActivityEnvironment().run(refund, { amount: 5 });
-    for (let count = 1; count <= 6; count += 1) await expect(attempt()).rejects.toBeInstanceOf(NothingHappened);
-
-    await expect(attempt()).rejects.toMatchObject({ type: 'Mandate.failed' });
-    expect(spy).toHaveBeenCalledTimes(6);
   });
 });
 
