@@ -1,4 +1,4 @@
-// Executes the calls that people have approved, and tells each chat. Run it from a timer, from cron or on a webhook.
+// Executes the approved calls and prints their outcomes. It fails if Mandate is down, so run it as its own process.
 import { runApproved } from 'mandate-tools';
 import { toolsOf } from './tools.mjs';
 

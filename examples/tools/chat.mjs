@@ -13,8 +13,13 @@ const onOutcome = ({ message }) => console.log(`  the chat reads: ${message}`);
 if (process.argv[2] === '--timer') {
   // A real timer goes on. This one ends after the first outcome.
   for (;;) {
-    const { delivered } = await runApproved({ tools: toolsOf, onOutcome });
-    if (delivered.length > 0) break;
+    try {
+      const { delivered } = await runApproved({ tools: toolsOf, onOutcome });
+      if (delivered.length > 0) break;
+    } catch (error) {
+      // If Mandate is down, the next pass tries again.
+      if (error.status !== 'unreachable') throw error;
+    }
     await sleep(1_000);
   }
 } else {
