@@ -38,7 +38,8 @@ const crashAt = (moment) => CRASH === moment && process.kill(process.pid, 'SIGKI
 const prompt = 'Refund my order.';
 const model = createOpenAICompatible({ name: 'scripted', baseURL: MODEL_URL + '/v1' })('scripted');
 const shop = { findOrder: (id) => ({ customer: id.startsWith('A') ? 'mia' : 'ben' }) };
-const chats = { get: () => ({ customer: 'mia' }), append: (_, message) => print({ news: message }) };
+const chats = { get: () => ({ customer: 'mia' }) };
+const onOutcome = ({ message }) => print({ news: message });
 const refund = tool({
   inputSchema: jsonSchema({ type: 'object' }),
   execute(input) {

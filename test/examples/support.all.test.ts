@@ -54,5 +54,5 @@ it("enforces the guide's rules, ends the chat, and acts in a new process after t
   const { stdout } = await start('run-approved.mjs');
 
   expect(listCancelled(stdout)).toEqual(['A-3']);
-  expect(GUIDE).toContain(/^to chat-\d+: (.+)$/m.exec(stdout)?.[1]);
+  expect(stdout).toMatch(/^to chat-\d+: .*Order A-3 is cancelled\.$/m);
 });

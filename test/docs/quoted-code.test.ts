@@ -1,0 +1,31 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+
+const ROOT = new URL('../../', import.meta.url);
+
+/** On each page, the code blocks in these languages are quoted from the examples. */
+const PAGES = [
+  { page: 'docs/start/governed-run.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
+  { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
+];
+
+const read = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8');
+
+function listCode(page: string, languages: readonly string[]): string[] {
+  const blocks = [...read(page).matchAll(/^```(\w+)\n(.*?)^```$/gms)];
+  return blocks.filter(([, language = '']) => languages.includes(language)).map(([, , code = '']) => code);
+}
+
+function readExample(example: string): string[] {
+  const entries = readdirSync(new URL(`examples/${example}`, ROOT), { withFileTypes: true });
+  return entries.filter((entry) => entry.isFile()).map(({ name }) => read(`examples/${example}/${name}`));
+}
+
+// Other tests run the examples, so code that they contain works as shown.
+it.each(PAGES)('$page quotes its examples exactly', ({ page, languages, examples }) => {
+  const files = examples.flatMap(readExample);
+  const blocks = listCode(page, languages);
+
+  expect(blocks).not.toEqual([]);
+  expect(blocks.filter((code) => !files.some((file) => file.includes(code)))).toEqual([]);
+});
