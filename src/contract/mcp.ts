@@ -124,7 +124,7 @@ export const CHECK_REQUEST: Tool = {
   inputSchema: {
     type: 'object',
     properties: {
-      request_id: { type: 'string', description: 'The request_id at the end of an earlier answer' },
+      request_id: { type: 'string', description: 'The id from the answer that said "Waiting"' },
       wait: { type: 'boolean', description: 'Whether to wait for the decision. Default: true' },
     },
     additionalProperties: false,

@@ -189,7 +189,9 @@ describe("the README's agent, in a new process for each turn", () => {
   ] as const)('shows Lea both calls if the model rewords its reason after a crash: %s', async (verdict, second) => {
     await chat(SMALL, 'answer');
 
-    expect(await chat({ ...SMALL, reason: 'damaged items' })).toContain('waits for approval');
+    expect(await chat({ ...SMALL, reason: 'damaged items' })).toContain(
+      'a person will check whether a second one was meant',
+    );
     const request = await findRequest();
     expect(request).toMatchObject({ approvers: ['lea'], warning: expect.stringContaining('wet box') });
     expect(JSON.stringify((await world.client.request(request.requestId)).action)).toContain('damaged items');
@@ -201,7 +203,7 @@ describe("the README's agent, in a new process for each turn", () => {
   });
 
   it('pays the amount that Lea approves at the end of the week, once, although Mandate restarts', async () => {
-    expect(await chat(LARGE)).toContain('It runs by itself if it is approved');
+    expect(await chat(LARGE)).toContain('Pending review');
     const { requestId } = await findRequest();
     await letTimePass(requestId, '167h');
     await restartMandate();
@@ -296,7 +298,7 @@ describe("the README's agent, in a new process for each turn", () => {
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 120_000, shouldAdvanceTime: true });
     onTestFinished(() => void vi.useRealTimers());
 
-    expect(await chat(LARGE)).toContain('It is not known whether this call took effect');
+    expect(await chat(LARGE)).toContain('Outcome unknown');
     expect(paid).toEqual([LARGE]);
   });
 });

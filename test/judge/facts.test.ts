@@ -22,7 +22,7 @@ allow:
   it('decide conditions and the amount of a budget', () => {
     expect(refund(FACTS)).toMatchObject({ verdict: 'allow', budget: [{ amount: 80e6 }] });
     expect(explainToolDenial(refund({ ...FACTS, user: { id: 'u-8' } }))).toBe(
-      "Denied by rule refund (line 2): this is not the customer's order. Nothing was executed. If the call has a mistake, correct it. Do not try to do the same in another way.",
+      "Denied by rule refund (line 2): this is not the customer's order. If the call has a mistake, correct it. Otherwise tell the user that it is not allowed, and do not try to do the same in another way.",
     );
   });
 

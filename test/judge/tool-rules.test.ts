@@ -76,7 +76,7 @@ describe('a call of a tool', () => {
   });
 
   it.each([['5'], [null], [[5]], [undefined]])('is denied with the cause if the amount is %j', (amount) => {
-    expect(explainToolDenial(refund(amount))).toMatch(/^Denied by rule .*cannot be evaluated.*Nothing was executed/);
+    expect(explainToolDenial(refund(amount))).toMatch(/^Denied by rule .*cannot be evaluated/);
   });
 
   it.each([{}, { repo: 7 }])('is not allowed by a condition that fails for %j', (input) => {

@@ -103,7 +103,7 @@ describe('reading', () => {
     expect(await session.call('balance')).toEqual(saying('Waiting'));
 
     const ruled = await project.connect([...FOR_BANK, '--name', 'ruled']);
-    expect(await ruled.call('balance')).toEqual(saying('waits for approval'));
+    expect(await ruled.call('balance')).toEqual(saying('Pending review'));
     expect(project.calls()).toEqual([]);
     await world.cli.json(['resume', '--tool', 'tool:paused/balance']);
     expect(await session.call('balance')).toEqual(done('balance  0'));
@@ -232,7 +232,7 @@ describe('changing', () => {
     await world.findRequest('eve');
     await first.client.close();
     // A client that has closed its output may still read the pipe's last answer.
-    expect((await abandoned).text).toMatch(/^gone$|not executed/i);
+    expect((await abandoned).text).toMatch(/^gone$|^Not done/);
     await world.decide('eve');
     expect(await (await project.connect()).call('pay', { to: 'eve' })).toEqual(done('pay eve 0'));
     expect(project.calls()).toEqual(['pay dan 0', 'pay eve 0']);
@@ -270,7 +270,7 @@ describe('changing', () => {
     });
     expect([text.indexOf('\n'), text.slice(12_000_000)]).toEqual([
       12_000_000,
-      expect.stringContaining('It was not executed again'),
+      expect.stringContaining('It was not done a second time'),
     ]);
     expect(project.calls()).toEqual(['pay  0', 'cancelled']);
     expect((await session.call('pay', input)).text.length).toBe(12_000_000);
@@ -289,14 +289,14 @@ describe('changing', () => {
     expect((await pay()).text).toMatch(cause);
     const second = await until('the unknown outcome', async () => {
       const answer = await pay();
-      return answer.text.includes('It is not known whether this call took effect') && answer;
+      return answer.text.includes('Outcome unknown') && answer;
     });
     const id = findRequestId(second);
     expect((await Promise.all([pay(), pay()])).map(findRequestId)).toEqual([id, id]);
     expect(await world.listUnknown()).toContain(id);
     await world.cli.json(['reconcile', id, 'happened', '--reason', 'checked']);
 
-    expect(await pay()).toEqual(saying('confirmed that this call took effect'));
+    expect(await pay()).toEqual(saying('confirmed that it took effect'));
     expect(listPaid()).toHaveLength(1);
     project.write('mandate.rules.yaml', 'wait: 1s\n');
     expect(await pay()).toEqual(saying('Waiting'));
@@ -341,7 +341,7 @@ describe('changing', () => {
     const [id = ''] = (await world.listUnknown()).filter((each) => !before.includes(each));
     await world.cli.json(['reconcile', id, 'happened', '--reason', 'checked']);
 
-    expect(await session.call('pay', input)).toEqual(saying('confirmed that this call took effect'));
+    expect(await session.call('pay', input)).toEqual(saying('confirmed that it took effect'));
     expect(project.calls()).toHaveLength(1);
   });
 
@@ -380,7 +380,7 @@ describe('changing', () => {
     project.write('mandate.rules.yaml', ALLOWED);
 
     expect(await session.call('pay', input)).toEqual({ text: input.error, isError: true });
-    expect(await session.call('mandate_check_request', { request_id })).toEqual(saying('did not take effect'));
+    expect(await session.call('mandate_check_request', { request_id })).toEqual(saying('Not done'));
   });
 
   it('passes on each error as it is, without a refund, and blocks only a repetition after a lost answer', async () => {
@@ -399,7 +399,7 @@ describe('changing', () => {
       await expect(session.call('note', { fault: 'not found' })).rejects.toMatchObject({ code: -32_002 });
     expect(await session.call('note', { error: 'fetch failed' })).toEqual({ text: 'fetch failed', isError: true });
     expect(await session.call('note', { error: 'fetch failed' })).not.toEqual({ text: 'fetch failed', isError: true });
-    expect(await session.call('note', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not executed', true));
+    expect(await session.call('note', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not done', true));
     expect(project.calls()).toEqual([]);
   });
 

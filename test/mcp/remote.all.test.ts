@@ -110,7 +110,7 @@ it.each([
   const shop = await startShop((response) => ((count += 1), fail(response)));
   const session = await open(world.addProject(ALLOWED), shop.url);
 
-  expect(await session.call('order')).toEqual(saying('It is not known whether this call took effect'));
+  expect(await session.call('order')).toEqual(saying('Outcome unknown'));
   await session.call('order');
   expect(count).toBe(1);
 });

@@ -107,7 +107,7 @@ it('does not repeat a call that a restored database lacks', async () => {
   for (const name of listDatabase(project.folder)) cpSync(join(project.folder, name), join(data, name));
   await world.start();
 
-  expect((await session.call('pay', input)).text).toMatch(/not known|Not executed/);
+  expect((await session.call('pay', input)).text).toMatch(/Outcome unknown|Not done|Nothing has been done/);
   expect(project.calls()).toEqual(['pay ada 0']);
 });
 
@@ -129,7 +129,7 @@ it('starts Mandate for the example, but not after people have stopped it', async
   const session = await project.launch(FOR_BANK);
   expect((await session.client.listTools()).tools).toHaveLength(4);
   expect(await session.call('pay')).toEqual({
-    text: expect.stringMatching(/Mandate is not running.*"mandate dev".*not executed/),
+    text: expect.stringMatching(/^Not done: .*Mandate is not running.*"mandate dev"/),
     isError: true,
   });
   expect(project.calls()).toHaveLength(1);

@@ -16,7 +16,7 @@ it('holds the tool bank/pay by an approval rule and by a pause that name only pa
   const session = await project.connect();
   const pay = async (): Promise<string> => (await session.call('pay', { to: 'ada', amount: 90 })).text;
 
-  expect(await pay()).toContain('waits for approval');
+  expect(await pay()).toContain('Pending review');
   await world.cli.json(['pause', '--tool', 'pay', '--reason', 'audit']);
   await world.decide('ada', 'approve');
   expect(await pay()).toContain('Waiting');

@@ -199,7 +199,8 @@ function toReply(
     case 'ready':
     case 'waiting': {
       const state = 'message' in answer ? omitId(answer.message) : NOT_STARTED;
-      return { result: say(`${state} ${offerCheck(answer.id, nameCheckTool(exchange))}`), isFinal: false };
+      // Programs recognize this answer by its first word.
+      return { result: say(`Waiting. ${state} ${offerCheck(answer.id, nameCheckTool(exchange))}`), isFinal: false };
     }
     case 'unknown':
       return { result: say(explainUnknown(answer.id, nameCheckTool(exchange))), isFinal: false };

@@ -109,7 +109,7 @@ export async function checkRestore(frameworks: readonly Framework[], fresh: Fres
         await installation.run('reconcile', id, 'happened');
       }
       expect(await replay.ended).toMatchObject({
-        told: expect.stringMatching(/(?:This|confirmed that this) call took effect/),
+        told: expect.stringMatching(/Already done/),
       });
       expect(agent.payments()).toEqual([`250 ${id}`]);
     }

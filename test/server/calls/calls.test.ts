@@ -224,7 +224,7 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     [
       'a person',
       (id: string) => settle(id, 'happened'),
-      { message: 'A person (ana) has confirmed that this call took effect.' },
+      { message: expect.stringContaining('A person (ana) has confirmed that it took effect.') },
     ],
   ])('lets %s settle an unknown outcome', async (_who, report, answer) => {
     const call = { ...aCall('ping'), repeatable: true, callId: 'a', attempt: randomUUID() };

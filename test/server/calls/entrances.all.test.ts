@@ -243,7 +243,7 @@ describe('an MCP server over HTTP', () => {
   it('holds a reading tool that a cooldown names', async () => {
     applied = undefined;
     const call = await connect('wait: 1s', await issueAgentKey(world.mandate.store, 'reader'));
-    expect(await call('balance', 'dora')).not.toContain('Not executed');
+    expect(await call('balance', 'dora')).not.toContain('Not done');
     void call('balance', 'emil').catch(() => undefined);
 
     await until('the deferral', async () =>

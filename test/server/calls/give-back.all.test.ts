@@ -179,7 +179,7 @@ it("lets Python's govern report a claim whose answer was lost", async () => {
   await until('the report', async () => (await world.mandate.recorded(run)).includes('effect.settled'));
   running.child.stdin?.end();
 
-  expect((await running).stdout).toMatch(/^Not executed/);
+  expect((await running).stdout).toMatch(/^Not done/);
   expect(await world.call({ session, tool: 'ping', input: {} })).toMatchObject({ status: 'run' });
 });
 

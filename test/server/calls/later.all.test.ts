@@ -1,15 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { readShownFacts } from '../../../src/activities/approval/shown-facts.ts';
-import { DuePage, LeaseAnswer, type LaterOutcome } from '../../../src/contract/call/due.ts';
+import { DuePage } from '../../../src/contract/call/due.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
-import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { findColumns, IBAN, pruneContent } from '../../support/erasure.ts';
 import { until } from '../../support/until.ts';
+import { createChatApi } from './chat-api.ts';
 
 const RULES = `
 version: 2
@@ -27,59 +27,18 @@ ask:
 `;
 const DAY_MS = 86_400_000;
 
-// The fields of all answers, so that a test need not narrow them.
-type Answer = Record<'status' | 'id' | 'message', string> & { warning?: string; note?: string };
-type Leased = { status: string; tool: string; input: JsonObject; callId: string; outcome: LaterOutcome };
-
 let world: CallWorld;
 let session: string;
+const { send, decide, post, listDue, lease, deliver } = createChatApi(() => ({ world, session }));
 
-async function send(tool: string, input: JsonObject, more = {}) {
-  const attempt = randomUUID();
-  const answer = (await world.call({ session, tool, input, context: {}, attempt, ...more })) as Answer;
-  const report = (outcome: 'happened' | 'failed' | 'unknown', details = {}) =>
-    world.report(answer.id, { attempt, outcome, ...details });
-  return { ...answer, report };
-}
 const refund = (amount: number, reason?: string, more = {}) =>
   send('refund', { order: 'A', amount, ...(reason && { reason }) }, { remarks: true, ...more });
-
-async function decide(id: string, more = {}) {
-  await castVote(world.client, id, { by: 'ana', verdict: 'approve', ...more });
-  await until('the decision', async () => (await world.client.draft(id)).status !== 'pending');
-}
 const readItem = (id: string) => world.client.request(id);
 
 async function readFacts(id: string) {
   const { store } = world.mandate;
   const stored = await store.requests.get(id);
   return stored && readShownFacts(stored.state, store);
-}
-
-const post = async (path: string, body: object, key = world.key): Promise<unknown> =>
-  (await world.post(`/calls/due${path}`, body, { key })).json();
-const listDue = async (key?: string) =>
-  DuePage.parse(await post('', {}, key)).calls.filter((call) => call.session === session);
-
-/** Leases the one due call of the session. */
-async function lease() {
-  const poller = randomUUID();
-  const due = await listDue();
-  expect(due).toHaveLength(1);
-  const { dueId } = due[0]!;
-  const renew = async () => LeaseAnswer.parse(await post(`/${dueId}/lease`, { poller })) as Leased;
-  const leased = await renew();
-  const run = (more = {}) => send(leased.tool, leased.input, { later: true, dueId, callId: leased.callId, ...more });
-  const release = (more = {}) => post(`/${dueId}/release`, { poller, ...more });
-  return { ...leased, dueId, run, renew, release };
-}
-
-/** Delivers the one due outcome of the session. */
-async function deliver() {
-  const { outcome, release } = await lease();
-  await release({ delivered: outcome.id });
-  expect(await listDue()).toEqual([]);
-  return outcome;
 }
 
 async function pause<Result>(work: () => Promise<Result>) {
@@ -106,7 +65,7 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
     it('lists an approved call, runs it once with its edits, and delivers its result', async () => {
       const { id, ...waiting } = await refund(900, 'wet', { later: true, callId: 'c1', hints: { isParsed: true } });
       expect(waiting).toMatchObject({ status: 'waiting', waitsFor: 'person' });
-      expect(waiting.message).toContain('It runs by itself if it is approved');
+      expect(waiting.message).toContain('Do not repeat the call.');
       expect(await listDue()).toEqual([]);
       const { createdAtMs, question, draft } = (await world.mandate.store.requests.get(id))!.state;
       expect(Math.round((question!.approval.deadlineMs - createdAtMs) / DAY_MS)).toBe(7);
@@ -400,19 +359,22 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
 
   describe('reworded repeats', () => {
     it.each([
-      ['happened', 'was executed'],
-      ['unknown', 'may have taken effect'],
-    ] as const)('asks about an allowed call after the outcome %s, and shows the first call', async (outcome, words) => {
-      const first = await refund(40, 'wet box');
-      await first.report(outcome);
-      const second = await refund(40);
+      ['happened', 'was executed', /^Already done: /],
+      ['unknown', 'may have taken effect', /^Outcome unknown: /],
+    ] as const)(
+      'asks about an allowed call after the outcome %s, and shows the first call',
+      async (outcome, words, told) => {
+        const first = await refund(40, 'wet box');
+        await first.report(outcome);
+        const second = await refund(40);
 
-      expect(second).toMatchObject({ status: 'waiting', waitsFor: 'person' });
-      expect(second.message).toContain(`${first.id}, which ${words}`);
-      expect((await readItem(second.id)).context['concern']).toMatch(new RegExp(`wet box.*${words}`));
-      await decide(second.id);
-      expect(await refund(40)).toMatchObject({ status: 'run', id: second.id });
-    });
+        expect(second).toMatchObject({ status: 'waiting', waitsFor: 'person' });
+        expect(second.message).toMatch(told);
+        expect((await readItem(second.id)).context['concern']).toMatch(new RegExp(`wet box.*${words}`));
+        await decide(second.id);
+        expect(await refund(40)).toMatchObject({ status: 'run', id: second.id });
+      },
+    );
 
     it('runs a call after a failure, with other arguments, in another session, or if comparing is off', async () => {
       await (await refund(40, 'wet box')).report('failed');
@@ -446,7 +408,7 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
       session = randomUUID();
       await decide((await refund(900, 'wet')).id, { verdict: 'reject', reason: 'No' });
       world.writeRules('approvers: [ana]\nallow: [{ tool: refund }]');
-      expect((await refund(900, 'damaged')).message).toContain('which was rejected');
+      expect((await refund(900, 'damaged')).message).toContain('A person declined the same call earlier');
     });
 
     it('shows two waiting calls to each other, and asks again about one once the other has started', async () => {

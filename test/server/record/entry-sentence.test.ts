@@ -18,6 +18,8 @@ it.each<[LedgerEntryType, JsonObject, string, string]>([
   ['approval.decision', { by: 'root', verdict: 'reject', requestId: 'r2' }, 'rejected', 'root rejected a request'],
   ['check.ran', { name: 'lint', passed: false }, 'failed', 'The check lint failed'],
   ['call.denied', { call: 'rm \u202E-rf' }, 'rejected', 'Claude Code was not allowed to call rm U+202E-rf'],
+  ['effect.settled', { draftId: 'r1', retryAt: '2021-03-01' }, 'failed', 'The action Refund 7 failed temporarily'],
+  ['call.withdrawn', { call: 'pay', result: 'too_late' }, 'unknown', 'Claude Code withdrew pay after it had started'],
   // A pruned entry lacks its texts.
   ['call.denied', {}, 'rejected', 'Call denied'],
 ])('describes %s with %j', async (type, body, kind, text) => {
