@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { takeBack } from '../../../src/activities/order/take-back.ts';
 import { actionResultText } from '../../../src/cli/dispatch/action-text.ts';
-import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
+import { hardening } from '../../support/hardening.ts';
 import { createChatApi } from './chat-api.ts';
 
 const RULES = `
@@ -16,9 +16,9 @@ ask: [{ tool: refund, editable: [amount] }, { tool: cancel }, { tool: book }]
 `;
 const HOUR_MS = 3_600_000;
 const LATER = { later: true };
-const LIMITS = Limits.parse({ cooldown: null, hourlyCap: null, thermal: null, breaker: { threshold: 100 } });
 
 let world: CallWorld;
+let config: Awaited<ReturnType<typeof hardening>>;
 let session: string;
 const chat = createChatApi(() => ({ world, session }));
 const { send, decide, listDue, leaseById, lease, deliver, moveRetry } = chat;
@@ -41,19 +41,24 @@ async function failAttempt(due?: Awaited<ReturnType<typeof lease>>) {
 }
 
 async function countFailures() {
-  const query = { limits: LIMITS, perAgent: undefined, tools: ['tool:refund'], now: new Date().toISOString() };
+  const limits = world.mandate.config.hardening;
+  const query = { limits, perAgent: undefined, tools: ['tool:refund'], now: new Date().toISOString() };
   const layers = await world.mandate.store.limits.listActiveLimits(query);
   return layers.find(({ layer }) => layer === 'breaker')!.consecutiveFailures!;
 }
 
 describeOnSharedDatabases('approved calls', (useDatabase) => {
   beforeAll(async () => {
-    world = await CallWorld.start({ rules: RULES, env: await useDatabase(), hardening: LIMITS });
+    config = await hardening({ breaker: { threshold: 100 } });
+    world = await CallWorld.start({ rules: RULES, env: { ...(await useDatabase()), ...config.env } });
   });
   beforeEach(() => {
     session = randomUUID();
   });
-  afterAll(() => world.stop());
+  afterAll(async () => {
+    await world.stop();
+    await config.remove();
+  });
 
   describe('after a temporary failure', () => {
     it('keep their approval and edits, and have one outcome', async () => {
