@@ -420,7 +420,7 @@ it.each(HOSTS)('%s asks a person about a call that differs only in its reason', 
   expect(bare.reworded.inputs).toHaveLength(2);
   expect(governed.reworded).toMatchObject({
     inputs: [bare.reworded.inputs[0]],
-    told: [bare.reworded.told[0], saying('Pending review')],
+    told: [bare.reworded.told[0], saying('a person will check')],
   });
 });
 
