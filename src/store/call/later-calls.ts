@@ -16,7 +16,7 @@ export type NewLaterCall = Pick<LaterCall, 'id' | 'agent' | 'session' | 'tool' |
   readonly content: LaterContent;
 };
 
-interface LeasedCall extends LaterCallWithAction {
+export interface LeasedCall extends LaterCallWithAction {
   readonly work: 'approved' | Ending;
 }
 
