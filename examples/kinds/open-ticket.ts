@@ -29,6 +29,7 @@ export const kind = defineKind({
     });
     // Only answers by which the desk certainly did nothing are failures.
     if ([400, 401, 403, 404, 422].includes(answer.status)) return { failed: `The desk answered ${answer.status}.` };
+    if (answer.status === 429) return { failed: 'The desk is busy.', temporary: true, holdSeconds: 5 };
     if (answer.status !== 201) throw new Error(`The desk answered ${answer.status}.`);
     return { happened: Ticket.parse(await answer.json()) };
   },

@@ -122,12 +122,14 @@ function logAttemptStart<T>(
     await log.saveAttempt({ ...begun, ...rest });
   };
   const opened = writeAttempt({ outcome: 'begun', error: null, elapsedMs: 0 }).catch(() => undefined);
-  return async (ended) => {
-    const written = opened.then(() => writeAttempt(ended)).catch(() => undefined);
-    const enough = new AbortController();
-    await Promise.race([written, realClock.sleep(LOG_PATIENCE_MS, enough.signal)]);
-    enough.abort();
-  };
+  return (ended) => waitBrieflyForLog(opened.then(() => writeAttempt(ended)));
+}
+
+/** Waits for a write to the attempt log, unless it's slow. Ignores its errors. */
+export async function waitBrieflyForLog(written: Promise<void>): Promise<void> {
+  const enough = new AbortController();
+  await Promise.race([written.catch(() => undefined), realClock.sleep(LOG_PATIENCE_MS, enough.signal)]);
+  enough.abort();
 }
 
 async function callWithTimeout<T>(

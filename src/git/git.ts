@@ -41,6 +41,18 @@ export class GitError extends Error {
   override readonly name = 'GitError';
 }
 
+/** Git couldn't connect to a remote, as opposed to being refused by it. */
+export class GitConnectionError extends GitError {}
+
+// The messages of curl, ssh and git's own protocol. Git runs with LC_ALL=C, so they aren't translated.
+const NO_CONNECTION =
+  /Could not resolve (?:host|proxy)|(?:Failed|Couldn't) (?:to )?connect to|ssh: connect to host|unable to (?:connect to|look up)/;
+
+/** Creates the error for a command that failed to use a remote. `said` is git's error output. */
+export function createRemoteError(message: string, said: string): GitError {
+  return NO_CONNECTION.test(said) ? new GitConnectionError(message) : new GitError(message);
+}
+
 // Git knows this name on Windows too, where it cannot open Node's `os.devNull`.
 export const NO_FILE = '/dev/null';
 const NO_PROGRAMS: readonly Setting[] = [

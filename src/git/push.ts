@@ -4,7 +4,16 @@ import { pushRemoteOf } from '../policy/agent/delivery.ts';
 import { quoteForShell } from '../values/plain-text.ts';
 import { refuseDefaultBranch } from './base.ts';
 import { createDiff, digestOfBytes } from './diff.ts';
-import { askGit, GitError, tryGit, type GitCall, type GitOptions, type GitResult } from './git.ts';
+import {
+  askGit,
+  createRemoteError,
+  GitConnectionError,
+  GitError,
+  tryGit,
+  type GitCall,
+  type GitOptions,
+  type GitResult,
+} from './git.ts';
 import { isAncestor, mergeCommits } from './merge.ts';
 import { addAccess, fetchCommit, findTip, listBranches, type Branches } from './remote.ts';
 import { unbundle, withGitFolder } from './repository.ts';
@@ -19,6 +28,13 @@ interface Push extends PushTarget, Pick<PushPayload, 'base' | 'commit' | 'diff' 
 
 interface MergedTip extends Pick<Base, 'remote' | 'branch' | 'commit'> {
   readonly options: GitOptions;
+}
+
+/** Why certainly nothing was pushed. */
+interface PushRefusal {
+  readonly reason: string;
+  /** Whether git couldn't connect to a remote before the push. */
+  readonly isTemporary?: boolean;
 }
 
 interface Destination {
@@ -70,17 +86,17 @@ function explainTaken({ remote, branch }: PushTarget, other: string): string {
  * Creates a branch with exactly one commit, or adds that commit to a branch, if it is on the base and has the diff.
  * Returns the reason if certainly nothing was pushed, and throws if the outcome is unknown.
  */
-export function pushCommit(push: Push, options: GitOptions): Promise<string | undefined> {
+export function pushCommit(push: Push, options: GitOptions): Promise<PushRefusal | undefined> {
   return withGitFolder(push.commit, options, async (own) => {
     try {
       await requireWriteAccess(push, own);
       const refusal = refuseDefaultBranch(push, await listBranches(push.remote, push.branch, options));
-      if (refusal !== undefined) return refusal;
+      if (refusal !== undefined) return { reason: refusal };
       await loadCommit(push, own);
       own.signal?.throwIfAborted();
     } catch (error) {
-      if (own.signal?.aborted) return 'The action timed out before the push. Raise its timeoutSeconds.';
-      if (error instanceof GitError) return error.message;
+      if (own.signal?.aborted) return { reason: 'The action timed out before the push. Raise its timeoutSeconds.' };
+      if (error instanceof GitError) return { reason: error.message, isTemporary: error instanceof GitConnectionError };
       throw error;
     }
     const ref = `refs/heads/${push.branch}`;
@@ -93,8 +109,8 @@ export function pushCommit(push: Push, options: GitOptions): Promise<string | un
     const [, verdict, why] = /^!\t.*\t\[((?:remote )?rejected)\] (.*)$/m.exec(stdout.toString()) ?? [];
     if (verdict === undefined) throw new GitError(`The push to ${push.remote} was interrupted. Git said: ${said}`);
     if (verdict === 'rejected' && why?.includes('stale info'))
-      return push.isFollowUp ? explainMoved(push, 'moved or deleted') : explainTaken(push, push.branch);
-    return `The remote ${push.remote} refused the push ${why}. Git said: ${said}`;
+      return { reason: push.isFollowUp ? explainMoved(push, 'moved or deleted') : explainTaken(push, push.branch) };
+    return { reason: `The remote ${push.remote} refused the push ${why}. Git said: ${said}` };
   });
 }
 
@@ -142,8 +158,9 @@ async function requireWriteAccess(target: PushTarget, own: GitCall): Promise<voi
   // The repository is still empty, so the pattern matches nothing.
   const { ok, said } = await runPush('--dry-run', target.remote, 'refs/heads/*:refs/heads/*', own);
   if (ok) return;
-  throw new GitError(
+  throw createRemoteError(
     `Git cannot push to ${target.remote}. It said: ${said.replace(/\.?$/, '.')} Check that this works without a prompt: git push --dry-run ${quoteForShell(target.remote)} ${quoteForShell(`HEAD:refs/heads/${target.branch}`)}\nTo push to a fork: git config remote.pushDefault NAME`,
+    said,
   );
 }
 

@@ -5,6 +5,7 @@ import { getHomeFolder } from '../files/home.ts';
 import { parseRemoteAddress, removeCredentials } from './address.ts';
 import {
   askGit,
+  createRemoteError,
   git,
   GitError,
   listGitConfig,
@@ -146,7 +147,8 @@ export async function fetchCommit(
 }
 
 function explainUnreachable(remote: string, said: string): GitError {
-  return new GitError(
+  return createRemoteError(
     `The remote ${remote} cannot be read. Git said: ${said.replace(/\.?$/, '.')} Check that this works without a prompt: git ls-remote ${remote}`,
+    said,
   );
 }

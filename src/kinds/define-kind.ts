@@ -1,5 +1,6 @@
 import type { Draft } from '../contract/dispatch/draft.ts';
 import type { UndoText } from '../contract/dispatch/kinds.ts';
+import type { RetryPolicy } from '../contract/dispatch/limits.ts';
 import type { JsonObject } from '../contract/json.ts';
 import type { Restriction } from '../policy/classify/restriction.ts';
 
@@ -42,10 +43,18 @@ export interface KindContext<Target, Payload, Credential extends string = string
 
 /**
  * The result of an execution. Return `failed` only if certainly nothing happened. Errors that `execute` throws mean an
- * unknown outcome. `holdSeconds` is the pause that the provider requested.
+ * unknown outcome.
  */
-export type ExecutionResult =
-  { readonly happened: JsonObject } | { readonly failed: string; readonly holdSeconds?: number | undefined };
+export type ExecutionResult = { readonly happened: JsonObject } | ExecutionFailure;
+
+/** A failure that certainly had no effect. */
+export interface ExecutionFailure {
+  readonly failed: string;
+  /** Whether another attempt may succeed. The executor then calls `execute` again, according to the kind's `retry`. */
+  readonly temporary?: boolean | undefined;
+  /** The pause that the provider requested. It delays the next attempt, and the kind's other actions. */
+  readonly holdSeconds?: number | undefined;
+}
 
 export type LookUpResult = { readonly happened: JsonObject } | { readonly unknown: string };
 
@@ -57,6 +66,8 @@ export interface KindDefinition<Target, Payload, Context> {
   readonly undo: UndoText;
   /** The environment variables that only the executor reads, and passes to `check`, `execute` and `lookUp`. */
   readonly credentials?: readonly string[];
+  /** Retries after a temporary failure. Default: `{ attempts: 3, initialSeconds: 1, factor: 2, maxSeconds: 30 }`. */
+  readonly retry?: Partial<RetryPolicy>;
   /** Describes the action to approvers in one line. */
   summarize(target: Target, payload: Payload): string;
   /** The risk, if target and payload show it. */
@@ -72,12 +83,12 @@ export interface KindDefinition<Target, Payload, Context> {
   nonDelegable?(target: Target, payload: Payload): readonly Restriction[];
   /**
    * Returns what prevents the action and what to do about it, or undefined. Runs before people are asked and again
-   * before execution, and must change nothing.
+   * before the first attempt, and must change nothing.
    */
   check?(context: Context): Promise<string | undefined> | string | undefined;
   /** Returns what approvers should know beside `risk`, as one line. Runs in the executor after `check`. */
   inspect?(context: Context): Promise<string | undefined>;
-  /** Performs the action once. */
+  /** Performs the action. It's only called again after it has returned a temporary failure. */
   execute(context: Context): Promise<ExecutionResult>;
   /** Looks up whether an action with an unknown outcome happened. Not finding it proves nothing: return `unknown`. */
   lookUp?(context: Context): Promise<LookUpResult>;

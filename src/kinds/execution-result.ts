@@ -5,9 +5,11 @@ import path from 'node:path';
 import { JsonObject } from '../contract/json.ts';
 import { errorMessage, truncate } from '../contract/text.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
-import type { ExecutionResult } from './define-kind.ts';
+import type { ExecutionFailure, ExecutionResult } from './define-kind.ts';
 
 const MAX_REASON = 10_000;
+// Keeps the end of a hold a valid date.
+const MAX_HOLD_SECONDS = 365 * 86_400;
 // Temporal refuses a result of 2 MB, and a receipt is also in the ledger and in reports.
 const MAX_RECEIPT_BYTES = 64 * 1024;
 
@@ -16,12 +18,19 @@ const MAX_RECEIPT_BYTES = 64 * 1024;
  * is then unknown. An invalid receipt does not change the outcome.
  */
 export function normalizeResult(result: ExecutionResult, kind: string): ExecutionResult {
-  const returned: Partial<{ happened: unknown; failed: unknown }> = Object(result);
-  if (typeof returned.failed === 'string') return { ...result, failed: truncate(returned.failed, MAX_REASON) };
-  if (returned.happened === undefined) {
+  const returned: Partial<Record<'happened' | keyof ExecutionFailure, unknown>> = Object(result);
+  // Checked first, so that a result with both a receipt and a failure is never retried.
+  if (returned.happened !== undefined) return { happened: toRecordableReceipt(returned.happened) };
+  if (typeof returned.failed !== 'string') {
     throw new TypeError(`execute of ${kind} must return { happened: {…} } or { failed: "why" }`);
   }
-  return { happened: toRecordableReceipt(returned.happened) };
+  // Modules often pass on a Retry-After header, which is a string and may not be a number at all.
+  const holdSeconds = Math.min(Number(returned.holdSeconds), MAX_HOLD_SECONDS);
+  return {
+    failed: truncate(returned.failed, MAX_REASON),
+    ...(returned.temporary === true && { temporary: true }),
+    ...(holdSeconds > 0 && { holdSeconds }),
+  };
 }
 
 /** Returns a receipt as JSON, or a note if it is not a JSON object. */

@@ -38,6 +38,8 @@ export interface EffectContext<Target, Payload> extends Omit<KindContext<Target,
   readonly store: Store;
   readonly artifacts: ArtifactStore;
   readonly settings: ExecutorSettings;
+  /** Set for the `check` that directly precedes the claim. */
+  readonly isApproved?: boolean;
 }
 
 type Definition<Target, Payload> = KindDefinition<Target, Payload, EffectContext<Target, Payload>>;

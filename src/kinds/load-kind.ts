@@ -1,4 +1,6 @@
 import { parseReversibility, type Kind, type Reversibility } from '../contract/dispatch/kinds.ts';
+import { RetryPolicy } from '../contract/dispatch/limits.ts';
+import { summarizeIssues } from '../contract/issues.ts';
 import { errorMessage } from '../contract/text.ts';
 import { importUserModule } from '../lib/own-package.ts';
 import type { KindContext, KindDefinition } from './define-kind.ts';
@@ -35,7 +37,7 @@ export async function loadKind({ name, module, definition: given }: KindSource):
 }
 
 const OPTIONAL = ['risk', 'confirmation', 'provider', 'nonDelegable', 'check', 'inspect', 'lookUp'];
-const KNOWN = ['target', 'payload', 'undo', 'credentials', 'summarize', 'execute', ...OPTIONAL];
+const KNOWN = ['target', 'payload', 'undo', 'credentials', 'retry', 'summarize', 'execute', ...OPTIONAL];
 
 function validateKindExport(exported: unknown): string | undefined {
   if (typeof exported !== 'object' || exported === null) return 'the module must export kind = defineKind({…})';
@@ -51,9 +53,14 @@ function validateKindExport(exported: unknown): string | undefined {
   for (const part of ['summarize', 'execute', ...OPTIONAL.filter((name) => given[name] !== undefined)]) {
     if (typeof given[part] !== 'function') return `${part} must be a function`;
   }
-  return areCredentialNamesAllowed(given['credentials'])
-    ? undefined
-    : 'credentials must list names of environment variables';
+  if (!areCredentialNamesAllowed(given['credentials'])) return 'credentials must list names of environment variables';
+  return validateRetry(given['retry']);
+}
+
+function validateRetry(retry: unknown): string | undefined {
+  const { error } = RetryPolicy.partial().optional().safeParse(retry);
+  if (error === undefined) return undefined;
+  return `retry must be like { attempts: 3, initialSeconds: 1, factor: 2, maxSeconds: 30 }: ${summarizeIssues(error, retry)}`;
 }
 
 function hasValidationMethod(value: unknown): boolean {

@@ -1,6 +1,7 @@
+import { errorMessage } from '../contract/text.ts';
 import { readHoldSeconds, type ProviderAnswer } from '../lib/http/answer.ts';
 import { findNotSentCode } from '../lib/http/not-sent.ts';
-import type { ExecutionResult } from './define-kind.ts';
+import type { ExecutionFailure, ExecutionResult } from './define-kind.ts';
 
 // Statuses that prove that nothing happened. Others prove nothing: 408, 409 and 5xx may come from a proxy after the
 // provider has acted.
@@ -8,11 +9,11 @@ const CERTAINLY_REFUSED = new Set([
   400, 401, 403, 404, 405, 406, 410, 411, 413, 414, 415, 421, 422, 426, 428, 429, 431, 451,
 ]);
 
-/** Sends the request of an effect. Returns `failed` only if no byte was sent, and throws for all other errors. */
+/** Sends the request of an effect. Returns a temporary failure if no byte was sent, and throws for all other errors. */
 export async function sendEffect<Answer>(
   label: string,
   send: () => Promise<Answer>,
-): Promise<{ readonly answer: Answer } | { readonly failed: string }> {
+): Promise<{ readonly answer: Answer } | ExecutionFailure> {
   try {
     return { answer: await send() };
   } catch (error) {
@@ -20,8 +21,15 @@ export async function sendEffect<Answer>(
     if (code === undefined) throw error;
     return {
       failed: `${label}: nothing was sent, because the connection failed (${code}). Check the connection, then propose the action again.`,
+      temporary: true,
     };
   }
+}
+
+/** Describes the error of a read that precedes the effect. It's temporary if the request was never sent. */
+export function toReadFailure(error: unknown): ExecutionFailure {
+  const failed = errorMessage(error);
+  return findNotSentCode(error) === undefined ? { failed } : { failed, temporary: true };
 }
 
 /** Returns `failed` if an unsuccessful response proves that nothing happened, and throws otherwise. */

@@ -7,9 +7,12 @@ import {
   type BuiltInKind,
   type KindScope,
 } from '../contract/dispatch/kinds.ts';
+import type { RetryPolicy } from '../contract/dispatch/limits.ts';
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
+import { DEFAULT_RETRY } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
 import { listRestrictedClasses, type Restriction } from '../policy/classify/restriction.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
 import { redactSecrets } from '../values/secrets.ts';
 import { offloadReceipt, normalizeResult, toRecordableReceipt } from './execution-result.ts';
 import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from './define-kind.ts';
@@ -34,6 +37,7 @@ export interface ReadyAction {
   readonly confirmation: string;
   /** The provider that receives the action, if its kind has several. */
   readonly provider: string | undefined;
+  readonly retry: RetryPolicy;
   readonly nonDelegable: readonly NonDelegable[];
   /** The evidence for `nonDelegable`. */
   readonly findings: readonly Restriction[];
@@ -179,6 +183,7 @@ function describeAction<Target, Payload, Context>(
     risk: risk && toSingleLine(risk),
     confirmation: definition.confirmation?.(target) ?? 'approve',
     provider: definition.provider?.(target),
+    retry: { ...DEFAULT_RETRY, ...omitUndefined(definition.retry ?? {}) },
     nonDelegable: listRestrictedClasses(findings),
     findings,
   };

@@ -295,18 +295,20 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
       );
     }
     case 'executor': {
+      const stopping = new AbortController();
       const executor: Worker = await Worker.create({
         ...common,
         // The default would delay heartbeats, and the server could consider the executor lost.
         maxHeartbeatThrottleInterval: '5 seconds',
         interceptors: { activity: [redactingInterceptor, refuseEffectsOnShutdown(() => executor)] },
         maxConcurrentActivityTaskExecutions: MAX_EFFECTS,
-        activities: { ...createExecutorActivities(executorDeps()) },
+        activities: { ...createExecutorActivities(executorDeps(), stopping.signal) },
       });
       return createRoleWorker(
         executor,
         () => [stopAllOnLedgerLoss(), startExecutorHeartbeat(store.executors)],
         checkForRestore,
+        stopping,
       );
     }
     case 'agents':

@@ -16,14 +16,14 @@ export interface BackgroundTask {
 
 /**
  * `prepare` completes before the worker starts. Its signal aborts when the worker is shut down. The companions run as
- * long as the worker.
+ * long as the worker. Pass `stopping` if the activities need that signal too.
  */
 export function createRoleWorker(
   worker: Worker,
   startCompanions: () => readonly BackgroundTask[] = () => [],
   prepare: (stopping: AbortSignal) => Promise<void> = () => Promise.resolve(),
+  stopping: AbortController = new AbortController(),
 ): RoleWorker {
-  const stopping = new AbortController();
   return {
     async run() {
       await prepare(stopping.signal);

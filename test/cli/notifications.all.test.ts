@@ -82,7 +82,8 @@ describe('mandate calls', () => {
     expect(stdout).toMatch(/notify ops +effect_unknown\/1 +1 +failed +12 ms +Channel ops answered 503\.$/m);
     expect(none).toMatchObject({
       exitCode: 0,
-      stdout: 'Nothing was sent or looked up for absent in the last 30 days. List all attempts with: mandate calls',
+      stdout:
+        'Nothing was sent, retried or looked up for absent in the last 30 days. List all attempts with: mandate calls',
       stderr: expect.stringMatching(/an agent's calls.*mandate runs --sessions/s),
     });
   });

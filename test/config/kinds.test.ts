@@ -92,6 +92,9 @@ describe('a kind of the configuration file', () => {
     ['an unknown part', `${KIND} kind.witness = 1; export { kind };`, /witness is unknown; known: target/],
     ['a missing function', `${KIND} delete kind.execute; export { kind };`, /execute must be a function/],
     ['an unclear undo', `${KIND} kind.undo = 'partly'; export { kind };`, /undo must be "yes", "partly: WHAT REMAINS"/],
+    ['no attempts', `${KIND} kind.retry = { attempts: 0 }; export { kind };`, /retry must be like .*\}: attempts/],
+    ['a misspelled retry field', `${KIND} kind.retry = { tries: 5 }; export { kind };`, /retry must be like .*tries/],
+    ['a number for retry', `${KIND} kind.retry = 5; export { kind };`, /retry must be like/],
     ["Mandate's own credentials", `${KIND} kind.credentials = ['MANDATE_DRAFT_KEYS']; export { kind };`, /credentials/],
   ])('is refused for %s', async (_name, code, message) => {
     await expect(load(code)).rejects.toThrow(message);

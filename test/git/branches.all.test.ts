@@ -24,7 +24,7 @@ async function prepare({ clone, folder, options }: GitWorld) {
     isFollowUp: base.mergesInto && (true as const),
     upstream: base.pushRemote === undefined ? undefined : { remote: base.remote, options },
   };
-  return { base, commit, push: () => pushCommit(push, options) };
+  return { base, commit, push: async () => (await pushCommit(push, options))?.reason };
 }
 
 function createWorldWithBranch(): GitWorld & { readonly tip: string } {

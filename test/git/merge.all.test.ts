@@ -32,7 +32,11 @@ async function startAgent(world: GitWorld) {
       const made = await change({}, more);
       const diff = readFileSync(made.diffFile, 'utf8');
       const push = { ...made, remote: base.remote, branch, base: base.commit, diff: digestOfBytes(diff), merged };
-      return { ...made, diff, push: (other = {}) => pushCommit({ ...push, isFollowUp: true, ...other }, options) };
+      return {
+        ...made,
+        diff,
+        push: async (other = {}) => (await pushCommit({ ...push, isFollowUp: true, ...other }, options))?.reason,
+      };
     },
   };
 }

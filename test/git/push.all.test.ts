@@ -4,6 +4,7 @@ import { digestOfBytes } from '../../src/git/diff.ts';
 import { findForge, findFormUrl } from '../../src/git/forge.ts';
 import { pushCommit, requirePushable } from '../../src/git/push.ts';
 import { addAccess } from '../../src/git/remote.ts';
+import { findClosedPort } from '../support/closing-server.ts';
 import { serveGit } from '../support/git-server.ts';
 import { createGitWorld, writeFiles, type GitWorld } from '../support/git-world.ts';
 
@@ -31,7 +32,7 @@ describe('pushCommit', () => {
     const { push, tip } = await preparePush(world);
     world.git(world.remote, 'branch', branch, 'main');
 
-    expect(await pushCommit(push, world.options)).toMatch(/mandate\/fix exists/);
+    expect((await pushCommit(push, world.options))?.reason).toMatch(/mandate\/fix exists/);
     expect(tip()).toBe(push.base);
   });
 
@@ -42,16 +43,42 @@ describe('pushCommit', () => {
     const commit = world.commit({ 'cart.js': '2\n' });
     world.git(world.folder, 'bundle', 'create', push.bundleFile, 'origin/main..main');
 
-    expect(await pushCommit({ ...push, commit }, world.options)).toMatch(/only commit on the base/);
-    expect(await pushCommit({ ...push, commit, base: hidden }, world.options)).toMatch(/does not have the base/);
+    expect((await pushCommit({ ...push, commit }, world.options))?.reason).toMatch(/only commit on the base/);
+    expect((await pushCommit({ ...push, commit, base: hidden }, world.options))?.reason).toMatch(
+      /does not have the base/,
+    );
     expect(tip()).toBe('');
+  });
+
+  it.each(['http', 'git'])('fails temporarily if it cannot connect to the remote over %s', async (protocol) => {
+    const world = createGitWorld();
+    const { push } = await preparePush(world);
+    const remote = `${protocol}://127.0.0.1:${await findClosedPort()}/site.git`;
+
+    expect(await pushCommit({ ...push, remote }, world.options)).toMatchObject({ isTemporary: true });
+    expect(await pushCommit({ ...push, upstream: { remote, options: world.options } }, world.options)).toMatchObject({
+      isTemporary: true,
+    });
+  });
+
+  it('fails for good if the remote is missing, or refuses because of a connection of its own', async () => {
+    const world = createGitWorld();
+    const { push } = await preparePush(world);
+    writeFiles(world.remote, { 'hooks/pre-receive': '#!/bin/sh\necho Could not resolve host ci\nexit 1\n' }, 0o755);
+
+    for (const remote of [push.remote, `${push.remote}-missing`]) {
+      const refusal = await pushCommit({ ...push, remote }, world.options);
+
+      expect(refusal).toBeDefined();
+      expect(refusal?.isTemporary).toBeFalsy();
+    }
   });
 
   it('reports why the remote refuses', async () => {
     const world = createGitWorld();
     const { push } = await preparePush(world);
     writeFiles(world.remote, { 'hooks/pre-receive': '#!/bin/sh\necho Commits must be signed\nexit 1\n' }, 0o755);
-    expect(await pushCommit(push, world.options)).toMatch(/refused the push.*Commits must be signed/);
+    expect((await pushCommit(push, world.options))?.reason).toMatch(/refused the push.*Commits must be signed/);
   });
 
   it('does not claim a failure if the connection breaks during the push', async () => {
@@ -71,7 +98,7 @@ describe('pushCommit', () => {
     world.pushElsewhere({ 'other.js': '1\n' });
 
     expect(base.remote).toBe(`http://${address}`);
-    expect(await pushCommit(push, options)).toMatch(/cannot push.*git push --dry-run/);
+    expect((await pushCommit(push, options))?.reason).toMatch(/cannot push.*git push --dry-run/);
     await requirePushable({ folder, base, branch }, options);
     expect(await pushCommit(push, await addAccess(folder, base.remote, options))).toBeUndefined();
     expect(tip()).toBe(push.commit);

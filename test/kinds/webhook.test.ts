@@ -165,6 +165,7 @@ describe('a delivery', () => {
 
     expect(acted).toEqual({
       failed: `POST to ${url}: nothing was sent, because the connection failed (DEPTH_ZERO_SELF_SIGNED_CERT). Check the connection, then propose the action again.`,
+      temporary: true,
     });
     expect(arrived).toBe(0);
   });
@@ -176,6 +177,7 @@ describe('a delivery', () => {
 
     expect(acted).toEqual({
       failed: `POST to ${url}: nothing was sent, because the connection failed (ECONNREFUSED). Check the connection, then propose the action again.`,
+      temporary: true,
     });
   });
 });

@@ -20,3 +20,10 @@ export async function startClosingServer(): Promise<ClosingServer> {
     },
   };
 }
+
+/** Returns a local port that was free a moment ago, and refuses connections. */
+export async function findClosedPort(): Promise<number> {
+  const server = await startClosingServer();
+  await server.close();
+  return Number(server.address.split(':')[1]);
+}

@@ -61,6 +61,7 @@ export interface How {
   readonly error?: string;
   /** How the Temporal server reacts to a reported version. Default: it accepts it. */
   readonly report?: (version: number) => Promise<void>;
+  readonly shuttingDown?: AbortSignal;
 }
 
 export const DESK_KEYS = { current: 'k2', byId: { k1: '11'.repeat(32), k2: '22'.repeat(32) } };
@@ -131,7 +132,12 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
         how.seen ?? 0,
         callOf(draftId, how),
         { ...deps, ...how.deps },
-        how.report ?? (() => Promise.resolve()),
+        {
+          report: how.report ?? (() => Promise.resolve()),
+          shuttingDown: how.shuttingDown ?? new AbortController().signal,
+          cancelled: new AbortController().signal,
+          isCancelRequested: () => Promise.resolve(false),
+        },
       ),
     lookUp: (draftId, how = {}) =>
       lookUpOutcome(

@@ -29,8 +29,7 @@ export interface Receiver {
 
 const MAX_AGE_SECONDS = 300;
 
-export async function startReceiver(): Promise<Receiver> {
-  const key = randomBytes(32);
+export async function startReceiver(port = 0, key: Buffer = randomBytes(32)): Promise<Receiver> {
   const deliveries = new Map<string, string[]>();
   let forged = 0;
   let release: () => void = () => undefined;
@@ -72,7 +71,7 @@ export async function startReceiver(): Promise<Receiver> {
     }
   }
   await new Promise<void>((resolve) => {
-    server.listen(0, '127.0.0.1', resolve);
+    server.listen(port, '127.0.0.1', resolve);
   });
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 

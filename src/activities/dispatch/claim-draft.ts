@@ -27,6 +27,7 @@ import {
   explainRevocation,
   type ExecutableDraft,
   type DraftRefusal,
+  type DraftToJudge,
 } from './judge-draft.ts';
 import { lookUpHeldDraft } from './held-draft.ts';
 import type { WrittenClaim } from './settle-outcome.ts';
@@ -40,6 +41,8 @@ const CLAIM_WITHIN_MS = 5_000;
 /** A draft that this call has claimed. No other call can claim it. */
 export interface ClaimedDraft extends Claimed {
   readonly draft: Draft;
+  /** What was judged before the claim. It's judged again before each retry. */
+  readonly approved: DraftToJudge;
   readonly action: ReadyAction;
   readonly written: WrittenClaim;
 }
@@ -72,16 +75,13 @@ export async function claimDraft(
       const signed = await createSignedDraft(draft, existing.state, deps);
       const found = await lookUpHeldDraft(draft, signed, call, deps);
       if (found !== undefined) return found;
-      const judged = await judgeDraft(
-        {
-          ...signed,
-          declared: draft.request.declared,
-          asked: question?.approval.terms ?? 'none',
-          mandate: draft.mandate,
-        },
-        deps,
-        AbortSignal.timeout(JUDGE_MS),
-      );
+      const approved: DraftToJudge = {
+        ...signed,
+        declared: draft.request.declared,
+        asked: question?.approval.terms ?? 'none',
+        mandate: draft.mandate,
+      };
+      const judged = await judgeDraft(approved, deps, AbortSignal.timeout(JUDGE_MS));
       if (!judged.ok) return await recordRefusal(existing, judged.refusal, call, deps);
       // Reported first, because a claim is never removed, and cannot be used without the Temporal server.
       await report(existing.version);
@@ -89,7 +89,7 @@ export async function claimDraft(
       if (runEnded !== undefined) return await recordRefusal(existing, runEnded, call, deps);
       const claimed = await tryClaim(existing, signed, judged, draft, call, deps);
       if (claimed !== 'changed') {
-        return 'next' in claimed ? claimed : { ...claimed, draft: signed.draft, action: judged.action };
+        return 'next' in claimed ? claimed : { ...claimed, draft: signed.draft, approved, action: judged.action };
       }
     }
   } catch (error) {
@@ -267,14 +267,22 @@ export function applyClaimRefusal(
   }
 }
 
-function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, { run, agent, kind, target }: Draft): string {
+function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, draft: Draft): string {
+  const { run } = draft;
   if (stop.kind === 'overdue') {
     return `Run ${run} waits for request ${stop.requestId}, which is overdue. Decide with: mandate approve ${stop.requestId}`;
   }
   if (stop.kind === 'finding') {
     return `Run ${run} is paused until approvers decide about a problem that agent ${stop.by} reported. See: mandate inbox`;
   }
-  const { what, by, since, reason, resume } = stop;
+  return `${describePause(stop, draft)} at ${stop.since}: ${stop.reason}. Resume with: ${stop.resume}`;
+}
+
+/** Says who paused what, such as `olga paused agent packer`. */
+export function describePause(
+  { what, by }: Extract<Stop, { kind: 'paused' }>,
+  { run, agent, kind, target }: Draft,
+): string {
   const done = {
     everything: 'stopped everything',
     executor: 'stopped the executors',
@@ -282,7 +290,7 @@ function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, { run, 
     agent: `paused agent ${agent}`,
     tool: `paused ${subjectOf({ kind, target })}`,
   }[what];
-  return `${by} ${done} at ${since}: ${reason}. Resume with: ${resume}`;
+  return `${by} ${done}`;
 }
 
 function createDeferral(answer: Exclude<LimitAnswer, { kind: 'granted' }>, kind: string): Deferral {

@@ -1,76 +1,48 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { createFailure } from '../../failures.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
-import type { ExecutionResult } from '../../kinds/define-kind.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
+import { BEGIN_WITHIN_MS, reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
+import { runAttempts, type LastAttempt } from './attempts.ts';
 import { claimDraft, type ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { recordOutcome } from './settle-outcome.ts';
-
-// A process that was suspended for longer after its claim does not start the effect. Its workflow may have given up,
-// and a person may have settled the outcome. This is half of the heartbeat timeout.
-const BEGIN_WITHIN_MS = 10_000;
-const REPORT_EVERY_MS = 250;
 
 // Added to the effect's own timeout. The sum stays within the activity's margin of 30 seconds.
 const SETTLE_MS = 12_000;
 
 /**
  * Executes the approved draft of a request. Only the id of the request is trusted: everything else is read from the
- * database. The draft is signed, judged and claimed, then executed once, then settled. A failure before the claim uses
- * up nothing. An uncertain outcome after it is looked up.
- *
- * `report` has the Temporal server store the version of the request, and nothing is claimed without it. With the
- * version of the claim, the workflow notices a restored database and does not start the effect again. Every later
- * failure includes it.
+ * database. The draft is signed, judged and claimed, then executed, then settled once for all of its attempts. A
+ * failure before the claim uses up nothing. An uncertain outcome after it is looked up.
  */
 export async function executeDraft(
   id: string,
   knownVersion: number,
   call: ActivityCall,
   deps: ExecutorDeps,
-  report: (version: number) => Promise<void>,
+  link: ActivityLink,
 ): Promise<RequestProgress> {
-  const claimed = await claimDraft(id, knownVersion, call, deps, report);
+  const claimed = await claimDraft(id, knownVersion, call, deps, link.report);
   if ('next' in claimed) return claimed;
-  const acted = (await reportClaimWithRetries(claimed, report))
-    ? await executeInTime(claimed, deps)
-    : {
-        failed: `Action ${id} was not started: the executor could not reach the Temporal server. Propose the action again.`,
-      };
-  return recordOutcomeWithRetries(claimed, acted, call, deps);
+  const last = await executeInTime(claimed, deps, link);
+  return recordOutcomeWithRetries(claimed, last, call, deps);
 }
 
-/** Retries the report until it is too late to start the effect, then returns false. */
-async function reportClaimWithRetries(
-  { version, claimedMs }: ClaimedDraft,
-  report: (version: number) => Promise<void>,
-): Promise<boolean> {
-  for (;;) {
-    try {
-      await report(version);
-      return true;
-    } catch {
-      if (Date.now() >= claimedMs + BEGIN_WITHIN_MS) return false;
-      await sleep(REPORT_EVERY_MS);
-    }
+async function executeInTime(claimed: ClaimedDraft, deps: ExecutorDeps, link: ActivityLink): Promise<LastAttempt> {
+  const { draft, claimedMs, version } = claimed;
+  const beginByMs = claimedMs + BEGIN_WITHIN_MS;
+  if (!(await reportClaimWithRetries(link, version, beginByMs))) {
+    const failed = `Action ${draft.id} was not started: the executor could not reach the Temporal server. Propose the action again.`;
+    return { result: { failed } };
   }
-}
-
-async function executeInTime(
-  { draft, action, claimedMs, dueMs, version }: ClaimedDraft,
-  deps: ExecutorDeps,
-): Promise<ExecutionResult> {
-  if (Date.now() >= Math.min(claimedMs + BEGIN_WITHIN_MS, Date.parse(draft.expiresAt))) {
-    return {
-      failed: `Action ${draft.id} was not started in time, because its executor was delayed, for example by a computer in standby. Propose the action again.`,
-    };
+  if (Date.now() >= Math.min(beginByMs, Date.parse(draft.expiresAt))) {
+    const failed = `Action ${draft.id} was not started in time, because its executor was delayed, for example by a computer in standby. Propose the action again.`;
+    return { result: { failed } };
   }
-  const signal = AbortSignal.timeout(Math.max(dueMs - Date.now(), 0));
   try {
-    return await action.execute({ ...deps, draft, signal });
+    return await runAttempts(claimed, deps, link);
   } catch (error) {
     // The cause is left out, because its text may contain secrets.
     throw createUnknownOutcomeError(`Action ${draft.id}: ${toShortRedactedErrorSentence(error)}`, version);
@@ -80,14 +52,14 @@ async function executeInTime(
 /** Retries until the effect's timeout has passed, so that a known outcome survives a short outage of the database. */
 async function recordOutcomeWithRetries(
   { draft, action: { provider }, dueMs, version, written }: ClaimedDraft,
-  acted: ExecutionResult,
+  { result: acted, whyNoRetry }: LastAttempt,
   call: ActivityCall,
   deps: ExecutorDeps,
 ): Promise<RequestProgress> {
   const giveUpAt = Math.max(dueMs, Date.now()) + SETTLE_MS;
   const isInTime = (): boolean => Date.now() < giveUpAt;
   try {
-    const source = { kind: 'attempt', provider } as const;
+    const source = { kind: 'attempt', provider, whyNoRetry } as const;
     const settled = await retryWhileUnavailable(isInTime, () =>
       recordOutcome(draft, acted, source, `${call.call}/settle`, deps, written),
     );

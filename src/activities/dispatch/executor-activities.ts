@@ -1,5 +1,4 @@
 import { Context } from '@temporalio/activity';
-import { ActivityCancelledError, ActivityPausedError, ActivityResetError } from '@temporalio/client';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { ActionCheck } from '../approval/request-deps.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
@@ -8,6 +7,7 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
+import { createActivityLink } from './activity-link.ts';
 import { executeDraft } from './execute-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { lookUpOutcome } from './look-up-outcome.ts';
@@ -29,22 +29,16 @@ interface Seen {
 // Well below the heartbeat timeout.
 const HEARTBEAT_MS = 5_000;
 
-export function createExecutorActivities(deps: ExecutorDeps): ExecutorActivities {
+/** `shuttingDown` aborts when the worker is told to end. */
+export function createExecutorActivities(deps: ExecutorDeps, shuttingDown: AbortSignal): ExecutorActivities {
   return {
     async carryOut({ seen }) {
       const call = requireCallFromWorkflow();
-      const context = Context.current();
-      let version = seen;
-      const reportVersionToTemporal = async (currentVersion: number): Promise<void> => {
-        version = currentVersion;
-        // Otherwise the worker may still send the previous version.
-        context.heartbeat(version);
-        await sendVersionAsHeartbeat(context, version);
-      };
+      const link = createActivityLink(Context.current(), call.workflowId, seen, shuttingDown);
       return runWithHeartbeats(
         HEARTBEAT_MS,
-        () => executeDraft(requestIdOf(call.workflowId), seen, call, deps, reportVersionToTemporal),
-        () => version,
+        () => executeDraft(requestIdOf(call.workflowId), seen, call, deps, link),
+        link.getVersion,
       );
     },
 
@@ -71,21 +65,4 @@ export async function checkDraft(draft: Draft, deps: ExecutorDeps, signal: Abort
   const context = { ...deps, draft, signal };
   const obstacle = await action.check(context);
   return omitUndefined(obstacle === undefined ? { details: await action.inspect(context) } : { obstacle });
-}
-
-/**
- * Stores the version of the request on the Temporal server, so that the workflow knows it even if this process dies and
- * the database is restored. The worker's heartbeats may be lost with the process. Throws if the server has given up the
- * attempt.
- */
-async function sendVersionAsHeartbeat({ client, info }: Context, version: number): Promise<void> {
-  try {
-    await client.activity.heartbeat(info.taskToken, version);
-  } catch (error) {
-    // The server has stored the version. It also asks to cancel, pause or reset, which an effect ignores.
-    const isKept = [ActivityCancelledError, ActivityPausedError, ActivityResetError].some(
-      (each) => error instanceof each,
-    );
-    if (!isKept) throw error;
-  }
 }

@@ -44,10 +44,25 @@ interface Refused {
  * the agent, the kind's check, an earlier rejection, then the standing approval or the current approval rules. Stops
  * and limits are checked with the claim. Uses up nothing.
  */
-export async function judgeDraft(
+export function judgeDraft(
   input: DraftToJudge,
   deps: ExecutorDeps,
   signal: AbortSignal,
+): Promise<ExecutableDraft | Refused> {
+  return judgeWithCheck(input, deps, (action) =>
+    action.check({ ...deps, draft: input.draft, signal, isApproved: true }),
+  );
+}
+
+/** Judges a claimed draft before a retry. Skips the kind's check, which may need the provider that has just failed. */
+export function judgeClaimedDraft(input: DraftToJudge, deps: ExecutorDeps): Promise<ExecutableDraft | Refused> {
+  return judgeWithCheck(input, deps, () => Promise.resolve(undefined));
+}
+
+async function judgeWithCheck(
+  input: DraftToJudge,
+  deps: ExecutorDeps,
+  check: (action: ReadyAction) => Promise<string | undefined>,
 ): Promise<ExecutableDraft | Refused> {
   const { draft } = input;
   const unverified = await checkSignature(input, deps);
@@ -58,7 +73,7 @@ export async function judgeDraft(
   if (!lifted.ok) return lifted;
   const obstacle = findObstacle(await readFacts(action, input, deps), Date.now());
   if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return refuseObstacle(obstacle, draft, deps);
-  const impossible = await action.check({ ...deps, draft, signal });
+  const impossible = await check(action);
   if (impossible !== undefined) return createRefusal('verify_failed', impossible);
   const rejected = await findRejection(draft.run, draft.digest, deps.store);
   if (rejected !== undefined) return createRefusal('rejected', earlierRejectionText(rejected));

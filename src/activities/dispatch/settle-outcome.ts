@@ -21,7 +21,7 @@ export interface WrittenClaim extends ClaimCopy {
 
 /** The reporter of an outcome: the attempt itself, the kind's witness, or a person. */
 export type OutcomeSource =
-  | { readonly kind: 'attempt'; readonly provider: string | undefined }
+  | { readonly kind: 'attempt'; readonly provider: string | undefined; readonly whyNoRetry?: string | undefined }
   | { readonly kind: 'witness' }
   | { readonly kind: 'person'; readonly id: string };
 
@@ -39,8 +39,10 @@ export function recordOutcome(
 ): Promise<{ readonly nextStep: RequestProgress; readonly first: boolean }> {
   const by = source.kind === 'person' ? source.id : source.kind;
   const maxLength = findBuiltIn(draft.kind) === 'git_push' ? MAX_PUSH_ERROR : undefined;
+  // Added after the failure is truncated, so that neither cuts off the other.
+  const preface = source.kind === 'attempt' && source.whyNoRetry ? `${source.whyNoRetry} Last failure: ` : '';
   const outcomeDetails: Outcome =
-    'happened' in acted ? { receipt: acted.happened } : { error: sanitizeError(acted.failed, maxLength) };
+    'happened' in acted ? { receipt: acted.happened } : { error: preface + sanitizeError(acted.failed, maxLength) };
   const outcome = 'receipt' in outcomeDetails ? 'completed' : 'completed_with_error';
   const nowMs = Date.now();
   return store.requests.settleRequestEffect(

@@ -15,7 +15,7 @@ interface CallsOptions {
 export function addListOutgoingCallsCommand(program: Command): void {
   program
     .command('calls')
-    .description('list attempts to send notifications and look up outcomes')
+    .description('list attempts to send notifications, retry actions and look up outcomes')
     .option('--subject <id>', 'list only attempts for this action or notification (default: all)')
     .option('--limit <count>', 'list at most this many of the latest attempts', parseLimitOption, 100)
     .option('--json', 'print one JSON document')
@@ -41,8 +41,8 @@ async function printAttempts({ subject, limit, json = false }: CallsOptions): Pr
         error ?? '',
       ]),
       subject === undefined
-        ? 'No notifications were sent and no outcomes of actions looked up in the last 30 days. List the channels for notifications with: mandate routes'
-        : `Nothing was sent or looked up for ${subject} in the last 30 days. List all attempts with: mandate calls`,
+        ? 'No notifications were sent, actions retried or outcomes looked up in the last 30 days. List the channels for notifications with: mandate routes'
+        : `Nothing was sent, retried or looked up for ${subject} in the last 30 days. List all attempts with: mandate calls`,
     ),
   );
   if (!json) printToStderr(AGENT_CALLS);

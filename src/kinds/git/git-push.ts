@@ -72,8 +72,9 @@ export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
       { ...target, ...payload, bundleFile, upstream, merged },
       await findAccess(context),
     );
-    if (refusal !== undefined) return { failed: `${refusal} ${describeRescue(context, change)}` };
-    return { happened: createReceipt(context, change) };
+    if (refusal === undefined) return { happened: createReceipt(context, change) };
+    const failed = `${refusal.reason} ${describeRescue(context, change)}`;
+    return refusal.isTemporary === true ? { failed, temporary: true } : { failed };
   },
   async lookUp(context) {
     const { remote, branch } = context.target;

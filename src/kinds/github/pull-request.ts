@@ -4,14 +4,13 @@ import { digestOf } from '../../contract/canonical.ts';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { errorMessage } from '../../contract/text.ts';
 import { toPullRequestAction } from '../../policy/agent/delivery.ts';
 import { findRestrictedBotCommands } from '../../policy/classify/comment.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import type { LookUpResult } from '../define-kind.ts';
 import type { BuiltInDefinition, EffectContext } from '../kind.ts';
 import { parseSafeUrl } from '../../lib/http/answer.ts';
-import { requireCertainRefusal, sendEffect } from '../refusal.ts';
+import { requireCertainRefusal, sendEffect, toReadFailure } from '../refusal.ts';
 import type { ProviderApi } from '../../lib/http/api.ts';
 import { explainNoPullRequest, NO_TOKEN, openGitHub } from './access.ts';
 import { Repo } from './settings.ts';
@@ -54,8 +53,8 @@ export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
     if (github === undefined) return { failed: NO_TOKEN };
     const { repo, fork, base } = target;
     if ((await findPush(context))?.isFollowUp) {
-      const pulls = await listPulls(context, github).catch(errorMessage);
-      if (typeof pulls === 'string') return { failed: pulls };
+      const pulls = await listPulls(context, github).catch(toReadFailure);
+      if ('failed' in pulls) return pulls;
       const open = pulls.find(isOpen);
       if (open !== undefined) return { happened: { ...createReceipt(target, open, github), isReused: true } };
     }

@@ -187,14 +187,14 @@ async function fetchPackageMetadata(
   api: ProviderApi,
   signal: AbortSignal,
 ): Promise<Packument> {
-  const createRegistryError = (why: string): Error =>
-    new Error(`Cannot look up ${name} in ${label}: ${why}. Check the registry and its token.`);
+  const createRegistryError = (why: string, cause?: unknown): Error =>
+    new Error(`Cannot look up ${name} in ${label}: ${why}. Check the registry and its token.`, { cause });
   // The parameter `write` bypasses caches.
   const within = AbortSignal.any([signal, AbortSignal.timeout(LOOK_MS)]);
   const { status, data, said } = await api
     .request(`${toPackageUrlPath(name)}?write=true`, { signal: within })
     .catch((error) => {
-      throw createRegistryError(errorMessage(error));
+      throw createRegistryError(errorMessage(error), error);
     });
   if (status === 404) return {};
   const has = Packument.safeParse(data);

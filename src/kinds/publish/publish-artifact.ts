@@ -4,7 +4,9 @@ import { Digest } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { errorMessage, Name } from '../../contract/text.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
+import type { ExecutionFailure } from '../define-kind.ts';
 import type { EffectContext, ExecutorSettings, BuiltInDefinition } from '../kind.ts';
+import { toReadFailure } from '../refusal.ts';
 import { createDirectoryRegistry } from './directory-registry.ts';
 import { NpmName, NpmVersion } from './npm-document.ts';
 import { createNpmRegistry } from './npm-registry.ts';
@@ -46,7 +48,11 @@ export const publishArtifact: BuiltInDefinition<z.infer<typeof Target>, z.infer<
   provider: ({ registry }) => registry,
   async check(context) {
     const prepared = await preparePublication(context);
-    return 'unseen' in prepared ? prepared.unseen : 'fault' in prepared ? prepared.fault : undefined;
+    if ('fault' in prepared) return prepared.fault;
+    if (!('unseen' in prepared)) return undefined;
+    // `execute` repeats this check and is retried, so a brief outage doesn't cost the approval.
+    const isLeftToExecute = context.isApproved === true && prepared.unseen.temporary === true;
+    return isLeftToExecute ? undefined : prepared.unseen.failed;
   },
   async inspect(context) {
     const prepared = await preparePublication(context);
@@ -55,8 +61,10 @@ export const publishArtifact: BuiltInDefinition<z.infer<typeof Target>, z.infer<
   async execute(context) {
     const prepared = await preparePublication(context);
     if ('fault' in prepared) return { failed: prepared.fault };
-    if ('unseen' in prepared)
-      return { failed: `Nothing was published, because the registry cannot be read: ${prepared.unseen}` };
+    if ('unseen' in prepared) {
+      const { unseen } = prepared;
+      return { ...unseen, failed: `Nothing was published, because the registry cannot be read: ${unseen.failed}` };
+    }
     if ('ours' in prepared) return { happened: prepared.ours };
     if (context.signal.aborted)
       return { failed: 'The action timed out before anything was published. Propose it again.' };
@@ -92,7 +100,7 @@ type PublicationCheck =
   | { readonly ours: JsonObject }
   | { readonly fault: string }
   /** The reason why the registry could not be read. */
-  | { readonly unseen: string };
+  | { readonly unseen: ExecutionFailure };
 
 /** Checks the validation, the bytes, the registry and existing versions, in this order. Changes nothing. */
 async function preparePublication(context: Context): Promise<PublicationCheck> {
@@ -108,7 +116,7 @@ async function preparePublication(context: Context): Promise<PublicationCheck> {
   if (misfit !== undefined) return { fault: misfit };
   const found = await registry
     .findPublication(publication)
-    .catch((error: unknown) => ({ unseen: errorMessage(error) }));
+    .catch((error: unknown) => ({ unseen: toReadFailure(error) }));
   if ('unseen' in found) return found;
   if ('taken' in found) return { fault: found.taken };
   return 'ours' in found ? found : { registry, publication };

@@ -5,6 +5,7 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
+import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -17,10 +18,19 @@ interface HistoryProps {
   readonly state: RequestState;
   readonly viewer: Viewer;
   readonly setting: EditSetting;
+  readonly attempts: readonly CallAttempt[];
 }
 
-/** Lists who asked, and who decided with which comment. */
-export function DecisionHistory({ item, state, viewer: { clock }, setting }: HistoryProps): Html {
+const ATTEMPT_ENDS: Record<CallAttempt['outcome'], string> = {
+  begun: 'started',
+  ok: 'succeeded',
+  failed: 'failed',
+  timed_out: 'timed out',
+  unknown: 'has an unknown outcome',
+};
+
+/** Lists who asked, who decided with which comment, and the attempts if the action had a temporary failure. */
+export function DecisionHistory({ item, state, viewer: { clock }, setting, attempts }: HistoryProps): Html {
   const isCall = readCodingAgentCall(item)?.isFromHook === true;
   const accepted = state.question?.approval.accepted ?? [];
   return (
@@ -49,6 +59,15 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting }: His
             </>
           );
         })}
+        {attempts.map(({ time, number, outcome, error }) => (
+          <>
+            <dt>{clock.formatDateTime(time)}</dt>
+            <dd>
+              Attempt {number} {ATTEMPT_ENDS[outcome]}
+              {error !== null && <>: {escapeMisleadingCharacters(error)}</>}
+            </dd>
+          </>
+        ))}
       </dl>
     </section>
   );

@@ -11,6 +11,7 @@ import { isOpen, type RequestState } from '../../policy/approval/request-state.t
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { findEdits } from '../../policy/call/call-request.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import { ActionView } from './action-view.tsx';
 import { OtherCalls, RequestedCall, WhyItAsks } from './agent-call.tsx';
 import { Byline } from './byline.tsx';
@@ -57,6 +58,7 @@ export interface RequestProps {
   readonly session?: AgentSessionView | undefined;
   readonly files: readonly RequestFile[];
   readonly patches?: readonly Patch[];
+  readonly attempts: readonly CallAttempt[];
   readonly place: RequestPlace;
   /** The pause that delays the action after its approval. */
   readonly paused?: string | undefined;
@@ -81,7 +83,7 @@ function Continuation({ state }: { readonly state: RequestState }): Html {
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
   const { viewer, item, state, earlier, run, session, files, place, paused, mayAskAgain, notice, entered } = props;
-  const { patches = [], rules, setting, earlierCalls } = props;
+  const { patches = [], rules, setting, earlierCalls, attempts } = props;
   const summary = summarizeRequest(item);
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
@@ -168,7 +170,7 @@ export function RequestPage(props: RequestProps): Html {
           {agent !== undefined && earlier !== undefined && (
             <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
           )}
-          <DecisionHistory {...{ item, state, viewer, setting }} />
+          <DecisionHistory {...{ item, state, viewer, setting, attempts }} />
           <div>
             {session !== undefined && isSessionFolded && <OtherCalls {...{ session, requestId, clock }} isFolded />}
             <ExactActionDetails item={item} />

@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { viewCodingAgentSession } from '../../agent-runtime/view-agent-session.ts';
+import { listActionAttempts } from '../../activities/dispatch/attempt-log.ts';
 import { readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
@@ -113,10 +114,11 @@ export async function showRequest(
     readReview(item, store),
     readPatches(item.action, artifacts),
   ]);
-  const [facts, current, earlierCalls] = await Promise.all([
+  const [facts, current, earlierCalls, attempts] = await Promise.all([
     readShownFacts(state, store),
     readCurrentContext(item, state, store),
     sessionId === undefined ? undefined : readEarlierCalls(item, store),
+    state.draft?.begunAtMs === undefined ? [] : listActionAttempts({ id: item.requestId, kind: item.kind }, store),
   ]);
   const shown = { ...item, context: current, ...omitUndefined({ review, facts }) };
   const rules = await readRequestRules(shown, state, store, options.approvalRules ?? {});
@@ -131,6 +133,7 @@ export async function showRequest(
       rules={rules}
       setting={{ item: shown, show: rules.show, ...findTypingPlace(context, entered ?? {}) }}
       earlierCalls={earlierCalls}
+      attempts={attempts}
       state={state}
       earlier={earlier}
       run={runs.get(item.runId ?? '')}

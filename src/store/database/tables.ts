@@ -241,7 +241,7 @@ export const TABLES = {
     /** The number of the attempt, from 1. An interrupted attempt is repeated with the same number. */
     number: whole,
     /** `begun` remains only if the process died during the call. */
-    outcome: textOf<'begun' | 'ok' | 'failed' | 'timed_out'>(),
+    outcome: textOf<'begun' | 'ok' | 'failed' | 'timed_out' | 'unknown'>(),
     error: asNullable(text),
     elapsedMs: whole,
     /** Start time. */

@@ -13,9 +13,12 @@ import { appendFacts } from '../ledger.ts';
 import {
   toAgentScope,
   ALL_CALLS,
+  findProviderPauseEndMs,
   type LimitTerms,
   lockLimiterScopes,
   parseProviderPauseKey,
+  pauseProvider,
+  type ProviderPause,
   getLimiterState,
   readLimiterStates,
   saveLimiterState,
@@ -40,6 +43,12 @@ export type Limiters = ReturnType<typeof createLimitControls>;
 
 export function createLimitControls(database: Database) {
   return {
+    /** Saves a pause that a provider requested from an action that hasn't ended yet. */
+    pauseProvider: (pause: ProviderPause): Promise<void> => database.write((tx) => pauseProvider(tx, pause)),
+
+    findProviderPauseEndMs: (call: Pick<ProviderPause, 'tool' | 'provider'>): Promise<number | undefined> =>
+      database.read((db) => findProviderPauseEndMs(db, call)),
+
     /** Returns the layers that count uses, of all calls together and of each agent. */
     async listUsage({ limits, perAgent }: LimitTerms, nowMs: number): Promise<LimitView[]> {
       if (limits === undefined && perAgent === undefined) return [];

@@ -169,9 +169,12 @@ export async function saveLimiterState(tx: Transaction<Tables>, scope: string, s
     .execute();
 }
 
-async function findProviderPauseEndMs(tx: Transaction<Tables>, request: PermitRequest): Promise<number | undefined> {
-  const key = toProviderPauseKey(request);
-  const hold = await tx.selectFrom('limiter_holds').select('until').where('tool', '=', key).executeTakeFirst();
+export async function findProviderPauseEndMs(
+  db: Kysely<Tables>,
+  call: Pick<ProviderPause, 'tool' | 'provider'>,
+): Promise<number | undefined> {
+  const key = toProviderPauseKey(call);
+  const hold = await db.selectFrom('limiter_holds').select('until').where('tool', '=', key).executeTakeFirst();
   return hold && Date.parse(hold.until);
 }
 

@@ -182,3 +182,16 @@ it("opens a fork's pull request in its upstream, with the task and the template"
     },
   ]);
 });
+
+it.each([
+  ['a new branch', {}],
+  ['a follow-up', { existing: 'fix/cart' }],
+])('retries the pull request of %s while GitHub refuses connections', async (_name, options) => {
+  const world = await startDeliveryWorld({ token: 'GH_TOKEN', ...options });
+  const { deliver } = await world.work(FIX);
+  await world.github.close();
+
+  await approved(world, deliver());
+
+  expect((await world.stateOf('pull-request-1'))?.draft?.error).toMatch(/3 attempts.*ECONNREFUSED/);
+});

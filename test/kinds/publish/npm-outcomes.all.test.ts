@@ -26,6 +26,18 @@ function context(signal = new AbortController().signal, isStaged = false): Retur
   return publishing.context({ target, digest, signal, settings: { npmRegistries: [access] } });
 }
 
+describe('a registry that refuses connections', () => {
+  it('refuses a proposal, but leaves an approved action to be retried', async () => {
+    const unreachable = context();
+    await registry.close();
+    registry = await startFakeNpmRegistry();
+
+    expect(await publishArtifact.check(unreachable)).toMatch(/ECONNREFUSED/);
+    expect(await publishArtifact.check({ ...unreachable, isApproved: true })).toBeUndefined();
+    expect(await publishArtifact.execute(unreachable)).toMatchObject({ temporary: true });
+  });
+});
+
 describe('a registry where versions are staged', () => {
   const staging = (): ReturnType<Publishing['context']> => context(undefined, true);
   beforeEach(() => registry.add('@acme/notes'));

@@ -130,6 +130,7 @@ describe('publishing to a real npm registry', () => {
     expect(await publishArtifact.check(context)).toMatch(/^Cannot look up orphan in npm:local: .*ECONNREFUSED/);
     expect(await publishArtifact.execute(context)).toEqual({
       failed: expect.stringMatching(/Nothing was published.*ECONNREFUSED/),
+      temporary: true,
     });
     expect(await publishArtifact.lookUp(context)).toEqual({ unknown: expect.stringMatching(/ECONNREFUSED/) });
   });

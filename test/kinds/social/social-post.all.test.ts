@@ -198,8 +198,8 @@ describe('posting', () => {
     const refused = await ready(action).execute({ ...kinds.around(action), settings: at(`http://127.0.0.1:${port}`) });
     const unnamed = await ready(action).execute({ ...kinds.around(action), settings: at('http://mastodon.invalid') });
 
-    expect(refused).toEqual({ failed: expect.stringContaining('ECONNREFUSED') });
-    expect(unnamed).toEqual({ failed: expect.stringMatching(/ENOTFOUND|EAI_AGAIN/) });
+    expect(refused).toEqual({ failed: expect.stringContaining('ECONNREFUSED'), temporary: true });
+    expect(unnamed).toEqual({ failed: expect.stringMatching(/ENOTFOUND|EAI_AGAIN/), temporary: true });
   });
 
   it('waits until the limit is reset, as Mastodon tells it: by a date', async () => {

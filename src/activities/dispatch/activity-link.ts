@@ -1,0 +1,70 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Context } from '@temporalio/activity';
+import { ActivityCancelledError, ActivityPausedError, ActivityResetError } from '@temporalio/client';
+import { describeWorkflow } from '../../lib/read-workflows.ts';
+
+// A process that was suspended for longer before an attempt does not start it. Its workflow may have given up, and a
+// person may have settled the outcome. This is half of the heartbeat timeout.
+export const BEGIN_WITHIN_MS = 10_000;
+const REPORT_EVERY_MS = 250;
+
+/** Connects the execution of an action to its activity and its worker. */
+export interface ActivityLink {
+  /**
+   * Stores the version of the request on the Temporal server, and throws if the server has given up the activity. With
+   * the version of the claim, the workflow notices a restored database and does not start the effect again.
+   */
+  readonly report: (version: number) => Promise<void>;
+  readonly shuttingDown: AbortSignal;
+  /** Aborts when Temporal cancels, pauses or resets the activity. A running attempt ignores it. */
+  readonly cancelled: AbortSignal;
+  /** Asks Temporal whether the action's workflow was cancelled. The workflow doesn't pass that on to the activity. */
+  readonly isCancelRequested: () => Promise<boolean>;
+}
+
+/** `getVersion` returns the last reported version, for the activity's regular heartbeats. */
+export function createActivityLink(
+  context: Context,
+  workflowId: string,
+  knownVersion: number,
+  shuttingDown: AbortSignal,
+): ActivityLink & { readonly getVersion: () => number } {
+  const { client, info, cancellationSignal } = context;
+  const cancellation = new AbortController();
+  cancellationSignal.addEventListener('abort', () => cancellation.abort(), { once: true });
+  let lastVersion = knownVersion;
+  return {
+    shuttingDown,
+    cancelled: cancellation.signal,
+    getVersion: () => lastVersion,
+    isCancelRequested: async () => (await describeWorkflow(client.workflow, workflowId))?.isCancelRequested === true,
+    async report(version) {
+      lastVersion = version;
+      // Otherwise the worker may still send the previous version.
+      context.heartbeat(version);
+      try {
+        // Sent directly, because the worker's heartbeats may be lost with the process.
+        await client.activity.heartbeat(info.taskToken, version);
+      } catch (error) {
+        const isStored = [ActivityCancelledError, ActivityPausedError, ActivityResetError].some(
+          (each) => error instanceof each,
+        );
+        if (!isStored) throw error;
+        cancellation.abort();
+      }
+    },
+  };
+}
+
+/** Has Temporal confirm a claim. Retries until it is too late to start an attempt, then returns false. */
+export async function reportClaimWithRetries(link: ActivityLink, version: number, untilMs: number): Promise<boolean> {
+  for (;;) {
+    try {
+      await link.report(version);
+      return true;
+    } catch {
+      if (Date.now() >= untilMs) return false;
+      await sleep(REPORT_EVERY_MS);
+    }
+  }
+}

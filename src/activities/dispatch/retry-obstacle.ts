@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Draft } from '../../contract/dispatch/draft.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { reportClaimWithRetries, type ActivityLink } from './activity-link.ts';
+import { describePause, type ClaimedDraft } from './claim-draft.ts';
+import type { ExecutorDeps } from './executor-deps.ts';
+import { checkProposingRun, judgeClaimedDraft } from './judge-draft.ts';
+
+// Each reason in this file continues the sentence "Gave up after 2 attempts, because".
+export const SUSPENDED = 'the executor was suspended or delayed for too long';
+const UNCONFIRMED = 'the executor could not confirm its claim with Temporal';
+
+export function findInterruption({ shuttingDown, cancelled }: ActivityLink): string | undefined {
+  if (shuttingDown.aborted) return 'the executor was shutting down';
+  return cancelled.aborted ? 'its activity was cancelled, paused or timed out in Temporal' : undefined;
+}
+
+export function describeFailedCheck(error: unknown): string {
+  return `the executor could not check whether it may continue (${errorMessage(error)})`;
+}
+
+/** Returns why it's too late for an attempt that starts at `startMs` and takes `neededMs`. */
+export function findLateStart({ draft, dueMs }: ClaimedDraft, startMs: number, neededMs: number): string | undefined {
+  if (startMs >= Date.parse(draft.expiresAt)) return 'the action would expire before the next one';
+  return startMs + neededMs > dueMs ? "the next one would not fit into the action's timeout" : undefined;
+}
+
+/**
+ * Checks a claimed action like one that is about to start, and returns what prevents a retry. Rate limits don't apply,
+ * because all attempts share the claim's permit. Throws if the database or Temporal fails.
+ */
+export async function findRetryObstacle(
+  claimed: ClaimedDraft,
+  beginByMs: number,
+  deps: ExecutorDeps,
+  link: ActivityLink,
+): Promise<string | undefined> {
+  const untilMs = Math.min(beginByMs, claimed.dueMs);
+  const answered = new AbortController();
+  // A request to Temporal can hang for longer than the activity may run, and the known failure would be lost with it.
+  const unanswered = sleep(Math.max(untilMs - Date.now(), 0), UNCONFIRMED, { signal: answered.signal });
+  const obstacle = await Promise.race([askTemporal(claimed, untilMs, deps, link), unanswered]).finally(() =>
+    answered.abort(),
+  );
+  return obstacle ?? askDatabase(claimed, deps);
+}
+
+async function askTemporal(
+  { draft, version }: ClaimedDraft,
+  untilMs: number,
+  deps: ExecutorDeps,
+  link: ActivityLink,
+): Promise<string | undefined> {
+  if (!(await reportClaimWithRetries(link, version, untilMs))) return UNCONFIRMED;
+  if ((await checkProposingRun(draft.id, deps)) !== undefined) return `run ${draft.run} has ended`;
+  return (await link.isCancelRequested()) ? 'the action was cancelled' : findInterruption(link);
+}
+
+async function askDatabase(
+  { draft, approved, version }: ClaimedDraft,
+  deps: ExecutorDeps,
+): Promise<string | undefined> {
+  const judged = await judgeClaimedDraft(approved, deps);
+  const request = await deps.store.requests.get(draft.id);
+  if (request === undefined || request.version < version) return 'the database was restored from a backup';
+  // Once the outcome is marked as unknown, an operator may record that nothing happened and propose the action again.
+  if (request.state.draft?.status !== 'executing') return 'the action was no longer recorded as running';
+  const stop = await findStopReason(draft, deps);
+  if (stop !== undefined) return stop;
+  return judged.ok ? undefined : `the action is no longer permitted (${judged.refusal.error})`;
+}
+
+export async function findStopReason(draft: Draft, { store }: ExecutorDeps): Promise<string | undefined> {
+  const stop = await store.claims.findStopOfEffects(draft);
+  if (stop === undefined) return undefined;
+  switch (stop.kind) {
+    case 'revoked':
+      return `agent ${draft.agent} was revoked`;
+    case 'finding':
+      return `run ${draft.run} was paused for a problem that agent ${stop.by} reported`;
+    case 'overdue':
+      return `run ${draft.run} was waiting for the overdue request ${stop.requestId}`;
+    case 'paused':
+      return describePause(stop, draft);
+  }
+}
