@@ -9,7 +9,7 @@ import { mergePythonPackage } from '../../scripts/python-module.mjs';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
-import { installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../support/python.ts';
+import { GOOGLE_ADK, installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../support/python.ts';
 import { until } from '../support/until.ts';
 
 const RULES = `
@@ -26,18 +26,18 @@ function approveWith(edits: JsonObject): { verdict: 'approve'; edits?: JsonObjec
   return { verdict: 'approve', ...(Object.keys(edits).length > 0 && { edits }) };
 }
 
-it("passes the tests of Python's frameworks with the copied file", async () => {
-  const [python, world] = await Promise.all([
-    installPythonPackages(PYTHON_FRAMEWORKS),
-    CallWorld.start({ rules: RULES }),
-  ]);
+it.for([
+  ["Python's frameworks", 'test_hosts.py', PYTHON_FRAMEWORKS],
+  ["Google's ADK", 'test_adk.py', GOOGLE_ADK],
+] as const)('passes the tests of %s with the copied file', async ([, name, packages]) => {
+  const [python, world] = await Promise.all([installPythonPackages(packages), CallWorld.start({ rules: RULES })]);
   const folder = mkdtempSync(join(tmpdir(), 'mandate-python-'));
   onTestFinished(() => world.stop().finally(() => rmSync(folder, { recursive: true, force: true })));
   const release = readFileSync(new URL('../releases/mandate_tools-0.2.0.py.gz', import.meta.url));
   writeFileSync(join(folder, 'released.py'), gunzipSync(release));
   writeFileSync(join(folder, 'mandate_tools.py'), mergePythonPackage(join(PYTHON_SOURCE, 'mandate_tools')));
   const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key, PYTHONPATH: folder };
-  const file = fileURLToPath(new URL('frameworks/test_hosts.py', import.meta.url));
+  const file = fileURLToPath(new URL(`frameworks/${name}`, import.meta.url));
 
   const running = execa(python, [file], { env, reject: false });
   let isRunning = true;

@@ -3,7 +3,13 @@ import { expect, it } from 'vitest';
 import { installPythonPackages } from '../support/python.ts';
 import { until } from '../support/until.ts';
 import { createPythonApplication } from './application.ts';
-import { checkActivities, checkGovern, checkInterruptions, checkStandaloneActivities } from './checks.ts';
+import {
+  checkActivities,
+  checkGovern,
+  checkInterruptions,
+  checkStandaloneActivities,
+  checkTemporaryFailures,
+} from './checks.ts';
 import { Shop } from './shop.ts';
 
 export function checkPythonPlugin(packages: readonly string[], { hasStandaloneActivities = true } = {}): void {
@@ -29,6 +35,7 @@ export function checkPythonPlugin(packages: readonly string[], { hasStandaloneAc
   });
 
   checkActivities(shop);
+  checkTemporaryFailures(shop);
   if (hasStandaloneActivities) checkStandaloneActivities(shop);
   checkGovern(shop, ['governed', 'governedInThread']);
   checkInterruptions(shop);

@@ -8,13 +8,16 @@ import contextlib
 import dataclasses
 import datetime
 import decimal
+import functools
 import http.server
 import io
 import json
 import os
+import pickle
 import socket
 import ssl
 import threading
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -29,11 +32,15 @@ from mandate_tools import (
     flush_reports,
     get_action_id,
     govern,
+    list_waiting,
+    list_waiting_async,
     must_wait,
     must_wait_async,
     run_approved,
     run_call,
     run_call_async,
+    withdraw,
+    withdraw_async,
 )
 
 
@@ -42,12 +49,12 @@ def governed(**options):
 
 
 class OlderServer(http.server.BaseHTTPRequestHandler):
-    """Refuses new fields and routes in the words of version 0.3.0, and passes anything else on to Mandate."""
+    """Refuses new fields and routes in the words of older versions, and passes anything else on to Mandate."""
 
     def do_POST(self):
         data = self.rfile.read(int(self.headers["Content-Length"]))
-        unknown = [f"{name}: unknown field" for name in ("remarks", "later") if name in json.loads(data)]
-        if unknown or self.path.endswith("/due"):
+        unknown = [f"{name}: unknown field" for name in self.server.new_fields if name in json.loads(data)]
+        if unknown or self.path.endswith(self.server.new_routes):
             code, answer = 400 if unknown else 404, {"error": {"message": "; ".join(unknown)}}
         else:
             request = urllib.request.Request(os.environ["MANDATE_URL"] + self.path, data, dict(self.headers))
@@ -55,6 +62,7 @@ class OlderServer(http.server.BaseHTTPRequestHandler):
             with urllib.request.urlopen(request) as response:
                 code, answer = 200, json.load(response)
             answer.pop("waitsFor", None)
+            answer.get("outcome", {}).pop("summary", None)
         self.send_response(code)
         self.end_headers()
         self.wfile.write(json.dumps(answer).encode())
@@ -63,7 +71,7 @@ class OlderServer(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Govern(unittest.TestCase):
+class Case(unittest.TestCase):
     def setUp(self):
         self.runs = []
 
@@ -80,6 +88,17 @@ class Govern(unittest.TestCase):
             call(*args)
         return raised.exception
 
+    def start_older_server(self, new_fields=(), new_routes=()):
+        """Returns the options with which a call reaches it."""
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), OlderServer)
+        server.new_fields, server.new_routes = new_fields, new_routes
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return {"url": f"http://127.0.0.1:{server.server_port}", "retry_seconds": 200}
+
+
+class Govern(Case):
     def test_equal_calls_are_executed_once_however_they_pass_their_arguments(self):
         ping = governed()(self.tool)
         self.assertEqual([ping(), ping(None), ping(value=None)], [{"runs": 1}] * 3)
@@ -87,8 +106,15 @@ class Govern(unittest.TestCase):
     def test_a_model_reads_notes_and_refusals(self):
         ping = governed(raises=False)(self.tool)
         ping()
-        self.assertIn("already executed", ping()["note"])
+        self.assertIn("Already done", ping()["note"])
         self.assertIn("Denied by rule", governed(name="refund", raises=False)(lambda amount: 1)(9000))
+
+    def test_a_duplicate_keeps_the_members_of_its_result(self):
+        result = {"status": "paid", "note": "own"}
+        ping = governed(raises=False)(lambda: result)
+        ping()
+        self.assertEqual(ping(), {"note": mock.ANY, "status": "paid", "result": result})
+        self.assertIn("Already done", ping()["note"])
 
     def test_repeatable_calls_are_executed_again(self):
         ping = governed(repeatable=True)(self.tool)
@@ -138,7 +164,7 @@ class Govern(unittest.TestCase):
         def context(_):
             raise NothingHappened("no such order")
 
-        self.assertEqual(governed(context=context, raises=False)(self.tool)(), "Not executed: no such order")
+        self.assertIn("Not done: no such order.", governed(context=context, raises=False)(self.tool)())
 
     def test_large_ids_stay_apart(self):
         ping = governed()(self.tool)
@@ -167,7 +193,7 @@ class Govern(unittest.TestCase):
         self.assertEqual([must_wait(small, **options), asyncio.run(must_wait_async(large, **options))], [False, True])
         first, second = run_call(small, self.tool, **options), asyncio.run(run_call_async(small, execute, **options))
         self.assertEqual((first.note, second.result, self.runs), (None, {"runs": 1}, [{"amount": 5}]))
-        self.assertIn("already executed", second.note)
+        self.assertIn("Already done", second.note)
 
     def test_an_unknown_option_and_an_unknown_tool_are_refused(self):
         self.assertRaisesRegex(TypeError, "the option keys is unknown", governed, keys=str)
@@ -318,11 +344,7 @@ class Govern(unittest.TestCase):
         self.assertEqual([call_twice(remarks=True), call_twice(remarks=["why"])], [(2, False)] * 2)
 
     def test_an_older_server_takes_all_but_the_new_options(self):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), OlderServer)
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        old = {"url": f"http://127.0.0.1:{server.server_port}", "retry_seconds": 200}
+        old = self.start_older_server(("remarks", "later"), ("/due",))
         with contextlib.redirect_stderr(io.StringIO()) as printed:
             run_call(ModelCall("ping", {}), self.tool, session=uuid.uuid4(), **old)
             self.assertTrue(must_wait(ModelCall("refund", {"amount": 250}), session=uuid.uuid4(), **old))
@@ -423,6 +445,143 @@ class Govern(unittest.TestCase):
 
         self.assertEqual(asyncio.run(ping()), {"runs": 1})
         flush_reports()
+
+
+class TemporaryFailures(Case):
+    def setUp(self):
+        super().setUp()
+        self.session = str(uuid.uuid4())
+        self.addCleanup(self.deliver_withdrawn)
+
+    def deliver_withdrawn(self):
+        withdraw(session=self.session)
+        run_approved([], id)
+
+    def fail_once(self, error=None, result="paid"):
+        def ping(**_):
+            if self.tool() == {"runs": 1}:
+                raise error or NothingHappened("The bank is down", temporary=True)
+            return result
+
+        return ping
+
+    def next_outcome(self, tools, **options):
+        outcomes = []
+        while not outcomes:
+            self.assertEqual(run_approved(tools, outcomes.append, **options).errors, [])
+            time.sleep(0.05)
+        return outcomes[0]
+
+    def test_a_duplicate_call_inherits_the_approval(self):
+        refund = self.fail_once()
+        options = {"name": "refund", "session": "python-edits"}
+        error = self.error_of(lambda: governed(**options)(refund)(amount=271, wanted=171))
+        self.assertEqual((error.status, error.is_tool_error), ("failed", True))
+        self.assertIn("Not done: The bank is down. The failure is temporary", error.message)
+        self.assertEqual(governed(**options, wait_seconds=0)(refund)(amount=271, wanted=171), "paid")
+
+    def test_an_unmarked_failure_uses_up_the_approval(self):
+        refund = self.fail_once(NothingHappened("There is no such order."))
+        options = {"name": "refund", "session": "python-edits"}
+        self.error_of(lambda: governed(**options)(refund)(amount=272, wanted=172))
+        error = self.error_of(lambda: governed(**options, wait_seconds=0)(refund)(amount=272, wanted=172))
+        self.assertEqual((error.status, len(self.runs)), ("waiting", 1))
+
+    def test_later_retries_the_call_and_delivers_one_outcome(self):
+        def ping():
+            if self.tool()["runs"] <= 2:
+                raise ConnectionRefusedError
+            return {"status": "paid"}
+
+        ping = governed(session=self.session, later=True, nothing_happened=lambda _: "temporary")(ping)
+        error = self.error_of(ping)
+        self.assertEqual((error.status, error.is_tool_error), ("waiting", False))
+        self.assertRegex(error.message, rf"^Delayed\..*\(action {error.action_id}\)$")
+        outcome = self.next_outcome(ping)
+        self.assertEqual((outcome.status, len(self.runs)), ("done", 3))
+        self.assertTrue(outcome.message.endswith(' Result: {"status": "paid"}'), outcome.message)
+
+    def test_an_own_adapter_learns_of_the_delay_after_a_returned_error(self):
+        options = {"session": self.session, "later": True, "nothing_happened": lambda _: "temporary"}
+        error = self.error_of(lambda: run_call(ModelCall("ping", {}), lambda _: {"error": "busy"}, **options))
+        [call] = list_waiting(session=self.session)
+        self.assertEqual((error.status, call.action_id), ("waiting", error.action_id))
+
+    def test_work_whose_error_reaches_the_caller_is_not_retried_automatically(self):
+        async def work():
+            self.fail_once()()
+
+        ping = governed(session=self.session, later=True)(lambda: work())
+        self.assertRaises(NothingHappened, asyncio.run, ping())
+        time.sleep(1.2)
+        self.assertEqual((run_approved(ping, id).delivered, len(self.runs)), ([], 1))
+
+    def test_the_failure_is_final_with_an_older_server(self):
+        old = self.start_older_server(("temporary",))
+        ping = governed(session=self.session, later=True, **old)(self.fail_once())
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            error = self.error_of(ping)
+        self.assertEqual((error.status, "temporary" in error.message), ("failed", False))
+        self.assertIn("too old to retry", printed.getvalue())
+        self.assertEqual((list_waiting(session=self.session), ping()), ([], "paid"))
+
+    def test_an_older_servers_outcome_quotes_the_result_once(self):
+        old = self.start_older_server()
+        for number, result in enumerate(["paid", {"status": "paid"}]):
+            self.runs.clear()
+            ping = governed(session=self.session, later=True)(self.fail_once(result=result))
+            self.error_of(functools.partial(ping, number=number))
+            message = self.next_outcome(ping, **old).message
+            self.assertEqual((message.count("Result:"), message.count("paid")), (1, 1))
+
+    def test_the_error_keeps_its_mark_when_it_is_pickled(self):
+        errors = [NothingHappened("down", temporary=True), NothingHappened("no")]
+        copies = [pickle.loads(pickle.dumps(each)) for each in errors]
+        self.assertEqual([(str(each), each.temporary) for each in copies], [("down", True), ("no", False)])
+
+
+class WaitingCalls(Case):
+    def setUp(self):
+        super().setUp()
+        self.session = uuid.uuid4()
+        self.refund = governed(name="refund", session=self.session, later=True)(lambda amount: self.tool())
+
+    def test_a_withdrawn_call_leaves_the_list_and_has_a_failed_outcome(self):
+        first, second = (self.error_of(self.refund, each).action_id for each in (900, 190))
+        listed = [(each.action_id, each.tool, each.input, each.status) for each in list_waiting(session=self.session)]
+        self.assertEqual(
+            listed, [(first, "refund", {"amount": 900}, "pending"), (second, "refund", {"amount": 190}, "pending")]
+        )
+
+        result = withdraw(session=self.session, action_id=first, reason="The customer meant 190.")
+        self.assertEqual([each.action_id for each in result.withdrawn], [first])
+        self.assertEqual((result.too_late, result.continuing), ([], []))
+        self.assertEqual([each.action_id for each in asyncio.run(list_waiting_async(session=self.session))], [second])
+        self.assertIn(second, [each.action_id for each in asyncio.run(withdraw_async(session=self.session)).withdrawn])
+
+        outcomes = []
+        while len(outcomes) < 2:
+            run_approved(self.refund, outcomes.append)
+        self.assertEqual(
+            ([(each.status, each.is_withdrawn) for each in outcomes], self.runs), ([("failed", True)] * 2, [])
+        )
+
+    def test_bad_arguments_withdraw_nothing(self):
+        refund = governed(name="refund", session=self.session, wait_seconds=0)(lambda amount: self.tool())
+        action_id = self.error_of(refund, 900).action_id
+        for session in [None, "", " ", True, lambda: self.session]:
+            self.assertRaisesRegex(TypeError, "session is", withdraw, session=session)
+            self.assertRaisesRegex(TypeError, "session is", list_waiting, session=session)
+        for bad in [{"action_id": ""}, {"action_id": 0}, {"action_id": []}, {"id": action_id}, {"reason": 1}]:
+            self.assertRaises(TypeError, withdraw, session=self.session, **bad)
+        self.assertEqual(self.error_of(lambda: withdraw(session="other", action_id=action_id)).status, "invalid")
+        self.assertEqual([each.action_id for each in list_waiting(session=self.session)], [action_id])
+
+    def test_an_older_server_names_the_missing_function(self):
+        old = self.start_older_server(new_routes=("/waiting", "/waiting/withdraw"))
+        for function in (list_waiting, withdraw):
+            error = self.error_of(functools.partial(function, session=self.session, **old))
+            self.assertIn(f"too old for {function.__name__}.", error.message)
 
 
 unittest.main()

@@ -32,6 +32,7 @@ from langchain_core.tools import BaseTool, InjectedToolArg, ToolException, tool
 from langchain_core.tools import Tool as SimpleTool
 from langgraph.graph import MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode, ToolRuntime
+from langgraph.types import Command
 from openai.types.responses import ResponseFunctionToolCall
 from pydantic import AfterValidator, BaseModel, Field, HttpUrl, SecretStr
 from pydantic_ai.messages import ModelResponse, TextPart, ToolCallPart
@@ -138,6 +139,12 @@ class Patch(BaseModel):
     street: Optional[str] = None
 
 
+class Receipt(BaseModel):
+    status: str
+    # OpenAI Agents and LangChain show a model as its `str`, which leaves this out.
+    margin: int = Field(default=42, repr=False)
+
+
 class Speed(enum.Enum):
     FAST = "fast"
 
@@ -169,6 +176,23 @@ class Case(unittest.IsolatedAsyncioTestCase):
             if result.delivered or result.errors:
                 return result
             await asyncio.sleep(0.05)
+
+    async def read_results(self, made, tools=None):
+        """Returns the result in an outcome's message, from the pass that runs the call and from a later one."""
+        await self.call(made, {"wanted": "{}"})
+        outcomes = []
+
+        def refuse(outcome):
+            outcomes.append(outcome)
+            raise OSError("the database is away")
+
+        await self.next_error(made, on_outcome=refuse)
+        with contextlib.redirect_stderr(io.StringIO()):
+            await self.next_pass(made if tools is None else tools, outcomes.append)
+        return [each.message.partition(" Result: ")[2] for each in outcomes]
+
+    async def call(self, made, arguments):
+        return await self.host.call(made, arguments)
 
     async def next_error(self, tools, **options):
         with contextlib.redirect_stderr(io.StringIO()):
@@ -265,7 +289,7 @@ class EachHost:
             self.runs.clear()
             decorated = released.govern(session=self.session, **PATIENT, **options)(remit)
             await self.host.call(self.host.make(decorated, "send_money"), given)
-            self.assertIn("already executed", await self.host.call(self.make(remit, "send_money", **options), given))
+            self.assertIn("Already done", await self.host.call(self.make(remit, "send_money", **options), given))
             self.assertEqual(self.runs, [("A",)])
 
     async def test_invalid_arguments_end_as_they_do_without_mandate(self):
@@ -281,7 +305,42 @@ class EachHost:
             raise NothingHappened("no such order")
 
         told = [await self.host.call(self.make(refund), {}) for _ in range(2)]
-        self.assertEqual((told, len(self.runs)), (["Not executed: no such order"] * 2, 2))
+        self.assertEqual((told[0], len(self.runs)), (told[1], 2))
+        self.assertRegex(told[0], r"^Not done: no such order\. Correct")
+
+    async def test_a_temporary_failure_keeps_the_approval(self):
+        def wire(wanted: str):
+            if self.pay() and len(self.runs) == 1:
+                raise NothingHappened("The bank is down.", temporary=True)
+            return "paid"
+
+        self.assertIn("The failure is temporary", await self.host.call(self.make(wire), {"wanted": "{}"}))
+        self.assertEqual(await self.host.call(self.make(wire, wait_seconds=0), {"wanted": "{}"}), "paid")
+
+    async def test_the_model_reads_that_a_later_call_is_delayed_however_it_fails(self):
+        def refund(how: str):
+            if self.pay(how) and self.runs.count((how,)) > 1:
+                return "paid"
+            if how == "returns":
+                return {"error": "password hunter2 refused"}
+            raise ConnectionRefusedError("password hunter2 refused")
+
+        options = {"later": True, "nothing_happened": lambda _: "temporary"}
+        decorated = self.host.make(self.govern(refund, session=new_id(), **options))
+        for made in (self.make(refund, **options), decorated):
+            for how in ("raises", "returns"):
+                self.runs.clear()
+                self.assertRegex(await self.host.call(made, {"how": how}), r"^Delayed\.(?!.*hunter2)")
+                [outcome] = (await self.next_pass(made)).delivered
+                self.assertEqual((outcome.status, len(self.runs)), ("done", 2))
+
+    async def test_an_outcome_ends_with_what_a_direct_call_shows(self):
+        def wire(wanted: str) -> Receipt:
+            return Receipt(status="rejected")
+
+        direct = await self.host.call(self.host.make(wire), {"wanted": "{}"})
+        text = direct if isinstance(direct, str) else direct.model_dump_json()
+        self.assertEqual(await self.read_results(self.make(wire, later=True)), [text] * 2)
 
     async def test_a_wrong_key_and_an_absent_mandate_execute_nothing(self):
         def refund():
@@ -291,7 +350,7 @@ class EachHost:
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             absent = self.make(refund, url=f"http://127.0.0.1:{closed.getsockname()[1]}", retry_seconds=0)
-            self.assertIn("does not answer", await self.host.call(absent, {}))
+            self.assertIn("is unavailable", await self.host.call(absent, {}))
         self.assertEqual(self.runs, [])
 
     async def test_watching_changes_nothing(self):
@@ -329,7 +388,7 @@ class EachHost:
             return self.make(wire, later=True, **options)
 
         given = {"cents": 5, "day": "2020-01-02", "patch": {"city": "Ulm"}, "wanted": "{}"}
-        self.assertIn("Not executed yet", await self.host.call(build(), given, "ana"))
+        self.assertIn("Pending review", await self.host.call(build(), given, "ana"))
         runtime = {"runtime": lambda _: "ana"}
         self.assertIn("needs the run's context", await self.next_error(build()))
         self.assertIn("other values for cents", await self.next_error(build(rate=10), **runtime))
@@ -356,7 +415,7 @@ class EachHost:
             return self.pay(reason)
 
         told = [await self.host.call(self.host.make(refund), {"reason": each}) for each in ("wet box", "damaged")]
-        self.assertEqual((self.runs, "Not executed yet" in told[1]), ([("wet box",)], True))
+        self.assertEqual((self.runs, "(request " in told[1]), ([("wet box",)], True))
 
     async def test_an_error_member_is_an_error(self):
         def refund():
@@ -364,7 +423,7 @@ class EachHost:
 
         bare = await self.host.call(self.host.make(refund), {})
         first, second = [await self.host.call(self.make(refund), {}) for _ in range(2)]
-        self.assertEqual((first, "not known whether" in second, len(self.runs)), (bare, True, 2))
+        self.assertEqual((first, "Outcome unknown" in second, len(self.runs)), (bare, True, 2))
 
     def test_a_tool_cannot_be_governed_twice(self):
         def refund():
@@ -401,6 +460,22 @@ class InLangChain(EachHost, Case):
     def tool_call(self, made, arguments):
         return made.invoke({"type": "tool_call", "name": made.name, "args": arguments, "id": new_id()})
 
+    async def test_an_outcome_shows_no_artifact(self):
+        def wire(wanted: str):
+            return "paid", {"secret": 1}
+
+        pair = tool(description="A tool.", response_format="content_and_artifact")
+        self.assertEqual(await self.read_results(self.govern(pair(wire), later=True)), ["paid"] * 2)
+        decorated = self.govern(wire, later=True, session=new_id())
+        self.assertEqual(await self.read_results(pair(decorated), decorated), ["paid", ""])
+
+    async def test_an_outcome_shows_only_the_message_of_a_command(self):
+        def wire(wanted: str, runtime: ToolRuntime):
+            message = ToolMessage("paid", artifact="secret", tool_call_id=runtime.tool_call_id)
+            return Command(update={"messages": [message], "balance": "secret"})
+
+        self.assertEqual(await self.read_results(self.make(wire, later=True)), ["paid"] * 2)
+
     def test_an_injected_token_is_no_part_of_the_call(self):
         def refund(amount: int, token: Annotated[str, InjectedToolArg]):
             return self.pay(amount, token)
@@ -435,7 +510,7 @@ class InLangChain(EachHost, Case):
         for made in (self.make(refund), self.host.make(self.govern(refund, session=new_id()))):
             made.handle_tool_error = "Sorry."
             first, second = (self.tool_call(made, {}).content for _ in range(2))
-            self.assertEqual((first, "not known whether" in second, "hunter2" in second), ("Sorry.", True, False))
+            self.assertEqual((first, "Outcome unknown" in second, "hunter2" in second), ("Sorry.", True, False))
         self.assertEqual(len(self.runs), 2)
 
     def test_the_decorator_records_a_returned_error(self):
@@ -443,7 +518,7 @@ class InLangChain(EachHost, Case):
             return self.pay() and ToolMessage("card declined", status="error", tool_call_id="a")
 
         first, second = (self.tool_call(self.host.make(self.govern(refund)), {}).content for _ in range(2))
-        self.assertEqual((first, "not known whether" in second, len(self.runs)), ("card declined", True, 1))
+        self.assertEqual((first, "Outcome unknown" in second, len(self.runs)), ("card declined", True, 1))
 
     def test_an_async_look_up_settles_nothing_for_a_call_without_await(self):
         async def look_up(*_):
@@ -538,6 +613,12 @@ class InOpenAi(EachHost, Case):
         self.assertEqual((told[:2], len(self.runs)), (['{"number":1}'] * 2, 1))
         self.assertIn("it is forbidden", told[2])
 
+    async def test_an_outcome_shows_no_image(self):
+        def wire(wanted: str):
+            return [agents.ToolOutputText(text="paid"), agents.ToolOutputImage(image_url="data:image/png;base64,AAAA")]
+
+        self.assertEqual(await self.read_results(self.make(wire, later=True)), ["paid"] * 2)
+
     async def test_a_handmade_tool_is_governed(self):
         async def invoke(_, text):
             return self.pay(text)
@@ -568,7 +649,7 @@ class InOpenAi(EachHost, Case):
 
         first, second = [await self.host.call(refund, {}, self.session) for _ in range(2)]
         self.assertEqual((second[1:], len(self.runs)), (first, 1))
-        self.assertIn("already executed", second[0]["text"])
+        self.assertIn("Already done", second[0]["text"])
 
     async def test_the_decorator_quotes_an_error_unless_the_application_handles_it(self):
         def call(**handling):
@@ -581,7 +662,7 @@ class InOpenAi(EachHost, Case):
 
         self.assertIn("hunter2", await call())
         first, second = [await call(failure_error_function=lambda *_: "Sorry.") for _ in range(2)]
-        self.assertEqual((first, "not known whether" in second, "hunter2" in second), ("Sorry.", True, False))
+        self.assertEqual((first, "Outcome unknown" in second, "hunter2" in second), ("Sorry.", True, False))
 
     async def test_a_pause_inside_an_agent_that_is_a_tool_asks_under_the_tools_name(self):
         def tidy():
@@ -673,6 +754,13 @@ class InPydanticAi(EachHost, Case):
         await self.host.call(self.make(wire, session="edits"), {"toAccount": "A", "wanted": '{"toAccount": "B"}'})
         self.assertEqual(self.runs, [("B",)])
 
+    async def test_an_outcome_of_a_toolset_shows_no_metadata(self):
+        def wire(wanted: str):
+            return pydantic_ai.ToolReturn({"paid": 1}, content="Thanks.", metadata={"secret": 1})
+
+        toolset = self.govern(pydantic_ai.FunctionToolset([wire]), later=True)
+        self.assertEqual(await self.read_results(toolset), ['{"paid":1}\nThanks.'] * 2)
+
     async def test_a_repeat_keeps_an_image(self):
         def draw():
             return pydantic_ai.ImageUrl("https://example.org/a.png")
@@ -715,7 +803,7 @@ class InClaude(Case):
         error = {"content": [{"type": "text", "text": "card declined"}], "is_error": True}
         first, second = [await self.make(error)({}) for _ in range(2)]
         self.assertEqual((first, len(self.runs)), (error, 1))
-        self.assertIn("not known whether", second["content"][0]["text"])
+        self.assertIn("Outcome unknown", second["content"][0]["text"])
 
     async def test_an_edit_must_meet_the_schema(self):
         schema = {"type": "object", "properties": {"amount": {"type": "integer", "maximum": 500}}}
@@ -727,6 +815,26 @@ class InClaude(Case):
         for amount in (4000, 400):
             await self.govern(wire).handler({"amount": 450, "wanted": json.dumps({"amount": amount})})
         self.assertEqual(self.runs, [(400,)])
+
+    async def call(self, made, arguments):
+        return await made.handler(arguments)
+
+    async def test_an_outcome_shows_only_the_text_parts(self):
+        @claude_agent_sdk.tool("wire", "A tool.", {"wanted": str})
+        async def wire(_):
+            image = {"type": "image", "data": "AAAA", "mimeType": "image/png"}
+            return {"content": [{"type": "text", "text": "paid"}, image], "_meta": {"secret": 1}}
+
+        self.assertEqual(await self.read_results(self.govern(wire, later=True)), ["paid"] * 2)
+
+    async def test_a_returned_temporary_error_delays_a_later_call(self):
+        @claude_agent_sdk.tool("refund", "A tool.", {})
+        async def refund(_):
+            return {"content": [{"type": "text", "text": self.pay()}], "is_error": len(self.runs) == 1}
+
+        made = self.govern(refund, later=True, nothing_happened=lambda _: "temporary")
+        self.assertRegex((await made.handler({}))["content"][0]["text"], "^Delayed")
+        self.assertEqual([each.status for each in (await self.next_pass(made)).delivered], ["done"])
 
     def test_a_pause_is_refused(self):
         self.assertRaisesRegex(TypeError, "cannot pause", self.make, {}, pause=True)
@@ -752,6 +860,18 @@ class PlainFunctions(Case):
         self.assertEqual(raised.exception.status, "waiting")
         return governed
 
+    async def call(self, made, arguments):
+        return await asyncio.to_thread(made, **arguments)
+
+    async def test_an_outcome_has_a_short_result_without_binary_data(self):
+        result = {"scan": "data:image/png;base64,AAAA", "text": "x" * 5_000}
+        first, second = await self.read_results(self.govern(lambda wanted: result, name="wire", later=True))
+        self.assertEqual((first, len(first), "AAAA" in first), (second, 2_000, False))
+
+    async def test_an_outcome_has_no_result_without_its_tool(self):
+        wire = self.govern(lambda wanted: {"paid": 1}, name="wire", later=True)
+        self.assertEqual(await self.read_results(wire, []), ['{"paid": 1}', ""])
+
     def test_a_blocking_pass_gives_a_method_its_types_in_the_callers_thread(self):
         pay = self.pay
 
@@ -772,7 +892,7 @@ class PlainFunctions(Case):
     async def test_a_function_runs_the_later_call_of_an_own_adapter(self):
         call, options = ModelCall("wire", {"wanted": "{}"}), {"session": self.session, "later": True, **PATIENT}
         self.assertFalse(must_wait(call, **options))
-        self.assertRaisesRegex(CallError, "Not executed yet", run_call, call, self.pay, **options)
+        self.assertRaisesRegex(CallError, "Pending review", run_call, call, self.pay, **options)
         await self.next_pass(self.govern(lambda **arguments: self.pay(arguments), name="wire"))
         self.assertEqual(self.runs, [({"wanted": "{}"},)])
 
@@ -834,7 +954,7 @@ class PlainFunctions(Case):
         self.assertIn("mcp.server", sys.modules)
         for function in (refund, count):
             self.assertEqual(self.govern(function)(), self.govern(function)())
-        self.assertIn("already executed", [self.govern(tell)() for _ in range(2)][1])
+        self.assertIn("Already done", [self.govern(tell)() for _ in range(2)][1])
 
 
 unittest.main()
