@@ -2,11 +2,23 @@ import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject, Json } from '../../../src/contract/json.ts';
 import type { RecordedCall, RecordedStatus } from './types.ts';
 
+/** What has become of the call that a model may have duplicated. `open`: it hasn't started. */
+export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected';
+
+/** When a call was made. `order` is on the clock of `tick`. */
+export interface Moment {
+  readonly atMs: number;
+  readonly order: number;
+}
+
 /** What equal calls share. */
 export interface Action {
   readonly id: string;
   /** The call that has created the action. */
   readonly call: ToolCall;
+  readonly made: Moment;
+  /** The sessions that share it through its key: true for one that has joined without `later`, false for one that has left. */
+  waiters: Map<string, boolean>;
   status: RecordedStatus;
   callId: string;
   context?: JsonObject | undefined;
@@ -15,8 +27,8 @@ export interface Action {
   show?: readonly string[] | undefined;
   /** The facts whose change has caused this request. */
   changedFacts?: readonly string[];
-  /** For the model, about the calls that this one may repeat. */
-  note?: string | undefined;
+  /** The state of the call that this one may duplicate, when its request was opened. */
+  earlier?: EarlierCall | undefined;
   /** For the developer. */
   warning?: string | undefined;
   /** When the test has approved it, on the clock of `tick`. */
@@ -35,8 +47,14 @@ export interface Action {
   isSettled?: boolean;
   /** Set if no call gets its answer from this action any more. */
   isReplaced?: boolean;
-  /** Set if its tool was never started, so that the next equal call can use the approval. */
-  isGivenBack?: boolean;
+  /** Set if its tool was never started or failed temporarily, so that the next equal call can use the approval. */
+  isInterrupted?: boolean;
+  /** The number of this attempt, once the call has failed temporarily. */
+  attempt?: number | undefined;
+  /** Set after a temporary failure: when a call with `later` is tried again. */
+  retryAtMs?: number;
+  /** Also set on a running action, which then gets no further attempt. */
+  isWithdrawnByAgent?: boolean;
   /** The action that continues its call. */
   replacement?: Action;
   would?: RecordedCall['would'];
@@ -51,12 +69,51 @@ export function tick(): number {
   return ticks;
 }
 
+export function getMoment(): Moment {
+  return { atMs: Date.now(), order: tick() };
+}
+
 export function isUnclaimed({ status }: Action): boolean {
   return status === 'waiting' || status === 'approved';
 }
 
 export function mayHaveRun({ status }: Action): boolean {
   return status === 'running' || status === 'unknown' || status === 'done';
+}
+
+/** Returns whether an action was interrupted, and no other one continues its call yet. */
+export function isReplaceable({ isInterrupted, replacement }: Action): boolean {
+  return isInterrupted === true && replacement === undefined;
+}
+
+/** Returns whether an action, or one that replaces it, may still have an effect. */
+export function mayGoOn(action: Action): boolean {
+  return isUnclaimed(action) || action.status === 'running' || action.status === 'unknown' || isReplaceable(action);
+}
+
+/** Returns the action that continues a call by now. */
+export function findCurrent(action: Action): Action {
+  return action.replacement === undefined ? action : findCurrent(action.replacement);
+}
+
+/** Returns the session that has claimed an action, or else the one that has requested it. */
+export function getSession({ claimer, call }: Action): string {
+  return (claimer ?? call).session;
+}
+
+export function isOwner(action: Action, session: string): boolean {
+  return action.call.session === session || getSession(action) === session;
+}
+
+/** Returns the sessions that wait for an action, apart from those that only have a due call. */
+export function listWaiters(action: Action): string[] {
+  const sessions = new Map([[getSession(action), true], ...action.waiters]);
+  return [...sessions.keys()].filter((session) => sessions.get(session));
+}
+
+/** Returns whether equal calls with other call IDs are separate calls, even while they wait. */
+export function waitsAlone({ later, repeatable, key }: ToolCall): boolean {
+  return later === true && repeatable === true && key === undefined;
 }
 
 /** Returns the arguments that the tool gets. */
@@ -123,8 +180,7 @@ export function listExecutions(actions: readonly Action[], call: ToolCall): Acti
 function answers(action: Action, call: ToolCall, joined: Action | undefined): boolean {
   const isOwn = action.callId === call.callId;
   if (action.isReplaced === true) return false;
-  const waitsAlone = call.later === true && call.repeatable === true && call.key === undefined;
-  if (waitsAlone && isUnclaimed(action) && !isOwn) return false;
+  if (waitsAlone(call) && isUnclaimed(action) && !isOwn) return false;
   switch (action.status) {
     case 'rejected':
       // A rejection does not cover other arguments under the same key.
@@ -143,8 +199,9 @@ function answers(action: Action, call: ToolCall, joined: Action | undefined): bo
 }
 
 export function toRecord(action: Action): RecordedCall {
-  const { id, status, call, context, edits, result, error, would } = action;
+  const { id, status, call, context, edits, result, error, would, attempt, retryAtMs } = action;
   const { session, tool, input, key } = call;
-  const record = { id, status, session, tool, input, key, context, edits, result, error, would };
+  const retryAt = retryAtMs !== undefined && isReplaceable(action) ? new Date(retryAtMs).toISOString() : undefined;
+  const record = { id, status, session, tool, input, key, context, edits, result, error, would, attempt, retryAt };
   return JSON.parse(JSON.stringify(record)) as RecordedCall;
 }

@@ -1,14 +1,18 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
-import { findChanges, getArguments, type Action } from './actions.ts';
-
-// The sentences are the server's, because a test may show them to a real model.
+import { findChanges, getArguments, type Action, type EarlierCall } from './actions.ts';
+import {
+  adviseOnRejection,
+  explainRetryDelay,
+  explainReview,
+  explainRunning,
+  explainUnknownOutcome,
+  NO_OTHER_WAY,
+  TELL_FAILURE,
+} from './messages.ts';
 
 /** The name of the approver and of the rule. */
 export const TESTER = 'test';
-const AGAIN = 'Continue with other work, and make exactly the same call again later.';
-const LATER = 'It runs by itself if it is approved. Tell the user so, and do not call it again.';
-const NO_OTHER_WAY = 'Do not try to do the same in another way.';
 
 export const ERRORS = {
   undecided: 'No approver decided about the action before the deadline. Propose the action again if you still need it.',
@@ -19,77 +23,98 @@ export const ERRORS = {
 
 export const NO_CONTEXT: CallAnswer = {
   status: 'failed',
-  message: `Not executed: the facts for checking this call could not be looked up. Check that the arguments name something that exists. If they do, make the same call again later, or tell the user. ${NO_OTHER_WAY}`,
+  message: `Not done: the facts for checking this call could not be looked up. Check that the arguments name something that exists. If they do, make the same call again later, or tell the user that it cannot be done right now, and ${NO_OTHER_WAY}`,
 };
 
-export const STOPPED: CallAnswer = { status: 'stopped', message: 'Not executed: the test has ended.' };
+export const STOPPED: CallAnswer = { status: 'stopped', message: 'Not done: the test has ended.' };
 
-export const NOT_DUE: CallAnswer = { status: 'failed', message: 'Not executed: this call is no longer due.' };
+export const NOT_DUE: CallAnswer = { status: 'failed', message: 'Not done: this call is no longer due.' };
 
 export const OTHER_CALL: CallAnswer = {
   status: 'conflict',
-  message:
-    'Not executed: this is not the call that was approved. Its session, tool, arguments or key have changed since it was made.',
+  message: 'Not done: the session, tool, arguments or key of this call have changed since it was made.',
 };
 
 /** Returns how an action stands, for a call that does not claim it. */
-export function describeAction(action: Action, call: ToolCall, note = action.note): CallAnswer {
-  const { id, warning, error = '' } = action;
-  const noted = note === undefined ? '' : `${note} `;
-  const edits = call.key === undefined ? findChanges(call.input, getArguments(action)) : action.edits;
-  const named = { id, ...(edits && { edits }) };
+export function describeAction(action: Action, call: ToolCall): CallAnswer {
+  const { id, error = '' } = action;
+  const named = nameAction(action, call);
+  const cause = endSentence(error);
   switch (action.status) {
-    case 'waiting': {
-      const message = `Not executed yet: request ${id} waits for approval. ${noted}${call.later === true ? LATER : AGAIN}`;
-      return { status: 'waiting', ...named, ...(warning && { warning }), message, waitsFor: 'person' };
-    }
+    case 'waiting':
+      return describeReview(action, call, action.earlier);
     case 'approved':
       return { status: 'ready', ...named };
-    case 'running': {
-      const message = `An equal call is running as action ${id}. ${AGAIN}`;
-      return { status: 'waiting', ...named, message, waitsFor: 'call', isRunning: true };
-    }
-    case 'unknown': {
-      const message = `It is not known whether this call took effect (action ${id}): ${endSentence(error)} It may have had an effect, so it is not repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.`;
-      return { status: 'unknown', ...named, error, message };
-    }
+    case 'running':
+      return { status: 'waiting', ...named, message: explainRunning(id), waitsFor: 'call', isRunning: true };
+    case 'unknown':
+      return { status: 'unknown', ...named, error, message: explainUnknownOutcome(id, cause) };
     case 'done': {
       const isReplay = action.callId === call.callId;
       return { status: 'done', ...named, at: action.ranAt ?? '', isReplay, ...describeResult(action) };
     }
     case 'failed': {
-      const message = `This call did not take effect: ${endSentence(error)} You may call it again.`;
+      const message = `Not done: ${cause} You may make the call again. Otherwise tell the user that it could not be done.`;
       return { status: 'failed', id, error, message };
     }
     case 'rejected':
-      return { status: 'rejected', id, message: `Not executed: ${endSentence(error)} ${noted}${NO_OTHER_WAY}` };
+      return { status: 'rejected', id, message: `Not done: ${cause} ${adviseOnRejection(action.earlier)}` };
     default:
-      return { status: 'failed', id, message: `Not executed: ${endSentence(error)}` };
+      if (action.isWithdrawnByAgent === true)
+        return {
+          status: 'failed',
+          id,
+          message: 'Not done: this call was withdrawn. Tell the user that it was cancelled.',
+        };
+      return { status: 'failed', id, message: `Not done: ${cause} ${TELL_FAILURE}` };
   }
+}
+
+/** Returns the answer to a call that waits for the test's decision. */
+export function describeReview(action: Action, call: ToolCall, earlier: EarlierCall | undefined): CallAnswer {
+  const { id, warning } = action;
+  const message = explainReview(id, call.later === true, earlier);
+  return { status: 'waiting', ...nameAction(action, call), ...(warning && { warning }), message, waitsFor: 'person' };
+}
+
+/** Returns the answer to a call with `later` between two attempts. */
+export function describeRetryDelay({ id }: Action): CallAnswer {
+  return { status: 'waiting', id, waitsFor: 'limit', message: explainRetryDelay(id) };
+}
+
+function nameAction(action: Action, call: ToolCall): { id: string; edits?: JsonObject } {
+  const edits = call.key === undefined ? findChanges(call.input, getArguments(action)) : action.edits;
+  return { id: action.id, ...(edits && { edits }) };
 }
 
 function describeResult({ result, isSettled }: Action): { result: Json } | { message: string } {
   if (result !== undefined) return { result };
-  if (isSettled === true) return { message: `A person (${TESTER}) has confirmed that this call took effect.` };
-  return { message: 'This call took effect. Its result was not stored.' };
+  const opening = 'Already done: this call was completed earlier, and was not done a second time.';
+  const why =
+    isSettled === true ? `A person (${TESTER}) has confirmed that it took effect.` : 'Its result was not stored.';
+  return { message: `${opening} ${why} Tell the user that it has already been done.` };
 }
 
 export function describeDenial(because: string, edits: JsonObject | undefined): CallAnswer {
   const changed = edits === undefined ? '' : `An approver changed these arguments: ${JSON.stringify(edits)}. `;
-  const advice = `Nothing was executed. If the call has a mistake, correct it. ${NO_OTHER_WAY}`;
-  return { status: 'denied', message: `${changed}Denied by rule ${TESTER}: ${endSentence(because)} ${advice}` };
+  const advice = `If the call has a mistake, correct it. Otherwise tell the user that it is not allowed, and ${NO_OTHER_WAY}`;
+  return {
+    status: 'denied',
+    message: `Not done. ${changed}Denied by rule ${TESTER}: ${endSentence(because)} ${advice}`,
+  };
 }
 
 export function describeConflict(action: Action, showsArguments: boolean): CallAnswer {
   const { id, call, status } = action;
-  const state = status === 'done' ? 'was already executed' : 'was already requested';
-  const quoted = showsArguments ? `: ${JSON.stringify(getArguments(action)).slice(0, 1_000)}` : '.';
-  const message = `Not executed: ${call.tool} ${state} for the same subject with other arguments (action ${id})${quoted}`;
+  const state = status === 'done' ? 'was already completed' : 'was already requested';
+  const quoted = showsArguments ? `: ${JSON.stringify(getArguments(action)).slice(0, 1_000)}.` : '.';
+  const advice = `Tell the user that it ${state}, and that this call changed nothing.`;
+  const message = `Not done: ${call.tool} ${state} for the same subject with other arguments${quoted} ${advice} (action ${id})`;
   return { status: 'conflict', id, message };
 }
 
 export function describeWatchedKey({ call, ranAt }: Action): CallAnswer {
-  const message = `Not executed: ${call.tool} was already executed for the same subject at ${ranAt}. Its arguments and its result are not available.`;
+  const message = `Not done again: ${call.tool} was already completed for the same subject at ${ranAt}. Its arguments and its result are not available. Tell the user that it was already completed, and that this call changed nothing.`;
   return { status: 'conflict', message };
 }
 

@@ -1,11 +1,27 @@
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { findChanges, getArguments, tick, toRecord, type Action } from './actions.ts';
+import { findChanges, getArguments, isReplaceable, tick, toRecord, type Action } from './actions.ts';
 import { ERRORS, TESTER } from './answers.ts';
 import { readClock, type State } from './state.ts';
 import type { FakeMandate, RecordedCall, RecordedStatus } from './types.ts';
 
-type Decisions = Pick<FakeMandate, 'waitForRequest' | 'approve' | 'reject' | 'expire' | 'settle'>;
+type Decisions = Pick<FakeMandate, 'waitForRequest' | 'approve' | 'reject' | 'expire' | 'skipDelay' | 'settle'>;
 type Target = Parameters<Decisions['approve']>[0];
+
+/** The calls to which a method applies. */
+interface Wanted {
+  readonly name: string;
+  readonly fits: (action: Action) => boolean;
+}
+
+// A call still fits after its delay, so that a slow test doesn't fail.
+const AWAITING_RETRY: Wanted = {
+  name: 'awaiting a retry',
+  fits: (action) => isReplaceable(action) && action.retryAtMs !== undefined,
+};
+
+function withStatus(...statuses: RecordedStatus[]): Wanted {
+  return { name: statuses.join(' or '), fits: ({ status }) => statuses.includes(status) };
+}
 
 /** Returns what a test does in the place of people. */
 export function createDecisions(state: State): Decisions {
@@ -25,7 +41,7 @@ export function createDecisions(state: State): Decisions {
     },
 
     approve(target, { edits = {} } = {}) {
-      const action = pick(state, 'approve', target, ['waiting']);
+      const action = pick(state, 'approve', target, withStatus('waiting'));
       const edited = { ...getArguments(action), ...(JSON.parse(JSON.stringify(edits)) as JsonObject) };
       checkEdits(state, action, edited);
       action.edits = findChanges(action.call.input, edited);
@@ -34,18 +50,23 @@ export function createDecisions(state: State): Decisions {
     },
 
     reject(target, { reason = 'no reason given' } = {}) {
-      change(state, pick(state, 'reject', target, ['waiting']), 'rejected', `Rejected by ${TESTER}: ${reason}`);
+      const action = pick(state, 'reject', target, withStatus('waiting'));
+      change(state, action, 'rejected', `Rejected by ${TESTER}: ${reason}`);
     },
 
     expire(target) {
-      const action = pick(state, 'expire', target, ['waiting', 'approved']);
+      const action = pick(state, 'expire', target, withStatus('waiting', 'approved'));
       change(state, action, 'expired', action.status === 'waiting' ? ERRORS.undecided : ERRORS.unused);
+    },
+
+    skipDelay(target) {
+      pick(state, 'skipDelay', target, AWAITING_RETRY).retryAtMs = Date.now();
     },
 
     settle(target, outcome) {
       if (outcome !== 'happened' && outcome !== 'did_not_happen')
         throw new TypeError(`The outcome is ${JSON.stringify(outcome)}. Pass "happened" or "did_not_happen".`);
-      const action = pick(state, 'settle', target, ['unknown']);
+      const action = pick(state, 'settle', target, withStatus('unknown'));
       action.isSettled = true;
       if (outcome === 'happened') change(state, action, 'done');
       else change(state, action, 'failed', ERRORS.didNotHappen);
@@ -53,17 +74,16 @@ export function createDecisions(state: State): Decisions {
   };
 }
 
-/** Returns the action that the test names, or the only one that has one of the statuses. */
-function pick(state: State, verb: string, target: Target, statuses: readonly RecordedStatus[]): Action {
+/** Returns the action that the test names, or the only one that fits. */
+function pick(state: State, verb: string, target: Target, { name: wanted, fits }: Wanted): Action {
   const id = typeof target === 'string' ? target : target?.id;
   if (target !== undefined && typeof id !== 'string')
     throw new TypeError(`The first argument of ${verb} must be a call, its id or undefined.`);
   state.markOverdue();
-  const fitting = state.actions.filter((each) => statuses.includes(each.status) && each.id === (id ?? each.id));
+  const fitting = state.actions.filter((each) => fits(each) && each.id === (id ?? each.id));
   const [action] = fitting;
   if (action !== undefined && fitting.length === 1) return action;
 
-  const wanted = statuses.join(' or ');
   let problem = `${fitting.length} calls are ${wanted}, so pass one of them`;
   if (action === undefined) problem = id === undefined ? `no call is ${wanted}` : `call ${id} is not ${wanted}`;
   throw new Error(`Cannot ${verb}: ${problem}. ${listCalls(state)}`);

@@ -12,16 +12,35 @@ import {
   type Action,
 } from './actions.ts';
 import { adviseOnFacts } from './advice.ts';
-import { describeAction, describeConflict, describeDenial, describeWatchedKey, NO_CONTEXT } from './answers.ts';
+import {
+  describeAction,
+  describeConflict,
+  describeDenial,
+  describeRetryDelay,
+  describeReview,
+  describeWatchedKey,
+  NO_CONTEXT,
+} from './answers.ts';
 import { listChangedFacts } from './facts.ts';
-import { listReworded, noteReworded } from './remarks.ts';
+import { listReworded, summarizeEarlier } from './remarks.ts';
+import { isRetryDelayed } from './retry.ts';
 import type { State } from './state.ts';
 import type { Ruling } from './verdicts.ts';
 
 const START_WITHIN_MS = 30_000;
 
-/** Answers a call without waiting. `found` is its action, and `joined` the one for which it has waited so far. */
-export function passGate(state: State, call: ToolCall, found?: Action, joined?: Action): CallAnswer {
+/** The actions that concern a call. */
+interface Related {
+  /** The action that answers the call. */
+  readonly found: Action | undefined;
+  /** The action for which the call has waited so far. */
+  readonly joined?: Action | undefined;
+  /** The action that a new one would continue. */
+  readonly interrupted?: Action | undefined;
+}
+
+/** Answers a call without waiting. */
+export function passGate(state: State, call: ToolCall, { found, joined, interrupted }: Related): CallAnswer {
   const refusal = found && checkKey(state, call, found);
   if (refusal !== undefined) return refusal;
   if (found !== undefined && !isUnclaimed(found)) return answerClaimed(call, found);
@@ -33,19 +52,23 @@ export function passGate(state: State, call: ToolCall, found?: Action, joined?: 
   const watched = findWatchedRun(state, call);
   if (watched?.watchedOutcome === 'happened' && call.repeatable === false) return describeWatchedKey(watched);
 
-  let action = found ?? createAction(state, call);
+  // Only a call with `later` waits between attempts. Other callers choose the time themselves.
+  if (found === undefined && interrupted !== undefined && call.later === true && isRetryDelayed(interrupted))
+    return describeRetryDelay(interrupted);
+
+  let action = found ?? createAction(state, call, interrupted);
   // A new action may have inherited edits, which are not judged yet.
-  if (found === undefined && action.edits !== undefined) return passGate(state, call, action);
+  if (found === undefined && action.edits !== undefined) return passGate(state, call, { found: action });
   action = renewRequest(state, call, action, ruling);
   const reworded = listReworded(state.actions, call, action);
   const isRepeat = reworded.length > 0 || (call.repeatable === 'ask' && hasRun(state, call));
   const hasChanged = listChangedFacts(action, call, ruling).length > 0;
   const needsPerson = ruling.verdict === 'ask' || isRepeat || hasChanged || watched !== undefined;
-  const note = noteReworded(reworded);
+  const earlier = summarizeEarlier(reworded);
   if (call.attempt !== undefined && !(hasChanged && action.status === 'waiting')) action.context = call.context;
-  if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, note);
-  if (action.status === 'waiting' || call.attempt === undefined) return describeAction(action, call, note);
-  return claim(action, call, ruling);
+  if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, earlier);
+  if (action.status === 'waiting') return describeReview(action, call, earlier);
+  return call.attempt === undefined ? describeAction(action, call) : claim(action, call, ruling);
 }
 
 /** Returns the action, or a new one if the approver has not seen what the call would do now. */
@@ -68,7 +91,7 @@ function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruli
   renewed.edits = action.edits;
   renewed.changedFacts = changedFacts;
   renewed.warning = adviseOnFacts(changedFacts, action.changedFacts);
-  state.ask(renewed, ruling, noteReworded(listReworded(state.actions, call, renewed)));
+  state.ask(renewed, ruling, summarizeEarlier(listReworded(state.actions, call, renewed)));
   return renewed;
 }
 
@@ -131,10 +154,11 @@ function hasRun({ actions }: State, call: ToolCall): boolean {
   return earlier.some(({ status }) => status === 'done' || status === 'running');
 }
 
-function createAction(state: State, call: ToolCall): Action {
-  const before = listEqual(state.actions, call).at(-1);
-  if (before?.isGivenBack !== true || !isSame(before.call.input, call.input)) return state.add(call, 'approved');
-  const action = state.replace(before, call);
+function createAction(state: State, call: ToolCall, before: Action | undefined): Action {
+  if (before === undefined) return state.add(call, 'approved');
+  // An approval stays that of the session that has requested it.
+  const { session } = before.approvedAt === undefined ? call : before.call;
+  const action = state.replace(before, { ...call, session });
   action.approvedAt = before.approvedAt;
   action.context = before.context;
   return action;

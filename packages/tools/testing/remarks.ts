@@ -1,13 +1,22 @@
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
-import { getArguments, isEqualCall, isUnclaimed, mayHaveRun, toSortedJson, type Action } from './actions.ts';
+import {
+  getArguments,
+  isEqualCall,
+  isReplaceable,
+  isUnclaimed,
+  mayHaveRun,
+  toSortedJson,
+  type Action,
+  type EarlierCall,
+} from './actions.ts';
 
 // A remark only explains a call, so a model that writes its call anew rewords it. The rest of the call is its gist.
 
 const EXPLANATIONS = ['reason', 'justification', 'rationale', 'explanation', 'memo'];
 const BESIDE_AMOUNT = ['note', 'comment', 'description', 'summary', 'message', 'details'];
 const AMOUNTS = ['amount', 'quantity', 'qty', 'price', 'total', 'cents'];
-const MAX_NAMED = 3;
+const BY_IMPORTANCE: readonly EarlierCall[] = ['done', 'unknown', 'running', 'open', 'rejected'];
 
 /** Returns the paths of the remarks, and the other arguments. It looks into objects, but not into lists. */
 export function splitRemarks(
@@ -59,26 +68,14 @@ export function listReworded(actions: readonly Action[], call: ToolCall, own: Ac
     if (isEqualCall(other.call, call) || isEqualCall({ ...other.call, input: edited }, call)) return false;
     if (!listGists(other.call, edited).some((gist) => gists.includes(gist))) return false;
     if (mayHaveRun(other)) return true;
-    const keepsApproval = other.isGivenBack === true && other.approvedAt !== undefined;
+    const keepsApproval = isReplaceable(other) && other.approvedAt !== undefined;
     // The first call does not become a repeat because a second one waits.
     return index < actions.indexOf(own) && (isUnclaimed(other) || other.status === 'rejected' || keepsApproval);
   });
 }
 
-/** Tells the model what became of the calls that it may have repeated. */
-export function noteReworded(others: readonly Action[]): string | undefined {
-  if (others.length === 0) return undefined;
-  const newestFirst = others.toReversed();
-  const sorted = [...newestFirst.filter(mayHaveRun), ...newestFirst.filter((other) => !mayHaveRun(other))];
-  const named = sorted.slice(0, MAX_NAMED).map((other) => `action ${other.id}, which ${describeStatus(other)}`);
-  return `Except for its wording, this call equals ${named.join(', and ')}.`;
-}
-
-function describeStatus({ status, ranAt = '' }: Action): string {
-  if (status === 'done') return `was executed on ${ranAt.slice(0, 10)} at ${ranAt.slice(11, 16)} UTC`;
-  if (status === 'running') return 'is running';
-  if (status === 'unknown') return 'may have taken effect';
-  if (status === 'rejected') return 'was rejected';
-  if (status === 'waiting') return 'waits for approval';
-  return 'is approved, and has not run yet';
+/** Returns the state that matters most to the user, among those of the calls that a model may have duplicated. */
+export function summarizeEarlier(others: readonly Action[]): EarlierCall | undefined {
+  const states = others.map((other) => (mayHaveRun(other) || other.status === 'rejected' ? other.status : 'open'));
+  return BY_IMPORTANCE.find((state) => states.includes(state));
 }

@@ -5,11 +5,10 @@ import type {
   ToolCall,
   WatchAnswer,
   WatchedCall,
-  Withdrawal,
-  WithdrawalAnswer,
 } from '../../../src/contract/call/call.ts';
-import { isEqualCall, isUnclaimed, type Action } from './actions.ts';
+import { isEqualCall, type Action } from './actions.ts';
 import { ERRORS, TESTER } from './answers.ts';
+import { planRetry } from './retry.ts';
 import type { State } from './state.ts';
 
 // What an agent tells Mandate besides its calls.
@@ -24,54 +23,54 @@ export function reportOutcome(state: State, id: string, report: CallOutcome): Ou
     return { status: 'refused', message };
   }
   // The first outcome counts.
-  if (action.status === 'running' || action.status === 'unknown') recordOutcome(action, report);
-  const { claimer } = action;
+  if (action.status === 'running' || action.status === 'unknown') recordOutcome(state, action, report);
+  const { claimer, retryAtMs } = action;
+  if (retryAtMs !== undefined) return { status: 'recorded', id, retryAt: new Date(retryAtMs).toISOString() };
   const isRead = report.unstarted !== true && report.aborted !== true;
   if (isHolder && claimer !== undefined && claimer.dueId === undefined && isRead)
     state.markRead(action, claimer.session);
   return { status: 'recorded', id };
 }
 
-function recordOutcome(action: Action, { outcome, result, error, unstarted }: CallOutcome): void {
+function recordOutcome(state: State, action: Action, report: CallOutcome): void {
+  const { outcome, result, error } = report;
   if (outcome === 'happened') {
     action.status = 'done';
     action.result = action.claimer?.store === false ? undefined : result;
     action.error = undefined;
   } else if (outcome === 'failed') {
-    action.status = 'failed';
-    action.error = unstarted === true ? ERRORS.unstarted : (error ?? 'the tool reported that nothing happened');
-    action.isGivenBack = unstarted === true;
-    action.isReplaced = unstarted === true;
+    recordFailure(state, action, report);
   } else if (action.status === 'running') {
     action.status = 'unknown';
     action.error = error ?? 'The agent does not know the outcome.';
   }
 }
 
+function recordFailure(state: State, action: Action, { error, unstarted, temporary, later }: CallOutcome): void {
+  action.status = 'failed';
+  action.error = unstarted === true ? ERRORS.unstarted : (error ?? 'the tool reported that nothing happened');
+  if (unstarted === true) return interrupt(action);
+  const retryAtMs = temporary === true ? planRetry(action) : undefined;
+  if (retryAtMs === undefined) return;
+
+  interrupt(action);
+  action.attempt ??= 1;
+  action.retryAtMs = retryAtMs;
+  if (later !== undefined) state.addDue(action, { callId: action.callId, ...later }, action.made);
+}
+
+/** Lets the next equal call continue an action, unless its agent has withdrawn it in the meantime. */
+function interrupt(action: Action): void {
+  action.isReplaced = true;
+  if (action.isWithdrawnByAgent === true) action.status = 'withdrawn';
+  else action.isInterrupted = true;
+}
+
 /** Gives back the claim of an attempt that never got its answer. */
 export function giveBack(state: State, { attempt }: ToolCall): CallAnswer {
   const claimed = state.actions.find(({ claimer }) => claimer !== undefined && claimer.attempt === attempt);
   if (claimed !== undefined) reportOutcome(state, claimed.id, { attempt, outcome: 'failed', unstarted: true });
-  return { status: 'failed', message: `Not executed: ${ERRORS.unstarted} You may call it again.` };
-}
-
-export function withdraw({ actions }: State, id: string, { session, reason }: Withdrawal): WithdrawalAnswer {
-  const refuse = (message: string): WithdrawalAnswer => ({ status: 'refused', message });
-  let action = actions.find((each) => each.id === id);
-  if (action === undefined) return refuse(`Agent ${TESTER} has no call with the id ${id}.`);
-  while (action.replacement !== undefined) action = action.replacement;
-  if (session !== undefined && session !== action.call.session)
-    return refuse(`Request ${id} belongs to another session, so it stays.`);
-  if (action.claimer !== undefined && action.isGivenBack !== true)
-    return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
-  if (isUnclaimed(action) || action.isGivenBack === true) {
-    action.isGivenBack = false;
-    action.status = 'withdrawn';
-    action.error = `Withdrawn by agent ${TESTER}${reason === undefined ? '.' : `: ${JSON.stringify(reason)}`}`;
-    // Only a call that already waits reads of the withdrawal.
-    action.holder = '';
-  }
-  return { status: 'withdrawn', id };
+  return { status: 'failed', message: `Not done: ${ERRORS.unstarted} Make exactly the same call again.` };
 }
 
 export function recordWatched(state: State, call: ToolCall & WatchedCall): WatchAnswer {

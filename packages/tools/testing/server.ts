@@ -1,12 +1,15 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
 import type { ToolCall, WatchedCall } from '../../../src/contract/call/call.ts';
+import type { SessionWithdrawal } from '../../../src/contract/call/waiting.ts';
 import { toText, type Fields } from '../values.ts';
 import { warn } from '../warnings.ts';
 import { lease, listDue, release } from './due.ts';
-import { giveBack, recordWatched, reportOutcome, withdraw } from './reports.ts';
+import { giveBack, recordWatched, reportOutcome } from './reports.ts';
 import type { State } from './state.ts';
 import { answerCall } from './wait.ts';
+import { listWaiting } from './waiting.ts';
+import { withdrawRequest, withdrawWaiting } from './withdraw.ts';
 
 /** An answer that the real server would give too, so that it is no failure of the test. */
 class Refusal extends Error {
@@ -54,10 +57,12 @@ function route(state: State, path: string, body: Fields, hasLeft: () => boolean)
   if (path === '/api/calls') return answerCall(state, readCall(body), hasLeft);
   if (path === '/api/calls/watched') return recordWatched(state, readCall(body) as ToolCall & WatchedCall);
   if (path === '/api/calls/due') return listDue(state);
+  if (path === '/api/calls/waiting') return listWaiting(state, readLine('session', body['session']));
+  if (path === '/api/calls/waiting/withdraw') return withdrawWaiting(state, readWithdrawal(body));
   if (operation === 'lease') return lease(state, id, { seconds: 60, ...body } as never);
   if (operation === 'release') return release(state, id, body as never);
   if (operation === 'outcome') return reportOutcome(state, id, body as never);
-  if (operation === 'withdraw') return withdraw(state, id, body);
+  if (operation === 'withdraw') return withdrawRequest(state, id, body);
   throw new Refusal(404, `The fake Mandate has no route ${path}.`);
 }
 
@@ -65,11 +70,19 @@ function route(state: State, path: string, body: Fields, hasLeft: () => boolean)
 function readCall(body: Fields): ToolCall {
   const call = { repeatable: false, store: true, timeoutSeconds: 60, waitSeconds: 0, ...body } as ToolCall;
   const { session, tool, key = tool, timeoutSeconds } = call;
-  for (const [name, value] of Object.entries({ session, tool, key })) {
-    if (typeof value !== 'string' || !/^\P{Cc}{1,200}$/u.test(value))
-      throw new Refusal(400, `${name}: must be one line of 1 to 200 characters, given ${JSON.stringify(value)}`);
-  }
+  for (const [name, value] of Object.entries({ session, tool, key })) readLine(name, value);
   if (!Number.isInteger(timeoutSeconds) || timeoutSeconds < 1 || timeoutSeconds > 3_600)
     throw new Refusal(400, `timeoutSeconds: must be a whole number from 1 to 3600, given ${timeoutSeconds}`);
   return { ...call, callId: call.callId || call.attempt };
+}
+
+function readWithdrawal(body: Fields): SessionWithdrawal {
+  readLine('session', body['session']);
+  if (body['actionId'] !== undefined) readLine('actionId', body['actionId']);
+  return body as SessionWithdrawal;
+}
+
+function readLine(name: string, value: unknown): string {
+  if (typeof value === 'string' && /^\P{Cc}{1,200}$/u.test(value)) return value;
+  throw new Refusal(400, `${name}: must be one line of 1 to 200 characters, given ${JSON.stringify(value)}`);
 }

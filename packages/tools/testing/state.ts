@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { toRecord, type Action } from './actions.ts';
+import { getMoment, toRecord, type Action, type EarlierCall, type Moment } from './actions.ts';
 import type { RecordedCall, RecordedStatus } from './types.ts';
 import { findRuling, type Choice, type Ruling } from './verdicts.ts';
 
@@ -16,10 +16,15 @@ export function readClock(): number {
 /** A call with `later` that had to wait. It is kept until its application has learned how it has ended. */
 export interface DueCall {
   readonly id: string;
-  readonly call: ToolCall;
+  readonly made: Moment;
+  call: Pick<ToolCall, 'session' | 'tool' | 'callId' | 'input' | 'hints'>;
   action: Action;
-  /** Set if the call has ended without its action, as when one of two sessions that share a key is denied. */
-  refusal?: { readonly status: 'denied' | 'failed'; readonly message: string };
+  /** Set if the call has ended without its action, as when one of two sessions that share a key is denied or withdraws. */
+  ownEnd?: { readonly status: 'denied' | 'failed'; readonly message: string } | { readonly status: 'left' } | undefined;
+  /** Set if the last poller has failed to run the call. */
+  hasError?: boolean;
+  /** Until when the call holds up later ones despite an error, because only the lookup of its facts has failed. */
+  keepsTurnUntilMs?: number;
   knowsUnknown?: boolean;
   lease?: { readonly poller: string; readonly untilMs: number } | undefined;
 }
@@ -41,20 +46,24 @@ export class State {
   }
 
   add(call: ToolCall, status: RecordedStatus): Action {
-    const action = { id: randomUUID(), call, status, callId: call.callId ?? '', context: call.context };
+    const { callId = '', context } = call;
+    const action = { id: randomUUID(), call, made: getMoment(), waiters: new Map(), status, callId, context };
     this.actions.push(action);
     return action;
   }
 
-  /** Returns a new action that continues another one, with its edits and its due calls. */
+  /** Returns a new action that continues another one, with its edits, its count of attempts and those who wait for it. */
   replace(before: Action, call: ToolCall): Action {
     const action = this.add(call, 'approved');
     action.edits = before.edits;
+    action.attempt = before.retryAtMs === undefined ? before.attempt : (before.attempt ?? 1) + 1;
+    action.waiters = new Map(before.waiters);
     before.replacement = action;
     for (const due of this.dueCalls.values()) {
       if (due.action !== before) continue;
       due.action = action;
       due.knowsUnknown = false;
+      due.hasError = false;
     }
     return action;
   }
@@ -64,6 +73,24 @@ export class State {
     action.status = 'withdrawn';
     action.error = reason;
     action.isReplaced = true;
+  }
+
+  /** Makes a call due, unless its session already waits for the action. */
+  addDue(action: Action, call: DueCall['call'], made: Moment): void {
+    const known = this.findDue(action, call.session);
+    if (known === undefined) {
+      const id = randomUUID();
+      this.dueCalls.set(id, { id, made, call, action });
+    } else if (known.ownEnd !== undefined) {
+      known.call = call;
+      known.ownEnd = undefined;
+    }
+  }
+
+  /** Returns the due calls of a session, or of all sessions, oldest first. */
+  listDue(session?: string): DueCall[] {
+    const dueCalls = [...this.dueCalls.values()].filter(({ call }) => call.session === (session ?? call.session));
+    return dueCalls.sort((one, other) => one.made.order - other.made.order);
   }
 
   findDue(action: Action, session: string): DueCall | undefined {
@@ -83,11 +110,11 @@ export class State {
   }
 
   /** Opens the request of an action. The test decides only after the call has its answer, as a person would. */
-  ask(action: Action, { show }: Ruling, note: string | undefined): void {
+  ask(action: Action, { show }: Ruling, earlier: EarlierCall | undefined): void {
     if (action.status === 'waiting') return;
     action.status = 'waiting';
     action.show = show;
-    action.note = note;
+    action.earlier = earlier;
     const { onRequest } = this;
     Promise.resolve()
       .then(() => onRequest?.(toRecord(action)))

@@ -41,7 +41,7 @@ export type RecordedStatus =
   | 'withdrawn'
   | 'watched';
 
-/** A call at the time that the test has read it. Equal calls share one record. */
+/** A call at the time that the test has read it. Equal calls share one record, but each attempt has its own. */
 export interface RecordedCall {
   /** The id of the action and of its request. */
   readonly id: string;
@@ -55,6 +55,10 @@ export interface RecordedCall {
   readonly edits?: Values;
   readonly result?: unknown;
   readonly error?: string;
+  /** The number of this attempt, starting at 1. Only set once the call has failed temporarily. */
+  readonly attempt?: number;
+  /** Set while a `failed` call awaits its next attempt: the ISO time from which `runApproved` makes it. */
+  readonly retryAt?: string;
   /** With `watched`: what Mandate would have done. */
   readonly would?: 'allow' | 'ask' | 'deny' | 'repeat' | 'fail';
 }
@@ -86,6 +90,8 @@ export interface FakeMandate {
   reject(call?: Target, decision?: { readonly reason?: string | undefined }): void;
   /** Lets the deadline of a request pass, or that of an unused approval. */
   expire(call?: Target): void;
+  /** Ends the delay of a call that awaits its retry, so that the next `runApproved` tries it again. */
+  skipDelay(call?: Target): void;
   /** Answers the question "Did it happen?" about a call whose outcome is unknown. */
   settle(call: Target, outcome: 'happened' | 'did_not_happen'): void;
 

@@ -18,7 +18,7 @@ export async function answerCall(state: State, call: ToolCall, hasLeft: () => bo
     if (answer.status !== 'waiting' || joined === undefined) return addAdvice(state.actions, call, answer);
     // A long wait is one call that does not wait, and then several that do.
     if (call.waitSeconds === 0) joined.awaitedSince = undefined;
-    if (readClock() >= answerAt) return answer;
+    if (readClock() >= answerAt || answer.waitsFor === 'limit') return answer;
 
     joined.awaitedSince ??= readClock();
     const giveUpAt = joined.status === 'waiting' ? joined.awaitedSince + state.timeoutSeconds * 1_000 : Infinity;

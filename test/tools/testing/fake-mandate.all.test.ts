@@ -1,6 +1,14 @@
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { flushReports, govern, runApproved, type GovernOptions } from '../../../packages/tools/index.ts';
+import {
+  flushReports,
+  govern,
+  listWaiting,
+  NothingHappened,
+  runApproved,
+  withdraw,
+  type GovernOptions,
+} from '../../../packages/tools/index.ts';
 import { startFakeMandate, type FakeMandate } from '../../../packages/tools/testing/index.ts';
 import { PYTHON_SOURCE } from '../../support/python.ts';
 import { catchWarnings, errorOf } from '../support.ts';
@@ -75,6 +83,41 @@ it('lets runApproved execute a call, or tell that its approval has expired', asy
   const pass = await runApproved({ tools: refund, onOutcome: () => undefined });
 
   expect(pass).toMatchObject({ errors: [], delivered: [{ status: 'done', result: 'paid 90' }, { status: 'expired' }] });
+});
+
+it('lets a test skip the delay of a retry, and records each attempt', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const pay = vi.fn(async () => 'paid').mockRejectedValueOnce(new NothingHappened('bank down', { temporary: true }));
+  const refund = govern((_input: Refund) => pay(), { name: 'refund', session: 'chat', later: true });
+  const runPass = () => runApproved({ tools: refund, onOutcome: () => undefined });
+  await errorOf(refund(INPUT));
+  mandate.approve();
+  expect(() => mandate.skipDelay()).toThrow('no call is awaiting a retry');
+
+  await runPass();
+  expect(await runPass()).toEqual({ delivered: [], errors: [] });
+  const retryAt = new Date(Date.now() + 1_000).toISOString();
+  expect(mandate.calls).toMatchObject([{ status: 'failed', attempt: 1, retryAt }]);
+  mandate.skipDelay();
+
+  expect(await runPass()).toMatchObject({ delivered: [{ status: 'done', result: 'paid' }], errors: [] });
+  expect(mandate.calls.map((call) => [call.status, call.attempt, call.retryAt])).toEqual([
+    ['failed', 1, undefined],
+    ['done', 2, undefined],
+  ]);
+});
+
+it('answers listWaiting and withdraw, and records the withdrawal', async () => {
+  const refund = aRefund({ later: true });
+  await errorOf(refund(INPUT));
+
+  expect(await listWaiting({ session: 'chat' })).toMatchObject([{ status: 'pending', input: INPUT }]);
+  await withdraw({ session: 'chat', reason: 'wrong order' });
+
+  const { delivered } = await runApproved({ tools: refund, onOutcome: () => undefined });
+  expect(delivered).toMatchObject([{ status: 'failed', isWithdrawn: true }]);
+  expect(mandate.calls).toMatchObject([{ status: 'withdrawn', error: expect.stringContaining('wrong order') }]);
 });
 
 it('ends a call that the test does not decide, and fails the test', async () => {

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { DuePage, LeaseAnswer } from '../../../src/contract/call/due.ts';
-import type { Call, Choice, Decision, Request, Step } from './situations.ts';
+import type { WaitingCall, WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
+import type { Call, Choice, Decision, Ending, Request, Step } from './steps.ts';
 
 /** The real server or a fake, before a situation. */
 export interface Player {
@@ -25,7 +26,9 @@ class Game {
   readonly dueIds = new Set<string>();
   private dueId = '';
   private leased: Call = {};
-  private outcomeId: unknown;
+  private outcome: { readonly dueId: string; readonly id: string } | undefined;
+  /** The calls that have claimed actions, by the IDs of those. */
+  private readonly claims = new Map<string, Call>();
 
   constructor(player: Player) {
     this.player = player;
@@ -55,17 +58,53 @@ class Game {
       const { would } = await this.fetch('/watched', body);
       return would;
     }
-    if ('list' in step) return this.list();
-    if ('lease' in step) return this.lease(step.lease);
-    if ('release' in step) {
-      const delivered = step.isDelivered ? this.outcomeId : undefined;
-      return this.post(`/due/${this.dueId}/release`, { poller: this.prefix + step.release, delivered });
+    if ('report' in step) return this.report(this.findId(step), step.report, step.delay);
+    if ('listWaiting' in step) return this.listWaiting(step.listWaiting);
+    if ('withdrawWaiting' in step) {
+      const actionId = step.of === undefined ? undefined : (this.ids[step.of - 1] ?? 'no-such-action');
+      return this.withdrawWaiting({ session: this.prefix + step.withdrawWaiting, actionId, reason: step.reason });
     }
-    const call = 'call' in step ? step.call : { ...this.leased, later: true, dueId: this.dueId, ...step.resume };
-    const status = await this.post('', { attempt, ...this.toBody(call) });
-    if (status === 'run' && step.ends !== undefined)
-      await this.post(`/${this.lastId}/outcome`, { attempt, ...REPORTS[step.ends] });
+    if ('list' in step) return this.list();
+    if ('lease' in step) return this.lease(step.lease, step.due);
+    if ('release' in step) {
+      const { dueId, id: delivered } = (step.isDelivered && this.outcome) || { dueId: this.dueId, id: undefined };
+      return this.post(`/due/${dueId}/release`, { poller: this.prefix + step.release, delivered, error: step.error });
+    }
+    const call = 'call' in step ? step.call : { ...this.leased, later: true, ...step.resume };
+    const body = { attempt, ...this.toBody(call) };
+    const status = await this.post('', body);
+    if (status !== 'run') return status;
+    this.claims.set(this.lastId, body);
+    if (step.ends !== undefined) await this.report(this.lastId, step.ends);
     return status;
+  }
+
+  private async report(id: string, ending: Ending, delaySeconds?: number): Promise<unknown> {
+    const { attempt, later, dueId, session, tool, callId, input, hints } = this.claims.get(id) ?? {};
+    const becomesDue = ending === 'temporary' && later === true && dueId === undefined;
+    const due = becomesDue ? { later: { session, tool, callId, input, hints } } : {};
+    const sentAtMs = Date.now();
+    const status = await this.post(`/${id}/outcome`, { attempt, ...REPORTS[ending], ...due });
+    const retryAt = this.answers.at(-1)?.['retryAt'];
+    if (typeof retryAt !== 'string') return status;
+    if (delaySeconds === undefined) return 'retry';
+    const failedAtMs = Date.parse(retryAt) - delaySeconds * 1_000;
+    return failedAtMs >= sentAtMs && failedAtMs <= Date.now() ? 'retry' : `retry at ${retryAt}`;
+  }
+
+  private async listWaiting(session: string): Promise<unknown> {
+    const status = await this.post('/waiting', { session: this.prefix + session });
+    if (status !== 'listed') return status;
+    const { calls } = this.answers.at(-1) as { calls: WaitingCall[] };
+    return calls.map((call) => call.status).join(', ');
+  }
+
+  private async withdrawWaiting(body: object): Promise<unknown> {
+    const status = await this.post('/waiting/withdraw', body);
+    if (status !== 'answered') return status;
+    const answer = this.answers.at(-1) as WithdrawnCalls;
+    const results = ['withdrawn', 'tooLate', 'continuing'] as const;
+    return results.flatMap((result) => answer[result].map(() => result)).join(', ');
   }
 
   private async list(): Promise<string> {
@@ -77,12 +116,16 @@ class Game {
     return String(calls.length);
   }
 
-  private async lease(poller: string): Promise<string> {
+  private async lease(poller: string, due: number | undefined): Promise<string> {
+    if (due !== undefined) this.dueId = [...this.dueIds][due - 1] ?? '';
     const answer = (await this.fetch(`/due/${this.dueId}/lease`, { poller: this.prefix + poller })) as LeaseAnswer;
     this.answers.push(answer);
-    if (answer.status === 'approved') this.leased = { input: answer.input, callId: answer.callId };
+    if (answer.status === 'approved') {
+      const { session, input, callId } = answer;
+      this.leased = { session: session.slice(this.prefix.length), input, callId, dueId: this.dueId };
+    }
     if (answer.status !== 'ended') return answer.status;
-    this.outcomeId = answer.outcome.id;
+    this.outcome = { dueId: this.dueId, id: answer.outcome.id };
     return answer.outcome.status;
   }
 
@@ -119,6 +162,7 @@ const REPORTS = {
   happened: { outcome: 'happened', result: 'paid' },
   failed: { outcome: 'failed', error: 'The account is closed' },
   unknown: { outcome: 'unknown', error: 'socket hang up' },
+  temporary: { outcome: 'failed', error: 'The bank is down', temporary: true },
   unstarted: { outcome: 'failed', unstarted: true },
 };
 
@@ -146,7 +190,6 @@ export async function play(steps: readonly Step[], player: Player): Promise<Tran
   for (const [index, id] of game.ids.entries()) text = text.replaceAll(id, `#${index + 1}`);
   for (const [index, id] of [...game.dueIds].entries()) text = text.replaceAll(id, `DUE${index + 1}`);
   text = text.replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'TIME');
-  text = text.replaceAll(/\d{4}-\d\d-\d\d at \d\d:\d\d/g, 'MINUTE');
   text = text.replaceAll(/Denied by rule .+?: (?=the test)/g, 'Denied by rule test: ');
   text = text.replaceAll(/Rule .+? (?=now denies)/g, 'Rule test ');
   text = text.replaceAll(/(?<=gent )support/g, 'test');

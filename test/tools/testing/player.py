@@ -33,6 +33,8 @@ class Player:
             self.mandate.reject(call_id, reason=decision["reject"])
         elif "settle" in decision:
             self.mandate.settle(call_id, decision["settle"])
+        elif "skipDelay" in decision:
+            self.mandate.skip_delay(call_id)
         else:
             self.mandate.expire(call_id)
 

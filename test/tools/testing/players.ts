@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import type { FakeMandate, RecordedStatus } from '../../../packages/tools/testing/index.ts';
+import { changeCall } from '../../../src/calls/change.ts';
 import { findCall } from '../../../src/calls/report.ts';
 import { getCallStatus, type CallStatus } from '../../../src/policy/call/call-status.ts';
 import type { CallWorld } from '../../support/call-world.ts';
@@ -9,7 +10,7 @@ import { castVote } from '../../support/cast-vote.ts';
 import { PYTHON_SOURCE } from '../../support/python.ts';
 import { until } from '../../support/until.ts';
 import type { Player } from './play.ts';
-import type { Choice } from './situations.ts';
+import type { Choice } from './steps.ts';
 
 export function playFake(mandate: FakeMandate): Player {
   return {
@@ -25,6 +26,7 @@ export function playFake(mandate: FakeMandate): Player {
       if ('approve' in decision) mandate.approve(id, { edits: decision.approve });
       else if ('reject' in decision) mandate.reject(id, { reason: decision.reject });
       else if ('settle' in decision) mandate.settle(id, decision.settle);
+      else if ('skipDelay' in decision) mandate.skipDelay(id);
       else mandate.expire(id);
     },
     readStatus: (id) => mandate.calls.find((each) => each.id === id)?.status,
@@ -72,6 +74,13 @@ export function playReal(world: CallWorld): Player {
     return STATUSES[status] ?? status;
   }
 
+  /** The server has no such operation, so this changes the stored time. */
+  async function skipDelay(id: string): Promise<boolean> {
+    const action = await findCall('support', id, mandate.store);
+    if (action?.state.draft.call.retryAtMs === undefined) throw new Error(`Action ${id} awaits no retry.`);
+    return (await changeCall(action, mandate.store, () => ({ retryAtMs: Date.now() }))) !== 'changed';
+  }
+
   return {
     url: world.url,
     agentKey: world.key,
@@ -80,6 +89,7 @@ export function playReal(world: CallWorld): Player {
       world.writeRules(toRules(choices));
     },
     async decide(id, decision) {
+      if ('skipDelay' in decision) return void (await until('the end of the delay', () => skipDelay(id)));
       const [before, by] = [await readStatus(id), 'test'];
       if ('reject' in decision) await castVote(client, id, { by, verdict: 'reject', reason: decision.reject });
       if ('approve' in decision) {

@@ -1,90 +1,33 @@
-import type { CallOutcome, ToolCallInput, Withdrawal } from '../../../src/contract/call/call.ts';
-import type { JsonObject } from '../../../src/contract/json.ts';
+import { LATER_SITUATIONS } from './later-situations.ts';
+import { ORDER_SITUATIONS } from './order-situations.ts';
+import { RETRY_SITUATIONS } from './retry-situations.ts';
+import {
+  ALLOW,
+  APPROVE,
+  ASK,
+  DENY,
+  fails,
+  finds,
+  flight,
+  gets,
+  KEY,
+  LATER,
+  lists,
+  LOW,
+  LOWER,
+  runs,
+  SAME_ID,
+  throws,
+  waits,
+  withdraws,
+  worded,
+  type Situations,
+} from './steps.ts';
+import { WAITING_SITUATIONS } from './waiting-situations.ts';
 
 // The real server and both fakes go through these situations, and must give equal answers, down to their sentences.
-// Each step also names the status that it gets, so that a situation cannot miss its point in all three.
 
-/** A verdict for the calls of a situation. It replaces all earlier ones, unless it has a condition. */
-export interface Choice {
-  readonly verdict: 'allow' | 'ask' | 'deny';
-  /** A path and its value, such as `['context.user', 'ben']`. */
-  readonly when?: readonly [string, string | number];
-  readonly irreversible?: false;
-  readonly show?: readonly string[];
-  /** The real server needs a short deadline for the step `expire`. */
-  readonly expires?: true;
-}
-
-/** `of` counts the actions from 1, in the order of their first answers. Default: that of the last answer. */
-export type Decision = { readonly of?: number } & (
-  | { readonly approve: JsonObject }
-  | { readonly reject: string }
-  | { readonly expire: true }
-  | { readonly settle: 'happened' | 'did_not_happen' }
-);
-
-/** Differences from a refund of 90 for order 7, in session `a`, with a new call id. */
-export type Call = Partial<ToolCallInput>;
-
-export type Request = { readonly gets: string; readonly of?: number } & (
-  | { readonly call: Call; readonly ends?: CallOutcome['outcome'] | 'unstarted' }
-  /** A call without an attempt, which claims nothing. */
-  | { readonly ask: Call }
-  /** A call that waits while the decision is made. */
-  | { readonly wait: Call; readonly during: Decision }
-  | { readonly watch: Call; readonly ends?: CallOutcome['outcome'] }
-  /** A report by another attempt than the one that has claimed. */
-  | { readonly witness: CallOutcome['outcome'] }
-  | { readonly withdraw: Withdrawal }
-  /** Lists the due calls, and gets their number. */
-  | { readonly list: true }
-  /** Leases the first call of the last list for a poller, and gets `approved`, `not_due` or the outcome's status. */
-  | { readonly lease: string }
-  /** Makes the leased call. */
-  | { readonly resume: Call; readonly ends?: CallOutcome['outcome'] | 'unstarted' }
-  | { readonly release: string; readonly isDelivered: boolean }
-);
-
-export type Step = Choice | Decision | Request;
-
-const ALLOW: Step = { verdict: 'allow' };
-const ASK: Step = { verdict: 'ask' };
-const DENY: Step = { verdict: 'deny' };
-const APPROVE: Decision = { approve: {} };
-const LOWER: Decision = { approve: { amount: 9 } };
-const LOW = { input: { order: 7, amount: 9 } };
-const KEY = { key: '7' };
-const SAME_ID = { callId: 'call_0' };
-
-const runs = (call: Call = {}): Step => ({ call, gets: 'run', ends: 'happened' });
-const gets = (status: string, call: Call = {}): Step => ({ call, gets: status });
-const waits = (call: Call = {}): Step => gets('waiting', call);
-const throws = (call: Call = {}): Step => ({ call, gets: 'run', ends: 'unknown' });
-const worded = (reason: string, call: Call = {}): Call => ({
-  input: { order: 7, amount: 90, reason },
-  remarks: true,
-  ...call,
-});
-const flight = (number: number, call: Call = {}): Call => ({ input: {}, context: { flight: { number } }, ...call });
-
-const LATER = { later: true };
-const NONE_DUE: Step = { list: true, gets: '0' };
-const LEASE: Step[] = [
-  { list: true, gets: '1' },
-  { lease: 'first', gets: 'approved' },
-];
-const RESUME: Step = { resume: {}, gets: 'run', ends: 'happened' };
-const GIVEN_BACK: Step[] = [ASK, waits(LATER), APPROVE, ...LEASE, { resume: {}, gets: 'run', ends: 'unstarted' }];
-/** The rest of a pass that has made its call. */
-const delivers = (status: string): Step[] => [
-  { lease: 'first', gets: status },
-  { release: 'first', isDelivered: true, gets: 'released' },
-  NONE_DUE,
-];
-/** A pass that finds only an outcome. */
-const finds = (status: string): Step[] => [{ list: true, gets: '1' }, ...delivers(status)];
-
-export const SITUATIONS: Readonly<Record<string, readonly Step[]>> = {
+export const SITUATIONS: Situations = {
   'an allowed call runs once': [ALLOW, runs(SAME_ID), gets('done', SAME_ID), gets('done'), runs({ session: 'b' })],
   'a result is not stored': [ALLOW, runs({ store: false }), gets('done')],
   'an equal call is running': [ALLOW, gets('run'), waits()],
@@ -241,6 +184,38 @@ export const SITUATIONS: Readonly<Record<string, readonly Step[]>> = {
     runs({ remarks: true }),
     runs(worded('damaged', { session: 'b' })),
   ],
+  'the call that may be duplicated changes its state': [
+    ASK,
+    waits(worded('wet box')),
+    waits(worded('damaged')),
+    { ...APPROVE, of: 1 },
+    waits(worded('damaged', LATER)),
+    gets('run', worded('wet box')),
+    waits(worded('damaged')),
+    { report: 'unknown', of: 1, gets: 'recorded' },
+    waits(worded('damaged')),
+    { settle: 'happened', of: 1 },
+    waits(worded('damaged', LATER)),
+    { reject: 'paid already' },
+    ...finds('rejected'),
+  ],
+  'the call that may be duplicated was rejected': [
+    ASK,
+    waits(worded('wet box')),
+    { reject: 'no' },
+    waits(worded('damaged')),
+    { reject: 'still no' },
+    gets('rejected', worded('damaged')),
+  ],
+  'the call that may be duplicated awaits its retry, and is withdrawn': [
+    ASK,
+    waits(worded('wet box')),
+    APPROVE,
+    fails(worded('wet box')),
+    waits(worded('damaged')),
+    { ...withdraws('withdrawn'), of: 1 },
+    waits(worded('damaged')),
+  ],
   'a rewording is not compared': [
     ALLOW,
     runs({ input: { amount: 1, reason: 'wet' } }),
@@ -298,163 +273,17 @@ export const SITUATIONS: Readonly<Record<string, readonly Step[]>> = {
   ],
   'facts beside arguments do not count': [ASK, waits({ context: { n: 1 } }), APPROVE, runs({ context: { n: 2 } })],
 
-  'a later call is approved': [
-    ASK,
-    waits({ ...LATER, hints: { shape: 'object' } }),
-    waits(LATER),
-    waits({ session: 'b' }),
-    APPROVE,
-    NONE_DUE,
-    { ...LOWER, of: 1 },
-    ...LEASE,
-    { lease: 'second', gets: 'not_due' },
-    { resume: LOW, gets: 'conflict' },
-    RESUME,
-    ...delivers('done'),
-    { resume: {}, gets: 'failed' },
-  ],
-  'a later call need not wait': [ALLOW, runs(LATER), DENY, gets('denied', { ...LATER, ...LOW }), NONE_DUE],
-  'a later call is rejected, and the first delivery fails': [
-    ASK,
-    waits(LATER),
-    { reject: 'too late' },
-    { list: true, gets: '1' },
-    { lease: 'second', gets: 'rejected' },
-    NONE_DUE,
-    { release: 'second', isDelivered: false, gets: 'released' },
-    ...finds('rejected'),
-  ],
-  'a later call expires': [{ verdict: 'ask', expires: true }, waits(LATER), { expire: true }, ...finds('expired')],
-  'a later call is withdrawn': [ASK, waits(LATER), { withdraw: {}, gets: 'withdrawn' }, ...finds('failed')],
-  'a later call is denied in the end': [
-    ASK,
-    waits(LATER),
-    APPROVE,
-    ...LEASE,
-    DENY,
-    { resume: {}, gets: 'denied' },
-    ...delivers('denied'),
-  ],
-  'a later call has an unknown outcome': [
-    ASK,
-    waits(LATER),
-    APPROVE,
-    ...LEASE,
-    { resume: {}, gets: 'run', ends: 'unknown' },
-    ...delivers('unknown'),
-    { settle: 'did_not_happen' },
-    ...finds('failed'),
-  ],
-  'a later call is given back': [
-    ASK,
-    waits(LATER),
-    LOWER,
-    ...LEASE,
-    { resume: { contextFailed: true }, gets: 'failed' },
-    { resume: {}, gets: 'run', ends: 'unstarted' },
-    { lease: 'first', gets: 'approved' },
-    RESUME,
-    ...delivers('done'),
-  ],
-  'a later call has new facts': [
-    ASK,
-    waits(flight(1, LATER)),
-    APPROVE,
-    ...LEASE,
-    { resume: flight(2), gets: 'waiting' },
-    { lease: 'first', gets: 'not_due' },
-    APPROVE,
-    ...LEASE,
-    { resume: flight(2), gets: 'run', ends: 'happened' },
-    ...delivers('done'),
-  ],
-  'a later call is withdrawn by the id of a request that was replaced': [
-    ASK,
-    waits(flight(1, LATER)),
-    APPROVE,
-    ...LEASE,
-    { resume: flight(2), gets: 'waiting' },
-    { lease: 'first', gets: 'not_due' },
-    { withdraw: {}, of: 1, gets: 'withdrawn' },
-    ...finds('failed'),
-  ],
-  'a later call is withdrawn after it was given back': [
-    ...GIVEN_BACK,
-    { withdraw: {}, gets: 'withdrawn' },
-    ...delivers('failed'),
-  ],
-  'the repeat of a later call is denied after it was given back': [
-    ...GIVEN_BACK,
-    DENY,
-    gets('denied', LATER),
-    { lease: 'first', gets: 'not_due' },
-  ],
-  'the model makes a later call anew with other facts': [
-    ASK,
-    waits(flight(1, LATER)),
-    waits(flight(2, LATER)),
-    ...finds('failed'),
-    APPROVE,
-    ...LEASE,
-    { resume: flight(2), gets: 'run', ends: 'happened' },
-    ...delivers('done'),
-  ],
-  'a call gets facts after its approval': [ASK, waits({ input: {} }), APPROVE, waits(flight(1))],
-  'two repeatable later calls stay two': [
-    ASK,
-    waits({ ...LATER, repeatable: true }),
-    APPROVE,
-    waits({ ...LATER, repeatable: true }),
-    APPROVE,
-    { list: true, gets: '2' },
-  ],
-  'a later call is edited into one that fails': [
-    ALLOW,
-    throws(LOW),
-    ASK,
-    waits(LATER),
-    LOWER,
-    ...LEASE,
-    { resume: {}, gets: 'unknown' },
-    { settle: 'did_not_happen', of: 1 },
-    RESUME,
-    ...delivers('done'),
-  ],
-  'the agent repeats a later call itself': [
-    ASK,
-    waits(LATER),
-    APPROVE,
-    runs(LATER),
-    waits({ ...LATER, ...LOW }),
-    { reject: 'no' },
-    gets('rejected', { ...LATER, ...LOW }),
-    NONE_DUE,
-  ],
-  'a later call is edited into one that has run': [
-    ALLOW,
-    runs(LOW),
-    ASK,
-    waits(LATER),
-    LOWER,
-    ...LEASE,
-    { resume: {}, gets: 'done' },
-    ...delivers('done'),
-  ],
-  'a later call is denied, but not that of the session with its key': [
-    ASK,
-    waits({ ...KEY, session: 'b' }),
-    waits({ ...KEY, ...LATER }),
-    APPROVE,
-    ...LEASE,
-    DENY,
-    { resume: KEY, gets: 'denied' },
-    ...delivers('denied'),
-  ],
-
   'bad values are refused': [
     ALLOW,
     gets('HTTP 400', { tool: 'two\nlines' }),
     gets('HTTP 400', { key: 'k'.repeat(201) }),
     gets('HTTP 400', { timeoutSeconds: 0.5 }),
+    lists('HTTP 400', 'two\nlines'),
+    withdraws('HTTP 400', 'two\nlines'),
   ],
+
+  ...LATER_SITUATIONS,
+  ...RETRY_SITUATIONS,
+  ...WAITING_SITUATIONS,
+  ...ORDER_SITUATIONS,
 };

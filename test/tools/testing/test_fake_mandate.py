@@ -8,7 +8,16 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from mandate_tools import CallError, flush_reports, govern, run_approved, run_approved_async
+from mandate_tools import (
+    CallError,
+    NothingHappened,
+    flush_reports,
+    govern,
+    list_waiting,
+    run_approved,
+    run_approved_async,
+    withdraw,
+)
 from mandate_tools.testing import FakeMandate
 
 
@@ -74,6 +83,45 @@ def test_lets_run_approved_execute_a_call_or_tell_that_its_approval_has_expired(
     run_approved(governed, told.append)
 
     assert [outcome.status for outcome in told] == ["done", "expired"]
+
+
+def test_skips_the_delay_of_a_retry_and_records_each_attempt(mandate):
+    def pay(order):
+        if len(mandate.calls) < 4:
+            raise NothingHappened("bank down", temporary=True)
+        return "paid"
+
+    governed = govern(pay, session="chat", raises=True, later=True)
+    assert status_of(governed, 7) == "waiting"
+    mandate.approve()
+    with pytest.raises(AssertionError, match="no call is awaiting a retry"):
+        mandate.skip_delay()
+    told = []
+
+    for _ in range(3):
+        run_approved(governed, told.append)
+        assert mandate.calls[-1].retry_at is not None
+        mandate.skip_delay()
+    run_approved(governed, told.append)
+
+    assert [outcome.status for outcome in told] == ["done"]
+    assert [(call.status, call.attempt, call.retry_at) for call in mandate.calls] == [
+        ("failed", 1, None),
+        ("failed", 2, None),
+        ("failed", 3, None),
+        ("done", 4, None),
+    ]
+
+
+def test_answers_list_waiting_and_withdraw(mandate):
+    governed = a_refund(later=True)
+    assert status_of(governed, 7, 90) == "waiting"
+
+    assert [call.status for call in list_waiting(session="chat")] == ["pending"]
+    withdraw(session="chat")
+
+    assert [outcome.is_withdrawn for outcome in run_approved(governed, lambda outcome: None).delivered] == [True]
+    assert [call.status for call in mandate.calls] == ["withdrawn"]
 
 
 def test_passes_the_key_of_run_approved_on_to_the_tool(mandate, monkeypatch):

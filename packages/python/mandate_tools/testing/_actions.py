@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import datetime
 import itertools
 import json
+import time
 import uuid
 from collections.abc import Sequence
 from typing import Any
@@ -16,6 +18,14 @@ Fields = dict[str, Any]
 
 # Orders approvals and claims, also while a test has frozen the time.
 tick = itertools.count(1).__next__
+
+
+@dataclasses.dataclass(frozen=True)
+class Moment:
+    """When a call was made."""
+
+    at: float = dataclasses.field(default_factory=lambda: time.time())
+    order: int = dataclasses.field(default_factory=tick)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,6 +50,11 @@ class ToolCall:
     timeout_seconds: int = 60
     wait_seconds: float = 0
 
+    @property
+    def waits_alone(self) -> bool:
+        """Whether equal calls with other call IDs are separate calls, even while they wait."""
+        return self.later and self.repeatable is True and self.key is None
+
     def equals(self, other: ToolCall) -> bool:
         if self.tool != other.tool or self.key != other.key:
             return False
@@ -59,12 +74,15 @@ class Action:
     call_id: str | None
     context: Fields | None
     id: str = dataclasses.field(default_factory=lambda: str(uuid.uuid4()))
+    made: Moment = dataclasses.field(default_factory=Moment)
+    waiters: dict[str, bool] = dataclasses.field(default_factory=dict)
+    """The sessions that share it: True for one that has joined without `later`, False for one that has left."""
     edits: Fields | None = None
     show: Sequence[str] = ()
     changed_facts: Sequence[str] = ()
     """The facts whose change has caused this request."""
-    note: str | None = None
-    """For the model, about the calls that this one may repeat."""
+    earlier: str | None = None
+    """The state of the call that this one may duplicate, when its request was opened."""
     warning: str | None = None
     """For the developer."""
     approved_at: int | None = None
@@ -82,8 +100,14 @@ class Action:
     is_settled: bool = False
     is_replaced: bool = False
     """Set if no call gets its answer from this action any more."""
-    is_given_back: bool = False
-    """Set if its tool was never started, so that the next equal call can use the approval."""
+    is_interrupted: bool = False
+    """Set if its tool was never started or failed temporarily, so that the next equal call can use the approval."""
+    attempt: int | None = None
+    """The number of this attempt, once the call has failed temporarily."""
+    retry_at: float | None = None
+    """Set after a temporary failure: when a call with `later` is tried again."""
+    is_withdrawn_by_agent: bool = False
+    """Also set on a running action, which then gets no further attempt."""
     replacement: Action | None = None
     """The action that continues its call."""
     would: str | None = None
@@ -98,14 +122,50 @@ class Action:
         return self.status in ("running", "unknown", "done")
 
     @property
+    def is_replaceable(self) -> bool:
+        """Whether it was interrupted, and no other action continues its call yet."""
+        return self.is_interrupted and self.replacement is None
+
+    @property
+    def awaits_retry(self) -> bool:
+        return self.is_replaceable and self.retry_at is not None
+
+    @property
+    def may_go_on(self) -> bool:
+        """Whether this action, or one that replaces it, may still have an effect."""
+        return self.is_unclaimed or self.status in ("running", "unknown") or self.is_replaceable
+
+    @property
+    def session(self) -> str:
+        """The session that has claimed it, or else the one that has requested it."""
+        return (self.claimer or self.call).session
+
+    @property
     def arguments(self) -> Fields:
         """The arguments that the tool gets."""
         return {**self.call.input, **(self.edits or {})}
 
+    def find_current(self) -> Action:
+        """Returns the action that continues the call by now."""
+        return self.replacement.find_current() if self.replacement else self
+
+    def is_owner(self, session: str) -> bool:
+        return session in (self.call.session, self.session)
+
+    def list_waiters(self) -> list[str]:
+        """Returns the sessions that wait for it, apart from those that only have a due call."""
+        return [session for session, is_waiting in {self.session: True, **self.waiters}.items() if is_waiting]
+
     def to_record(self) -> RecordedCall:
         call = self.call
-        details = (call.key, self.context, self.edits, self.result, self.error, self.would)
+        retry_at = format_time(self.retry_at) if self.retry_at is not None and self.is_replaceable else None
+        details = (call.key, self.context, self.edits, self.result, self.error, self.would, self.attempt, retry_at)
         return copy.deepcopy(RecordedCall(self.id, self.status, call.session, call.tool, call.input, *details))
+
+
+def format_time(seconds: float) -> str:
+    moment = datetime.datetime.fromtimestamp(seconds, datetime.timezone.utc)
+    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def is_same(one: Any, other: Any) -> bool:
@@ -169,8 +229,7 @@ def _answers(action: Action, call: ToolCall, joined: Action | None) -> bool:
     is_own = action.call_id == call.call_id
     if action.is_replaced:
         return False
-    waits_alone = call.later and call.repeatable is True and call.key is None
-    if waits_alone and action.is_unclaimed and not is_own:
+    if call.waits_alone and action.is_unclaimed and not is_own:
         return False
     if action.status == "rejected":
         # A rejection does not cover other arguments under the same key.

@@ -1,16 +1,20 @@
-"""The answers to calls. The sentences are the server's, because a test may show them to a real model."""
+"""The answers to calls."""
 
 from __future__ import annotations
 
-import datetime
-
-from ._actions import Action, Fields, ToolCall, find_changes, to_json_text
+from ._actions import Action, Fields, ToolCall, find_changes, format_time, to_json_text
+from ._messages import (
+    NO_OTHER_WAY,
+    TELL_FAILURE,
+    advise_on_rejection,
+    explain_retry_delay,
+    explain_review,
+    explain_running,
+    explain_unknown_outcome,
+)
 
 # The name of the approver and of the rule.
 TESTER = "test"
-_AGAIN = "Continue with other work, and make exactly the same call again later."
-_LATER = "It runs by itself if it is approved. Tell the user so, and do not call it again."
-_NO_OTHER_WAY = "Do not try to do the same in another way."
 
 UNDECIDED = "No approver decided about the action before the deadline. Propose the action again if you still need it."
 UNUSED = "The approval expired before the agent made the call again."
@@ -19,57 +23,68 @@ DID_NOT_HAPPEN = f"{TESTER} found that the action did not happen"
 
 NO_CONTEXT: Fields = {
     "status": "failed",
-    "message": "Not executed: the facts for checking this call could not be looked up. Check that the arguments name "
-    f"something that exists. If they do, make the same call again later, or tell the user. {_NO_OTHER_WAY}",
+    "message": "Not done: the facts for checking this call could not be looked up. Check that the arguments name "
+    "something that exists. If they do, make the same call again later, or tell the user that it cannot be done right "
+    f"now, and {NO_OTHER_WAY}",
 }
-STOPPED: Fields = {"status": "stopped", "message": "Not executed: the test has ended."}
-NOT_DUE: Fields = {"status": "failed", "message": "Not executed: this call is no longer due."}
+STOPPED: Fields = {"status": "stopped", "message": "Not done: the test has ended."}
+NOT_DUE: Fields = {"status": "failed", "message": "Not done: this call is no longer due."}
 OTHER_CALL: Fields = {
     "status": "conflict",
-    "message": "Not executed: this is not the call that was approved. Its session, tool, arguments or key have changed "
-    "since it was made.",
+    "message": "Not done: the session, tool, arguments or key of this call have changed since it was made.",
 }
 
 
-def describe_action(action: Action, call: ToolCall, note: str | None = None) -> Fields:
+def describe_action(action: Action, call: ToolCall) -> Fields:
     """Returns how an action stands, for a call that does not claim it."""
     status, error = action.status, action.error or ""
-    edits = find_changes(call.input, action.arguments) if call.key is None else action.edits
-    named = name_action(action, edits)
-    note = note or action.note
-    noted = f"{note} " if note else ""
+    named = name_action(action, _find_edits(action, call))
+    cause = end_sentence(error)
     if status == "waiting":
-        message = f"Not executed yet: request {action.id} waits for approval. {noted}{_LATER if call.later else _AGAIN}"
-        warning = {"warning": action.warning} if action.warning else {}
-        return {"status": "waiting", **named, **warning, "message": message, "waitsFor": "person"}
+        return describe_review(action, call, action.earlier)
     if status == "approved":
         return {"status": "ready", **named}
     if status == "running":
-        message = f"An equal call is running as action {action.id}. {_AGAIN}"
+        message = explain_running(action.id)
         return {"status": "waiting", **named, "message": message, "waitsFor": "call", "isRunning": True}
     if status == "unknown":
-        message = (
-            f"It is not known whether this call took effect (action {action.id}): {end_sentence(error)} It may have "
-            "had an effect, so it is not repeated until a person has checked. If the error plainly refuses the call, "
-            "correct the arguments or tell the user. Otherwise do not try to do the same in another way."
-        )
-        return {"status": "unknown", **named, "error": error, "message": message}
+        return {"status": "unknown", **named, "error": error, "message": explain_unknown_outcome(action.id, cause)}
     if status == "done":
         is_replay = action.call_id == call.call_id
         return {
             "status": "done",
             **named,
-            "at": format_start(action),
+            "at": format_time(action.ran_at),
             "isReplay": is_replay,
             **_describe_result(action),
         }
     if status == "failed":
-        message = f"This call did not take effect: {end_sentence(error)} You may call it again."
+        message = f"Not done: {cause} You may make the call again. Otherwise tell the user that it could not be done."
         return {"status": "failed", "id": action.id, "error": error, "message": message}
     if status == "rejected":
-        message = f"Not executed: {end_sentence(error)} {noted}{_NO_OTHER_WAY}"
+        message = f"Not done: {cause} {advise_on_rejection(action.earlier)}"
         return {"status": "rejected", "id": action.id, "message": message}
-    return {"status": "failed", "id": action.id, "message": f"Not executed: {end_sentence(error)}"}
+    if action.is_withdrawn_by_agent:
+        message = "Not done: this call was withdrawn. Tell the user that it was cancelled."
+        return {"status": "failed", "id": action.id, "message": message}
+    return {"status": "failed", "id": action.id, "message": f"Not done: {cause} {TELL_FAILURE}"}
+
+
+def describe_review(action: Action, call: ToolCall, earlier: str | None) -> Fields:
+    """Returns the answer to a call that waits for the test's decision."""
+    named = name_action(action, _find_edits(action, call))
+    warning = {"warning": action.warning} if action.warning else {}
+    message = explain_review(action.id, call.later, earlier)
+    return {"status": "waiting", **named, **warning, "message": message, "waitsFor": "person"}
+
+
+def describe_retry_delay(failed: Action) -> Fields:
+    """Returns the answer to a call with `later` between two attempts."""
+    return {"status": "waiting", "id": failed.id, "waitsFor": "limit", "message": explain_retry_delay(failed.id)}
+
+
+def _find_edits(action: Action, call: ToolCall) -> Fields | None:
+    return find_changes(call.input, action.arguments) if call.key is None else action.edits
 
 
 def name_action(action: Action, edits: Fields | None) -> Fields:
@@ -79,32 +94,38 @@ def name_action(action: Action, edits: Fields | None) -> Fields:
 def _describe_result(action: Action) -> Fields:
     if action.has_result:
         return {"result": action.result}
-    if action.is_settled:
-        return {"message": f"A person ({TESTER}) has confirmed that this call took effect."}
-    return {"message": "This call took effect. Its result was not stored."}
+    opening = "Already done: this call was completed earlier, and was not done a second time."
+    confirmed = f"A person ({TESTER}) has confirmed that it took effect."
+    why = confirmed if action.is_settled else "Its result was not stored."
+    return {"message": f"{opening} {why} Tell the user that it has already been done."}
 
 
 def describe_denial(because: str, edits: Fields | None) -> Fields:
     changed = f"An approver changed these arguments: {to_json_text(edits)}. " if edits else ""
-    advice = f"Nothing was executed. If the call has a mistake, correct it. {_NO_OTHER_WAY}"
-    return {"status": "denied", "message": f"{changed}Denied by rule {TESTER}: {end_sentence(because)} {advice}"}
+    denial = f"Denied by rule {TESTER}: {end_sentence(because)}"
+    advice = "If the call has a mistake, correct it. Otherwise tell the user that it is not allowed"
+    return {"status": "denied", "message": f"Not done. {changed}{denial} {advice}, and {NO_OTHER_WAY}"}
 
 
 def describe_conflict(action: Action, shows_arguments: bool) -> Fields:
-    state = "was already executed" if action.status == "done" else "was already requested"
-    quoted = f": {to_json_text(action.arguments)[:1000]}" if shows_arguments else "."
-    problem = f"{action.call.tool} {state} for the same subject with other arguments (action {action.id})"
-    return {"status": "conflict", "id": action.id, "message": f"Not executed: {problem}{quoted}"}
+    state = "was already completed" if action.status == "done" else "was already requested"
+    quoted = f": {to_json_text(action.arguments)[:1000]}." if shows_arguments else "."
+    problem = f"{action.call.tool} {state} for the same subject with other arguments{quoted}"
+    advice = f"Tell the user that it {state}, and that this call changed nothing."
+    return {"status": "conflict", "id": action.id, "message": f"Not done: {problem} {advice} (action {action.id})"}
 
 
 def describe_watched_key(watched: Action) -> Fields:
-    problem = f"{watched.call.tool} was already executed for the same subject at {format_start(watched)}."
-    return {"status": "conflict", "message": f"Not executed: {problem} Its arguments and its result are not available."}
+    message = (
+        f"Not done again: {watched.call.tool} was already completed for the same subject at "
+        f"{format_time(watched.ran_at)}. Its arguments and its result are not available. "
+        "Tell the user that it was already completed, and that this call changed nothing."
+    )
+    return {"status": "conflict", "message": message}
 
 
-def format_start(action: Action) -> str:
-    start = datetime.datetime.fromtimestamp(action.ran_at, datetime.timezone.utc)
-    return start.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+def refuse(message: str) -> Fields:
+    return {"status": "refused", "message": message}
 
 
 def end_sentence(text: str) -> str:

@@ -4,27 +4,31 @@ from __future__ import annotations
 
 import time
 
-from ._actions import Fields, find_changes, to_json_text
-from ._answers import TESTER, UNDECIDED, end_sentence
+from ._actions import Fields
+from ._later_outcome import to_outcome
+from ._retry import is_retry_delayed
 from ._state import DueCall, State
 
 
 def list_due(state: State) -> Fields:
-    due_calls = [due for due in state.due_calls.values() if not due.is_leased and _find_work(due)]
+    due_calls = [due for due in state.list_due() if not due.is_leased and _find_work(due)]
     return {"status": "listed", "calls": [_to_listed(due) for due in due_calls]}
 
 
 def lease(state: State, due_id: str, body: Fields) -> Fields:
-    due = state.due_calls.get(due_id)
-    if due is None or (due.is_leased and due.poller != body["poller"]):
+    due, poller = state.due_calls.get(due_id), body["poller"]
+    if due is None or _is_leased_by_other(due, poller):
         return {"status": "not_due"}
     work = _find_work(due)
-    due.poller = body["poller"]
-    due.leased_until = time.time() + body.get("seconds", 60) if work else 0
-    if work is None:
+    is_renewal = due.poller == poller
+    if work is None or (work == "approved" and not is_renewal and _is_held_up(state, due, poller)):
+        if is_renewal:
+            _end_lease(due, None)
         return {"status": "not_due"}
+    due.poller = poller
+    due.leased_until = time.time() + body.get("seconds", 60)
     if work != "approved":
-        return {"status": "ended", "outcome": _to_outcome(due, work)}
+        return {"status": "ended", "outcome": to_outcome(due, work)}
     hints = {} if due.call.hints is None else {"hints": due.call.hints}
     return {"status": "approved", **_to_listed(due), "callId": due.call.call_id or "", "input": due.call.input, **hints}
 
@@ -39,8 +43,36 @@ def release(state: State, due_id: str, body: Fields) -> Fields:
     elif body.get("delivered") == f"{due_id}/{due.action.id}/{_find_work(due)}":
         del state.due_calls[due_id]
     if due.poller == body["poller"]:
-        due.leased_until = 0
+        _end_lease(due, body.get("error"))
     return {"status": "released"}
+
+
+def _is_leased_by_other(due: DueCall, poller: str) -> bool:
+    return due.is_leased and due.poller != poller
+
+
+def _end_lease(due: DueCall, error: str | None) -> None:
+    due.poller = None
+    due.leased_until = 0
+    due.has_error = error is not None
+
+
+def _is_held_up(state: State, own: DueCall, poller: str) -> bool:
+    """Returns whether another call of the session comes first, or another poller is busy with the session."""
+    others = [each for each in state.list_due(own.call.session) if each is not own]
+    return any(_is_leased_by_other(other, poller) or _holds_up(other, own) for other in others)
+
+
+def _holds_up(due: DueCall, other: DueCall) -> bool:
+    if due.own_end:
+        return False
+    if due.action.status == "running":
+        return True
+    # The application must be corrected first, for example because the tool is missing.
+    is_stuck = due.has_error and time.time() >= due.keeps_turn_until
+    if is_stuck or due.made.order > other.made.order:
+        return False
+    return due.action.status == "approved" or due.action.is_replaceable
 
 
 def _to_listed(due: DueCall) -> Fields:
@@ -50,54 +82,10 @@ def _to_listed(due: DueCall) -> Fields:
 def _find_work(due: DueCall) -> str | None:
     """Returns what a poller must do for a call: run it ("approved"), deliver its outcome, or nothing."""
     status = due.action.status
-    if due.refusal:
-        return "denied" if due.refusal["status"] == "denied" else "failed"
-    if due.action.is_given_back:
-        return "approved"
+    if due.own_end:
+        return "denied" if due.own_end["status"] == "denied" else "failed"
+    if due.action.is_replaceable:
+        return None if is_retry_delayed(due.action) else "approved"
     if status in ("waiting", "running") or (status == "unknown" and due.knows_unknown):
         return None
     return "failed" if status == "withdrawn" else status
-
-
-def _to_outcome(due: DueCall, status: str) -> Fields:
-    action, call = due.action, due.call
-    changes = find_changes(call.input, action.arguments)
-    # A session that has joined by its key was judged only for its own arguments.
-    is_own = any(each and each.session == call.session for each in (action.call, action.claimer))
-    may_read = not due.refusal and (not changes or is_own)
-
-    quoted = f" {to_json_text(call.input)[:500]}" if call.input else ""
-    sentences = [f"The call {call.tool}{quoted} {_describe_ending(due, status)}"]
-    outcome: Fields = {"id": f"{due.id}/{action.id}/{status}", "status": status, "actionId": action.id}
-    outcome.update(session=call.session, tool=call.tool, callId=call.call_id or "", input=call.input)
-    if may_read and changes:
-        outcome["edits"] = changes
-        sentences.append(f"An approver changed these arguments: {to_json_text(changes)[:500]}.")
-    if may_read and action.has_result:
-        outcome["result"] = action.result
-        if isinstance(action.result, str):
-            sentences.append(f"Result: {action.result[:2000]}")
-    if may_read and action.claimer and action.error is not None:
-        outcome["error"] = action.error
-    return {**outcome, "message": " ".join(sentences)}
-
-
-def _describe_ending(due: DueCall, status: str) -> str:
-    error = due.action.error or ""
-    if due.refusal:
-        return f"was not executed. {due.refusal['message']}"
-    if status == "done":
-        return "was executed."
-    if status == "unknown":
-        return (
-            "was started, but it is not known whether it took effect. A person will check that. Do not call it again."
-        )
-    if error == UNDECIDED:
-        return "was not executed, because no approver decided before the deadline."
-    if status == "expired":
-        return "was not executed, because it expired before it could run."
-    if status == "denied":
-        return f"was not executed. Rule {TESTER} now denies this call: {end_sentence(error)}"
-    if due.action.status == "failed":
-        return "has failed, and did not take effect."
-    return f"was not executed. {end_sentence(error)}"

@@ -112,6 +112,13 @@ class FakeMandate:
             action = self._pick("expire", call, "waiting", "approved")
             self._change(action, "expired", UNDECIDED if action.status == "waiting" else UNUSED)
 
+    def skip_delay(self, call: RecordedCall | str | None = None) -> None:
+        """Ends the delay of a call that awaits its retry, so that the next `run_approved` tries it again."""
+        with self._state.changed:
+            # A call still fits after its delay, so that a slow test doesn't fail.
+            action = self._pick_if("skip_delay", call, "awaiting a retry", lambda each: each.awaits_retry)
+            action.retry_at = time.time()
+
     def settle(self, call: RecordedCall | str | None, outcome: Literal["happened", "did_not_happen"]) -> None:
         """Answers the question "Did it happen?" about a call whose outcome is unknown."""
         if outcome not in ("happened", "did_not_happen"):
@@ -152,15 +159,19 @@ class FakeMandate:
 
     def _pick(self, verb: str, target: RecordedCall | str | None, *statuses: RecordedStatus) -> Action:
         """Returns the action that the test names, or the only one that has one of the statuses."""
+        return self._pick_if(verb, target, " or ".join(statuses), lambda each: each.status in statuses)
+
+    def _pick_if(
+        self, verb: str, target: RecordedCall | str | None, wanted: str, fits: Callable[[Action], bool]
+    ) -> Action:
         named = target.id if isinstance(target, RecordedCall) else target
         if named is not None and not isinstance(named, str):
             raise TypeError(f"The first argument of {verb} must be a call, its id or None.")
         self._state.mark_overdue()
-        fitting = [each for each in self._state.actions if each.status in statuses and named in (None, each.id)]
+        fitting = [each for each in self._state.actions if fits(each) and named in (None, each.id)]
         if len(fitting) == 1:
             return fitting[0]
 
-        wanted = " or ".join(statuses)
         problem = f"{len(fitting)} calls are {wanted}, so pass one of them"
         if not fitting:
             problem = f"call {named} is not {wanted}" if named else f"no call is {wanted}"

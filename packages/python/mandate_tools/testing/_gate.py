@@ -2,22 +2,35 @@
 
 from __future__ import annotations
 
+import dataclasses
 import math
 import time
 
 from ._actions import Action, Fields, ToolCall, find_changes, is_same, list_equal, list_executions, tick
 from ._advice import advise_on_facts
-from ._answers import NO_CONTEXT, describe_action, describe_conflict, describe_denial, describe_watched_key, name_action
+from ._answers import (
+    NO_CONTEXT,
+    describe_action,
+    describe_conflict,
+    describe_denial,
+    describe_retry_delay,
+    describe_review,
+    describe_watched_key,
+    name_action,
+)
 from ._facts import list_changed_facts
-from ._remarks import list_reworded, note_reworded
+from ._remarks import list_reworded, summarize_earlier
+from ._retry import is_retry_delayed
 from ._state import State
 from ._types import Verdict
 
 _START_WITHIN_MS = 30_000
 
 
-def pass_gate(state: State, call: ToolCall, found: Action | None, joined: Action | None) -> Fields:
-    """`found` is the call's action, and `joined` the one for which it has waited so far."""
+def pass_gate(
+    state: State, call: ToolCall, found: Action | None, joined: Action | None, interrupted: Action | None = None
+) -> Fields:
+    """`found` is the call's action, `joined` the one it has waited for, and `interrupted` the one it would continue."""
     refusal = _check_key(state, call, found) if found else None
     if refusal:
         return refusal
@@ -35,7 +48,11 @@ def pass_gate(state: State, call: ToolCall, found: Action | None, joined: Action
     if watched and watched.watched_outcome == "happened" and not call.repeatable:
         return describe_watched_key(watched)
 
-    action = found or _create_action(state, call)
+    # Only a call with `later` waits between attempts. Other callers choose the time themselves.
+    if not found and interrupted and call.later and is_retry_delayed(interrupted):
+        return describe_retry_delay(interrupted)
+
+    action = found or _create_action(state, call, interrupted)
     # A new action may have inherited edits, which are not judged yet.
     if not found and action.edits:
         return pass_gate(state, call, action, None)
@@ -44,14 +61,14 @@ def pass_gate(state: State, call: ToolCall, found: Action | None, joined: Action
     is_repeat = reworded or (call.repeatable == "ask" and _has_run(state, call))
     has_changed = bool(list_changed_facts(action, call, verdict))
     needs_person = verdict.verdict == "ask" or is_repeat or has_changed or watched
-    note = note_reworded(reworded)
+    earlier = summarize_earlier(reworded)
     if call.attempt is not None and not (has_changed and action.status == "waiting"):
         action.context = call.context
     if needs_person and action.approved_at is None:
-        state.ask(action, verdict, note)
-    if action.status == "waiting" or call.attempt is None:
-        return describe_action(action, call, note)
-    return _claim(action, call, verdict)
+        state.ask(action, verdict, earlier)
+    if action.status == "waiting":
+        return describe_review(action, call, earlier)
+    return describe_action(action, call) if call.attempt is None else _claim(action, call, verdict)
 
 
 def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdict) -> Action:
@@ -74,7 +91,7 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
     renewed.edits = action.edits
     renewed.changed_facts = changed_facts
     renewed.warning = advise_on_facts(changed_facts, action.changed_facts)
-    state.ask(renewed, verdict, note_reworded(list_reworded(state.actions, call, renewed)))
+    state.ask(renewed, verdict, summarize_earlier(list_reworded(state.actions, call, renewed)))
     return renewed
 
 
@@ -147,11 +164,12 @@ def _has_run(state: State, call: ToolCall) -> bool:
     return any(each.status in ("done", "running") for each in earlier)
 
 
-def _create_action(state: State, call: ToolCall) -> Action:
-    before = next(reversed(list_equal(state.actions, call)), None)
-    if not before or not before.is_given_back or not is_same(before.call.input, call.input):
+def _create_action(state: State, call: ToolCall, before: Action | None) -> Action:
+    if not before:
         return state.add(call, "approved")
-    action = state.replace(before, call)
+    # An approval stays that of the session that has requested it.
+    requester = call if before.approved_at is None else before.call
+    action = state.replace(before, dataclasses.replace(call, session=requester.session))
     action.approved_at = before.approved_at
     action.context = before.context
     return action

@@ -2,33 +2,44 @@
 
 from __future__ import annotations
 
-import uuid
+import time
 
-from ._actions import Action, Fields, ToolCall, find_action, is_same, list_equal
-from ._answers import NOT_DUE, OTHER_CALL
+from ._actions import Action, Fields, Moment, ToolCall, find_action, is_same, list_equal
+from ._answers import NO_CONTEXT, NOT_DUE, OTHER_CALL
 from ._gate import pass_gate
+from ._retry import find_interrupted
 from ._state import DueCall, State
+
+# If the facts of a call can't be looked up, it holds up the later calls of its session for this long.
+_KEEP_TURN_SECONDS = 300
 
 
 def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
     """Answers a call that the agent makes itself, and records what that means for pollers."""
     found = find_action(state.actions, call, joined)
-    answer = pass_gate(state, call, found, joined)
+    answer = pass_gate(state, call, found, joined, find_interrupted(state.actions, call))
     action = state.get(answer.get("id"))
-    if action and answer.get("waitsFor") == "person" and call.later:
-        known = state.find_due(action, call.session)
-        if known is None or known.refusal:
-            due_id = known.id if known else str(uuid.uuid4())
-            state.due_calls[due_id] = DueCall(due_id, call, action)
+    if action and answer.get("waitsFor") in ("person", "limit"):
+        _record_wait(state, call, action)
     reads_end = answer["status"] in ("done", "unknown", "failed", "rejected") and action is found
     if found and call.attempt is not None and (reads_end or found.status == "denied"):
         state.mark_read(found, call.session)
     if answer["status"] == "denied" and call.attempt is not None:
-        # The denial has left these as they were: one whose claim was given back, and that of another session.
+        # The denial has left these as they were: one that was interrupted, and that of another session.
         for left in list_equal(state.actions, call):
-            if left.is_given_back or (call.key is not None and left.is_unclaimed):
+            if left.is_replaceable or (call.key is not None and left.is_unclaimed):
                 state.mark_read(left, call.session)
     return answer
+
+
+def _record_wait(state: State, call: ToolCall, action: Action) -> None:
+    """A session that waits must be on record, so that another one's withdrawal leaves a shared action open."""
+    # A poll continues an earlier wait, which may have been withdrawn since.
+    is_poll = call.attempt is None and call.wait_seconds > 0
+    if call.later:
+        state.add_due(action, call, Moment())
+    elif not is_poll and call.session not in action.list_waiters():
+        action.waiters[call.session] = True
 
 
 def answer_poller(state: State, call: ToolCall, joined: Action | None) -> Fields:
@@ -38,14 +49,17 @@ def answer_poller(state: State, call: ToolCall, joined: Action | None) -> Fields
         return NOT_DUE
     if not due.call.equals(call) or due.call.session != call.session or not is_same(due.call.input, call.input):
         return OTHER_CALL
-    if due.refusal:
+    if due.own_end:
         return NOT_DUE
 
-    found = find_action(state.actions, call, joined, None if due.action.is_given_back else due.action)
-    answer = pass_gate(state, call, found, joined)
+    interrupted = due.action if due.action.is_replaceable else None
+    found = find_action(state.actions, call, joined, None if interrupted else due.action)
+    answer = pass_gate(state, call, found, joined, interrupted)
+    if answer is NO_CONTEXT and not due.keeps_turn_until:
+        due.keeps_turn_until = time.time() + _KEEP_TURN_SECONDS
     has_ended_action = found is not None and found.status == "denied"
     if answer["status"] == "conflict" or (answer["status"] == "denied" and not has_ended_action):
-        due.refusal = answer
+        due.own_end = answer
     elif found and _takes_place_of(due, found):
         _follow(state, due, found)
     return answer

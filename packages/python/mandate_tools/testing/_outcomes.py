@@ -2,47 +2,75 @@
 
 from __future__ import annotations
 
+import dataclasses
 import time
 
-from ._actions import Action, Fields, ToolCall, to_json_text
-from ._answers import TESTER, UNSTARTED
+from ._actions import Action, Fields, ToolCall, format_time
+from ._answers import TESTER, UNSTARTED, refuse
+from ._retry import plan_retry
 from ._state import State
 
 
 def report_outcome(state: State, action_id: str, report: Fields) -> Fields:
     action = state.get(action_id)
     if action is None:
-        return _refuse(f"Agent {TESTER} has no call with the id {action_id}.")
+        return refuse(f"Agent {TESTER} has no call with the id {action_id}.")
     is_holder = action.claimer is not None and action.holder == report.get("attempt")
     is_found = report["outcome"] == "happened" and action.status in ("unknown", "done")
     if not is_holder and not is_found:
-        return _refuse(
+        return refuse(
             f"This attempt has not claimed action {action_id}, so it can only report that an unknown effect happened."
         )
     # The first outcome counts.
     if action.status in ("running", "unknown"):
-        _record_outcome(action, report)
+        _record_outcome(state, action, report)
+    if action.retry_at is not None:
+        return {"status": "recorded", "id": action_id, "retryAt": format_time(action.retry_at)}
     is_read = not report.get("unstarted") and not report.get("aborted")
     if is_holder and action.claimer and action.claimer.due_id is None and is_read:
         state.mark_read(action, action.claimer.session)
     return {"status": "recorded", "id": action_id}
 
 
-def _record_outcome(action: Action, report: Fields) -> None:
+def _record_outcome(state: State, action: Action, report: Fields) -> None:
     if report["outcome"] == "happened":
         action.status = "done"
         action.has_result = "result" in report and action.claimer is not None and action.claimer.store
         action.result = report["result"] if action.has_result else None
         action.error = None
     elif report["outcome"] == "failed":
-        is_unstarted = report.get("unstarted", False)
-        action.status = "failed"
-        action.error = UNSTARTED if is_unstarted else report.get("error", "the tool reported that nothing happened")
-        action.is_given_back = is_unstarted
-        action.is_replaced = is_unstarted
+        _record_failure(state, action, report)
     elif action.status == "running":
         action.status = "unknown"
         action.error = report.get("error", "The agent does not know the outcome.")
+
+
+def _record_failure(state: State, action: Action, report: Fields) -> None:
+    action.status = "failed"
+    if report.get("unstarted"):
+        action.error = UNSTARTED
+        _interrupt(action)
+        return
+    action.error = report.get("error", "the tool reported that nothing happened")
+    action.retry_at = plan_retry(action) if report.get("temporary") else None
+    if action.retry_at is None:
+        return
+
+    _interrupt(action)
+    action.attempt = action.attempt or 1
+    if later := report.get("later"):
+        sent = {name: later.get(name) for name in ("session", "tool", "input", "hints")}
+        call = dataclasses.replace(action.call, call_id=later.get("callId", action.call_id), **sent)
+        state.add_due(action, call, action.made)
+
+
+def _interrupt(action: Action) -> None:
+    """Lets the next equal call continue an action, unless its agent has withdrawn it in the meantime."""
+    action.is_replaced = True
+    if action.is_withdrawn_by_agent:
+        action.status = "withdrawn"
+    else:
+        action.is_interrupted = True
 
 
 def give_back(state: State, call: ToolCall) -> Fields:
@@ -50,31 +78,7 @@ def give_back(state: State, call: ToolCall) -> Fields:
     for action in state.actions:
         if action.claimer and action.claimer.attempt == call.attempt:
             report_outcome(state, action.id, {"attempt": call.attempt, "outcome": "failed", "unstarted": True})
-    return {"status": "failed", "message": f"Not executed: {UNSTARTED} You may call it again."}
-
-
-def withdraw(state: State, action_id: str, withdrawal: Fields) -> Fields:
-    action = state.get(action_id)
-    if action is None:
-        return _refuse(f"Agent {TESTER} has no call with the id {action_id}.")
-    while action.replacement:
-        action = action.replacement
-    if withdrawal.get("session", action.call.session) != action.call.session:
-        return _refuse(f"Request {action_id} belongs to another session, so it stays.")
-    if action.claimer and not action.is_given_back:
-        return _refuse(f"Action {action_id} is already claimed, so it can no longer be withdrawn.")
-    if action.is_unclaimed or action.is_given_back:
-        action.is_given_back = False
-        reason = f": {to_json_text(withdrawal['reason'])}" if "reason" in withdrawal else "."
-        action.status = "withdrawn"
-        action.error = f"Withdrawn by agent {TESTER}{reason}"
-        # Only a call that already waits reads of the withdrawal.
-        action.holder = ""
-    return {"status": "withdrawn", "id": action_id}
-
-
-def _refuse(message: str) -> Fields:
-    return {"status": "refused", "message": message}
+    return {"status": "failed", "message": f"Not done: {UNSTARTED} Make exactly the same call again."}
 
 
 def record_watched(state: State, call: ToolCall, outcome: str) -> Fields:

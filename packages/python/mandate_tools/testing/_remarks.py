@@ -5,18 +5,11 @@ from __future__ import annotations
 import re
 
 from ._actions import Action, Fields, ToolCall, to_sorted_json
-from ._answers import format_start
 
 _EXPLANATIONS = ("reason", "justification", "rationale", "explanation", "memo")
 _BESIDE_AMOUNT = ("note", "comment", "description", "summary", "message", "details")
 _AMOUNTS = ("amount", "quantity", "qty", "price", "total", "cents")
-_MAX_NAMED = 3
-_STATUS_TEXTS = {
-    "running": "is running",
-    "unknown": "may have taken effect",
-    "rejected": "was rejected",
-    "waiting": "waits for approval",
-}
+_BY_IMPORTANCE = ("done", "unknown", "running", "open", "rejected")
 
 
 def split_remarks(arguments: Fields, names: object = True, prefix: str = "") -> tuple[list[str], Fields]:
@@ -64,7 +57,7 @@ def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Ac
             return False
         if other.may_have_run:
             return True
-        keeps_approval = other.is_given_back and other.approved_at is not None
+        keeps_approval = other.is_replaceable and other.approved_at is not None
         # The first call does not become a repeat because a second one waits.
         is_earlier = actions.index(other) < actions.index(own)
         return is_earlier and (other.is_unclaimed or other.status == "rejected" or keeps_approval)
@@ -72,18 +65,7 @@ def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Ac
     return [other for other in actions if is_reworded(other)] if gists else []
 
 
-def note_reworded(others: list[Action]) -> str | None:
-    """Tells the model what became of the calls that it may have repeated."""
-    if not others:
-        return None
-    newest_first = others[::-1]
-    started_first = sorted(newest_first, key=lambda other: not other.may_have_run)
-    named = [f"action {other.id}, which {_describe_status(other)}" for other in started_first[:_MAX_NAMED]]
-    return f"Except for its wording, this call equals {', and '.join(named)}."
-
-
-def _describe_status(action: Action) -> str:
-    if action.status == "done":
-        start = format_start(action)
-        return f"was executed on {start[:10]} at {start[11:16]} UTC"
-    return _STATUS_TEXTS.get(action.status, "is approved, and has not run yet")
+def summarize_earlier(others: list[Action]) -> str | None:
+    """Returns the state that matters most to the user, among those of the calls that a model may have duplicated."""
+    states = [other.status if other.may_have_run or other.status == "rejected" else "open" for other in others]
+    return next((state for state in _BY_IMPORTANCE if state in states), None)

@@ -17,9 +17,11 @@ from .._warnings import warn
 from ._actions import Fields, ToolCall
 from ._answers import STOPPED
 from ._due import lease, list_due, release
-from ._outcomes import give_back, record_watched, report_outcome, withdraw
+from ._outcomes import give_back, record_watched, report_outcome
 from ._state import State
 from ._wait import answer_call
+from ._waiting import list_waiting
+from ._withdraw import withdraw_request, withdraw_waiting
 
 
 class _Refusal(Exception):
@@ -118,6 +120,11 @@ def _route(state: State, path: str, body: Fields) -> Fields:
         return record_watched(state, _read_call(body), body["outcome"])
     if path == "/api/calls/due":
         return list_due(state)
+    if path == "/api/calls/waiting":
+        return list_waiting(state, _read_line(body, "session"))
+    if path == "/api/calls/waiting/withdraw":
+        action_id = _read_line(body, "actionId") if "actionId" in body else None
+        return withdraw_waiting(state, _read_line(body, "session"), action_id, body.get("reason"))
     if operation == "lease":
         return lease(state, named_id, body)
     if operation == "release":
@@ -125,19 +132,24 @@ def _route(state: State, path: str, body: Fields) -> Fields:
     if operation == "outcome":
         return report_outcome(state, named_id, body)
     if operation == "withdraw":
-        return withdraw(state, named_id, body)
+        return withdraw_request(state, named_id, body)
     raise _Refusal(404, f"The fake Mandate has no route {path}.")
 
 
 def _read_call(body: Fields) -> ToolCall:
     """Adds the defaults, and checks the values that an application chooses."""
     for name in ("session", "tool", "key") if "key" in body else ("session", "tool"):
-        value = body.get(name)
-        if not isinstance(value, str) or not re.fullmatch(r"[^\x00-\x1f\x7f-\x9f]{1,200}", value):
-            raise _Refusal(400, f"{name}: must be one line of 1 to 200 characters, given {json.dumps(value)}")
+        _read_line(body, name)
     seconds = body.get("timeoutSeconds", 60)
     if seconds not in range(1, 3601):
         raise _Refusal(400, f"timeoutSeconds: must be a whole number from 1 to 3600, given {seconds}")
     given = {re.sub("(?=[A-Z])", "_", name).lower(): value for name, value in body.items()}
     given["call_id"] = body.get("callId") or body.get("attempt")
     return ToolCall(**{each.name: given[each.name] for each in dataclasses.fields(ToolCall) if each.name in given})
+
+
+def _read_line(body: Fields, name: str) -> str:
+    value = body.get(name)
+    if not isinstance(value, str) or not re.fullmatch(r"[^\x00-\x1f\x7f-\x9f]{1,200}", value):
+        raise _Refusal(400, f"{name}: must be one line of 1 to 200 characters, given {json.dumps(value)}")
+    return value

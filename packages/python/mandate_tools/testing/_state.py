@@ -6,24 +6,30 @@ import copy
 import dataclasses
 import threading
 import time
+import uuid
 from collections.abc import Callable
 from typing import Any, Optional, Union
 
-from ._actions import Action, Fields, ToolCall
+from ._actions import Action, Fields, Moment, ToolCall
 from ._types import JudgedCall, Permission, RecordedCall, RecordedStatus, Verdict
 
 Choice = Callable[[JudgedCall], Optional[Union[Permission, Verdict]]]
 
 
-@dataclasses.dataclass
+@dataclasses.dataclass(eq=False)
 class DueCall:
     """A call with `later` that had to wait. It is kept until its application has learned how it has ended."""
 
     id: str
     call: ToolCall
     action: Action
-    refusal: Fields | None = None
-    """Set if the call has ended without its action, as when one of two sessions that share a key is denied."""
+    made: Moment
+    own_end: Fields | None = None
+    """Set if the call has ended without its action: a refusal, or the status "left" if others still wait for it."""
+    has_error: bool = False
+    """Set if the last poller has failed to run the call."""
+    keeps_turn_until: float = 0
+    """Until when the call holds up later ones despite an error, because only the lookup of its facts has failed."""
     knows_unknown: bool = False
     poller: str | None = None
     leased_until: float = 0
@@ -31,6 +37,10 @@ class DueCall:
     @property
     def is_leased(self) -> bool:
         return self.leased_until > time.time()
+
+    @property
+    def has_left(self) -> bool:
+        return self.own_end is not None and self.own_end["status"] == "left"
 
 
 class State:
@@ -57,14 +67,17 @@ class State:
         return next((each for each in self.actions if each.id == action_id), None)
 
     def replace(self, before: Action, call: ToolCall) -> Action:
-        """Returns a new action that continues another one, with its edits and its due calls."""
+        """Returns a new action that continues another one, with its edits, its attempts and those who wait for it."""
         action = self.add(call, "approved")
         action.edits = before.edits
+        action.attempt = before.attempt if before.retry_at is None else (before.attempt or 1) + 1
+        action.waiters = dict(before.waiters)
         before.replacement = action
         for due in self.due_calls.values():
             if due.action is before:
                 due.action = action
                 due.knows_unknown = False
+                due.has_error = False
         return action
 
     def withdraw(self, action: Action, reason: str) -> None:
@@ -72,6 +85,21 @@ class State:
         action.status = "withdrawn"
         action.error = reason
         action.is_replaced = True
+
+    def add_due(self, action: Action, call: ToolCall, made: Moment) -> None:
+        """Makes a call due, unless its session already waits for the action."""
+        known = self.find_due(action, call.session)
+        if known is None:
+            due = DueCall(str(uuid.uuid4()), call, action, made)
+            self.due_calls[due.id] = due
+        elif known.own_end:
+            known.call = call
+            known.own_end = None
+
+    def list_due(self, session: str | None = None) -> list[DueCall]:
+        """Returns the due calls of a session, or of all sessions, oldest first."""
+        due_calls = [due for due in self.due_calls.values() if session in (None, due.call.session)]
+        return sorted(due_calls, key=lambda due: due.made.order)
 
     def find_due(self, action: Action, session: str) -> DueCall | None:
         return next(
@@ -98,11 +126,11 @@ class State:
             raise TypeError(f'The verdict for {call.tool} is {chosen!r}. Return "allow", "ask", "deny" or None.')
         return Verdict("ask")
 
-    def ask(self, action: Action, verdict: Verdict, note: str | None) -> None:
+    def ask(self, action: Action, verdict: Verdict, earlier: str | None) -> None:
         if action.status != "waiting":
             action.status = "waiting"
             action.show = verdict.show
-            action.note = note
+            action.earlier = earlier
             self._opened.append(action)
 
     def announce_requests(self) -> None:

@@ -53,7 +53,7 @@ class JudgedCall:
 
 @dataclasses.dataclass(frozen=True)
 class RecordedCall:
-    """A call at the time that the test has read it. Equal calls share one record."""
+    """A call at the time that the test has read it. Equal calls share one record, but each attempt has its own."""
 
     id: str
     """The id of the action and of its request."""
@@ -69,3 +69,7 @@ class RecordedCall:
     error: str | None = None
     would: str | None = None
     """With "watched": what Mandate would have done."""
+    attempt: int | None = None
+    """The number of this attempt, starting at 1. Only set once the call has failed temporarily."""
+    retry_at: str | None = None
+    """Set while a "failed" call awaits its next attempt: the ISO time from which `run_approved` makes it."""

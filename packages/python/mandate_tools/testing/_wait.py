@@ -28,7 +28,7 @@ def answer_call(state: State, call: ToolCall) -> Fields:
         # A long wait is one call that does not wait, and then several that do.
         if call.wait_seconds == 0:
             joined.awaited_since = None
-        if time.monotonic() >= answer_at:
+        if time.monotonic() >= answer_at or answer["waitsFor"] == "limit":
             return answer
 
         joined.awaited_since = joined.awaited_since or time.monotonic()

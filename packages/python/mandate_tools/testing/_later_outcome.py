@@ -1,0 +1,70 @@
+"""Describes how a call with `later` has ended."""
+
+from __future__ import annotations
+
+from ._actions import Fields, find_changes
+from ._answers import TESTER, UNDECIDED, end_sentence
+from ._messages import TELL_FAILURE, advise_on_rejection, name_call, quote_arguments
+from ._state import DueCall
+
+
+def to_outcome(due: DueCall, status: str) -> Fields:
+    action, call = due.action, due.call
+    changes = find_changes(call.input, action.arguments)
+    # A session that has joined by its key was judged only for its own arguments.
+    may_read = not due.own_end and (not changes or action.is_owner(call.session))
+
+    outcome: Fields = {"id": f"{due.id}/{action.id}/{status}", "status": status, "actionId": action.id}
+    outcome.update(session=call.session, tool=call.tool, callId=call.call_id or "", input=call.input)
+    state, advice = _describe_ending(due, status)
+    if may_read and changes:
+        outcome["edits"] = changes
+        state += f" An approver changed these arguments: {quote_arguments(changes)}."
+    outcome["summary"] = outcome["message"] = f"{state} {advice}"
+    if may_read and action.has_result:
+        outcome["result"] = action.result
+        if isinstance(action.result, str):
+            outcome["message"] += f" Result: {action.result[:2000]}"
+    if may_read and action.status in ("failed", "unknown"):
+        outcome["error"] = action.error
+    if status == "failed" and _was_withdrawn(due):
+        outcome["isWithdrawn"] = True
+    return outcome
+
+
+def _was_withdrawn(due: DueCall) -> bool:
+    return due.has_left if due.own_end else due.action.is_withdrawn_by_agent
+
+
+def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
+    """Returns what has happened to a call, and what to tell the user."""
+    action, call = due.action, name_call(due.call.tool, due.call.input)
+    if due.has_left:
+        return (
+            f"Not cancelled: this conversation no longer waits for {call}, but the same was requested elsewhere.",
+            "Tell the user that it may still be done, unless you already have.",
+        )
+    if due.own_end:
+        return f"Not done: {call} did not run.", due.own_end["message"]
+
+    error = end_sentence(action.error or "")
+    if status == "done":
+        return f"Finished: {call} has run.", "Tell the user what came of it, and do not repeat the call."
+    if status == "unknown":
+        return (
+            f"Outcome unknown: {call} was started, and may or may not have taken effect. A person will check.",
+            "Tell the user only that it is being checked, and do not repeat the call.",
+        )
+    if status == "expired":
+        is_undecided = action.error == UNDECIDED
+        cause = "nobody reviewed it before the deadline" if is_undecided else "it expired before it could run"
+        return f"Not done: {call} was dropped, because {cause}.", TELL_FAILURE
+    if status == "rejected":
+        return f"Not done: {call} was declined. {error}", advise_on_rejection(action.earlier)
+    if status == "denied":
+        return f"Not done: {call} did not run. Rule {TESTER} now denies this call: {error}", TELL_FAILURE
+    if _was_withdrawn(due):
+        return f"Not done: {call} was withdrawn.", "Tell the user that it was cancelled, unless you already have."
+    if action.status == "failed":
+        return f"Not done: {call} has failed, and had no effect.", TELL_FAILURE
+    return f"Not done: {call} did not run. {error}", TELL_FAILURE

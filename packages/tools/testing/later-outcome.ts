@@ -1,0 +1,69 @@
+import type { LaterOutcome } from '../../../src/contract/call/due.ts';
+import { findChanges, getArguments, isOwner } from './actions.ts';
+import { endSentence, ERRORS, TESTER } from './answers.ts';
+import { adviseOnRejection, nameCall, quoteArguments, TELL_FAILURE } from './messages.ts';
+import type { DueCall } from './state.ts';
+
+export type Ending = LaterOutcome['status'];
+
+/** What has happened to a call, and what to tell the user. */
+type Wording = readonly [state: string, advice: string];
+
+export function toOutcome(due: DueCall, status: Ending): LaterOutcome {
+  const { action } = due;
+  const { session, tool, input, callId = '' } = due.call;
+  const changes = findChanges(input, getArguments(action));
+  // A session that has joined by its key was judged only for its own arguments.
+  const mayRead = due.ownEnd === undefined && (changes === undefined || isOwner(action, session));
+  const edits = mayRead ? changes : undefined;
+  const result = mayRead ? action.result : undefined;
+  const error = mayRead && (action.status === 'failed' || action.status === 'unknown') ? action.error : undefined;
+  const isWithdrawn = (status === 'failed' && wasWithdrawn(due)) || undefined;
+
+  const [state, advice] = describeEnding(due, status);
+  const changed = edits === undefined ? '' : ` An approver changed these arguments: ${quoteArguments(edits)}.`;
+  const summary = `${state}${changed} ${advice}`;
+  const message = typeof result === 'string' ? `${summary} Result: ${result.slice(0, 2_000)}` : summary;
+  const outcome = { id: `${due.id}/${action.id}/${status}`, status, actionId: action.id, session, tool, callId, input };
+  return { ...outcome, message, summary, edits, result, error, isWithdrawn } as LaterOutcome;
+}
+
+function wasWithdrawn({ ownEnd, action }: DueCall): boolean {
+  return ownEnd === undefined ? action.isWithdrawnByAgent === true : ownEnd.status === 'left';
+}
+
+function describeEnding(due: DueCall, status: Ending): Wording {
+  const { ownEnd, action } = due;
+  const call = nameCall(due.call);
+  if (ownEnd?.status === 'left')
+    return [
+      `Not cancelled: this conversation no longer waits for ${call}, but the same was requested elsewhere.`,
+      'Tell the user that it may still be done, unless you already have.',
+    ];
+  if (ownEnd !== undefined) return [`Not done: ${call} did not run.`, ownEnd.message];
+
+  const error = endSentence(action.error ?? '');
+  switch (status) {
+    case 'done':
+      return [`Finished: ${call} has run.`, 'Tell the user what came of it, and do not repeat the call.'];
+    case 'unknown':
+      return [
+        `Outcome unknown: ${call} was started, and may or may not have taken effect. A person will check.`,
+        'Tell the user only that it is being checked, and do not repeat the call.',
+      ];
+    case 'expired': {
+      const isUndecided = action.error === ERRORS.undecided;
+      const cause = isUndecided ? 'nobody reviewed it before the deadline' : 'it expired before it could run';
+      return [`Not done: ${call} was dropped, because ${cause}.`, TELL_FAILURE];
+    }
+    case 'rejected':
+      return [`Not done: ${call} was declined. ${error}`, adviseOnRejection(action.earlier)];
+    case 'denied':
+      return [`Not done: ${call} did not run. Rule ${TESTER} now denies this call: ${error}`, TELL_FAILURE];
+    case 'failed':
+      if (wasWithdrawn(due))
+        return [`Not done: ${call} was withdrawn.`, 'Tell the user that it was cancelled, unless you already have.'];
+      if (action.status === 'failed') return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
+      return [`Not done: ${call} did not run. ${error}`, TELL_FAILURE];
+  }
+}
