@@ -266,7 +266,7 @@ describe('changing', () => {
 
     const { text } = await until('the result', async () => {
       const answer = await session.call('pay', input);
-      return !answer.text.startsWith('It is not known') && answer;
+      return !answer.text.startsWith('Outcome unknown') && answer;
     });
     expect([text.indexOf('\n'), text.slice(12_000_000)]).toEqual([
       12_000_000,
@@ -278,8 +278,8 @@ describe('changing', () => {
   });
 
   it.each([
-    ['die', /has ended during the call.*It is not known/],
-    ['silence', /has not answered within 1 s.*It is not known/],
+    ['die', /^Outcome unknown.*has ended during the call/],
+    ['silence', /^Outcome unknown.*has not answered within 1 s/],
   ])('never repeats a call with the fault "%s" until a person settles it', async (fault, cause) => {
     const project = world.addProject(`wait: 1s\n${ALLOWED}`);
     const session = await project.connect([...FOR_BANK, ...(fault === 'silence' ? ['--timeout', '1s'] : [])]);
@@ -520,7 +520,7 @@ describe('the lines of a client', () => {
       project.clientName = 'unknown';
       const session = await project.connect(args);
       await until('the unknown outcome', async () =>
-        (await session.call('pay', { to: 'vic', fault: 'silence' })).text.includes('It is not known'),
+        (await session.call('pay', { to: 'vic', fault: 'silence' })).text.includes('Outcome unknown'),
       );
       expect(project.calls().filter((line) => line.startsWith('pay'))).toHaveLength(1);
     },

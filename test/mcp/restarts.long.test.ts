@@ -100,7 +100,7 @@ it('does not repeat a call that a restored database lacks', async () => {
   await world.start();
   const session = await project.connect();
   const input = { to: 'ada', fault: 'die' };
-  expect((await session.call('pay', input)).text).toContain('It is not known');
+  expect((await session.call('pay', input)).text).toContain('Outcome unknown');
 
   await world.stop();
   for (const name of listDatabase(data)) rmSync(join(data, name));

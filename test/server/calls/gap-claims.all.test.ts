@@ -38,6 +38,6 @@ it('holds a call that was approved before a gap', async () => {
 
   expect(await world.call(call)).toMatchObject({
     status: 'waiting',
-    message: expect.stringContaining('may have happened'),
+    message: expect.stringContaining('may have been done before'),
   });
 });

@@ -79,7 +79,10 @@ describeOnSharedDatabases('during a gap', (useDatabase) => {
 
     for (const call of calls) {
       const { id = '', ...answer } = await world.call(call);
-      expect(answer).toMatchObject({ status: 'waiting', message: expect.stringContaining('may have happened') });
+      expect(answer).toMatchObject({
+        status: 'waiting',
+        message: expect.stringContaining('may have been done before'),
+      });
       await becomesHeld(id);
       await reconcile(world.mandate.client.workflow.getHandle(`action/${id}`), 'did_not_happen');
       expect(await world.call(call)).toMatchObject({ status: 'run', id });

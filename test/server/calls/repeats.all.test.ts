@@ -125,7 +125,7 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
     await fail('HTTP 504');
     expect(await unknownCalls.listBlocking()).toEqual([]);
 
-    const message = expect.stringMatching(/not enough balance\. It may have had an effect/);
+    const message = expect.stringMatching(/not enough balance\. It will not be repeated/);
     expect(await world.call(call)).toEqual({ status: 'unknown', id, error: 'not enough balance', message });
     expect(await unknownCalls.listBlocking()).toMatchObject([{ id, tool: 'book', error: 'not enough balance' }]);
     expect((await world.client.unknowns())[0]).toMatchObject({ draftId: id, blockedAt: expect.any(String) });

@@ -147,7 +147,8 @@ describe('taking an approval back', () => {
     const { id, call } = await interrupt();
     expect(await world.call({ ...call, attempt: undefined })).toMatchObject({ status: 'ready' });
     const { requests, toolCalls } = world.mandate.store;
-    const beforeSaving = { requests, toolCalls: { ...toolCalls, listEqual: async () => [] } };
+    const findNothing: Partial<typeof toolCalls> = { listEqual: async () => [], findCurrent: async (action) => action };
+    const beforeSaving = { requests, toolCalls: { ...toolCalls, ...findNothing } };
     const order = { requestId: id, orderId: randomUUID(), by: 'ana', reason: 'wrong order' } as Verified<'takeBack'>;
 
     expect(await takeBack(order, beforeSaving)).toMatchObject({ outcome: 'accepted' });

@@ -50,7 +50,7 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
   it('sends a payment that equals one which a person settled a month ago', async () => {
     const [mcp, input] = [start(), anInput()];
     const id = await mcp.end(await mcp.ask('pay', input), TIMED_OUT);
-    expect(read(await mcp.ask('pay', input, { id: 'two' }))).toContain('It is not known');
+    expect(read(await mcp.ask('pay', input, { id: 'two' }))).toContain('Outcome unknown');
     await world.client.reconcile(id, { by: 'ana', outcome: 'happened', reason: 'checked' });
     await backdate(id, 30);
 
@@ -89,7 +89,7 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     const input = anInput();
     await start().ask('pay', input);
 
-    expect(read(await start().ask('pay', input, { id: 'two' }))).toContain('It is not known');
+    expect(read(await start().ask('pay', input, { id: 'two' }))).toContain('Outcome unknown');
     expect(findFiles(getMcpPath(world.mandate.folder), input['to'] as string)).toEqual([]);
   });
 
@@ -99,7 +99,7 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     mcp.shared.openCalls.sent.save({ key: randomUUID(), digest, id: 'lost', holder: '', sentMs: 0 });
 
     expect(read(await mcp.ask('pay', input))).toContain('the record of it is lost');
-    expect(read(await start().ask('pay', input))).toContain('It is not known');
+    expect(read(await start().ask('pay', input))).toContain('Outcome unknown');
   });
 
   it('takes over the open calls of 0.2.0, and deletes their files', async () => {
@@ -112,7 +112,7 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     saveEarlierCall(randomUUID(), lost, { requestId: 'lost', sent: ['lost'], isUnknown: true });
     const mcp = start();
 
-    expect(read(await mcp.ask('pay', unknown))).toMatch(new RegExp(`It is not known.*${id}`));
+    expect(read(await mcp.ask('pay', unknown))).toMatch(new RegExp(`Outcome unknown.*${id}`));
     expect(read(await mcp.ask('pay', lost))).toContain('the record of it is lost');
     expect(existsSync(getMcpPath(world.mandate.folder, 'calls'))).toBe(false);
   });
