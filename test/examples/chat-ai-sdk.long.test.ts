@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { execa, type ResultPromise } from 'execa';
+import { execa } from 'execa';
 import { chromium } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, inject, it, onTestFinished } from 'vitest';
 import type { WaitingCall } from '../../packages/tools/index.ts';
@@ -42,7 +42,7 @@ const repeatLast: Step = (last) => ({ text: last });
 const folder = mkdtempSync(join(tmpdir(), 'mandate-chat-'));
 let world: CallWorld;
 let model: Model;
-let server: ResultPromise;
+let server: PromiseLike<unknown> & { kill(): boolean };
 let serverUrl: string;
 let output = '';
 let bankPort: number;
@@ -89,8 +89,9 @@ beforeAll(async () => {
     POLL_SECONDS: '0.2',
   };
   const node = join(modules, nodePackage(), 'bin', 'node');
-  server = execa(node, ['server.mjs'], { cwd: folder, env, reject: false });
-  for (const stream of [server.stdout, server.stderr]) stream?.on('data', (data) => (output += String(data)));
+  const child = execa(node, ['server.mjs'], { cwd: folder, env, reject: false, all: true });
+  child.all.on('data', (data) => (output += String(data)));
+  server = child;
   serverUrl = await until('the chat server', () => /^Open (\S+)$/m.exec(output)?.[1]);
 });
 beforeEach(async () => {
