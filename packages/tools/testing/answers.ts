@@ -82,6 +82,13 @@ export function describeRetryDelay({ id }: Action): CallAnswer {
   return { status: 'waiting', id, waitsFor: 'limit', message: explainRetryDelay(id) };
 }
 
+/** Returns the answer to a call whose session has withdrawn from a shared action while it waited. */
+export function describeLeft({ id }: Action): CallAnswer {
+  const message =
+    'Not cancelled: this conversation no longer waits for this call, but the same was requested elsewhere. Tell the user that it may still be done, unless you already have.';
+  return { status: 'failed', id, message };
+}
+
 function nameAction(action: Action, call: ToolCall): { id: string; edits?: JsonObject } {
   const edits = call.key === undefined ? findChanges(call.input, getArguments(action)) : action.edits;
   return { id: action.id, ...(edits && { edits }) };

@@ -35,12 +35,12 @@ function wasWithdrawn({ ownEnd, action }: DueCall): boolean {
 function describeEnding(due: DueCall, status: Ending): Wording {
   const { ownEnd, action } = due;
   const call = nameCall(due.call);
-  if (ownEnd?.status === 'left')
+  if (ownEnd?.status === 'left' && action.status !== 'withdrawn')
     return [
       `Not cancelled: this conversation no longer waits for ${call}, but the same was requested elsewhere.`,
       'Tell the user that it may still be done, unless you already have.',
     ];
-  if (ownEnd !== undefined) return [`Not done: ${call} did not run.`, ownEnd.message];
+  if (ownEnd !== undefined && ownEnd.status !== 'left') return [`Not done: ${call} did not run.`, ownEnd.message];
 
   const error = endSentence(action.error ?? '');
   switch (status) {

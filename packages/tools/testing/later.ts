@@ -10,7 +10,7 @@ import {
   listWaiters,
   type Action,
 } from './actions.ts';
-import { NO_CONTEXT, NOT_DUE, OTHER_CALL } from './answers.ts';
+import { describeLeft, NO_CONTEXT, NOT_DUE, OTHER_CALL } from './answers.ts';
 import { passGate } from './gate.ts';
 import { findInterrupted } from './retry.ts';
 import type { DueCall, State } from './state.ts';
@@ -21,6 +21,8 @@ const KEEP_TURN_MS = 300_000;
 /** Answers a call that the agent makes itself, and records what that means for pollers. */
 export function answerAgent(state: State, call: ToolCall, joined: Action | undefined): CallAnswer {
   const found = findAction(state.actions, call, { joined });
+  if (found !== undefined && isPoll(call) && isUnclaimed(found) && found.waiters.get(call.session) === false)
+    return describeLeft(found);
   const answer = passGate(state, call, { found, joined, interrupted: findInterrupted(state.actions, call) });
   const action = state.actions.find(({ id }) => id === answer.id);
   if (action !== undefined && answer.status === 'waiting' && answer.waitsFor !== 'call')
@@ -39,9 +41,12 @@ export function answerAgent(state: State, call: ToolCall, joined: Action | undef
 /** A session that waits must be on record, so that another one's withdrawal leaves a shared action open. */
 function recordWait(state: State, call: ToolCall, action: Action): void {
   if (call.later === true) return state.addDue(action, call, getMoment());
-  // A poll continues an earlier wait, which may have been withdrawn since.
-  const isPoll = call.attempt === undefined && call.waitSeconds > 0;
-  if (!isPoll && !listWaiters(action).includes(call.session)) action.waiters.set(call.session, true);
+  if (!isPoll(call) && !listWaiters(action).includes(call.session)) action.waiters.set(call.session, true);
+}
+
+/** A poll continues an earlier wait, which may have been withdrawn since. */
+function isPoll({ attempt, waitSeconds }: ToolCall): boolean {
+  return attempt === undefined && waitSeconds > 0;
 }
 
 /** Answers the call of a poller. It gets only the due action, or one that takes its place. */

@@ -88,7 +88,9 @@ it('lets runApproved execute a call, or tell that its approval has expired', asy
 it('lets a test skip the delay of a retry, and records each attempt', async () => {
   vi.useFakeTimers({ toFake: ['Date'] });
   onTestFinished(() => void vi.useRealTimers());
-  const pay = vi.fn(async () => 'paid').mockRejectedValueOnce(new NothingHappened('bank down', { temporary: true }));
+  const pay = vi
+    .fn<() => Promise<string>>(async () => 'paid')
+    .mockRejectedValueOnce(new NothingHappened('bank down', { temporary: true }));
   const refund = govern((_input: Refund) => pay(), { name: 'refund', session: 'chat', later: true });
   const runPass = () => runApproved({ tools: refund, onOutcome: () => undefined });
   await errorOf(refund(INPUT));

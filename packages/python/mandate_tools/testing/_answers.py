@@ -83,6 +83,15 @@ def describe_retry_delay(failed: Action) -> Fields:
     return {"status": "waiting", "id": failed.id, "waitsFor": "limit", "message": explain_retry_delay(failed.id)}
 
 
+def describe_left(action: Action) -> Fields:
+    """Returns the answer to a call whose session has withdrawn from a shared action while it waited."""
+    message = (
+        "Not cancelled: this conversation no longer waits for this call, but the same was requested elsewhere. "
+        "Tell the user that it may still be done, unless you already have."
+    )
+    return {"status": "failed", "id": action.id, "message": message}
+
+
 def _find_edits(action: Action, call: ToolCall) -> Fields | None:
     return find_changes(call.input, action.arguments) if call.key is None else action.edits
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 
 from ._actions import Action, Fields, Moment, ToolCall, find_action, is_same, list_equal
-from ._answers import NO_CONTEXT, NOT_DUE, OTHER_CALL
+from ._answers import NO_CONTEXT, NOT_DUE, OTHER_CALL, describe_left
 from ._gate import pass_gate
 from ._retry import find_interrupted
 from ._state import DueCall, State
@@ -17,6 +17,8 @@ _KEEP_TURN_SECONDS = 300
 def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
     """Answers a call that the agent makes itself, and records what that means for pollers."""
     found = find_action(state.actions, call, joined)
+    if found and _is_poll(call) and found.is_unclaimed and found.waiters.get(call.session) is False:
+        return describe_left(found)
     answer = pass_gate(state, call, found, joined, find_interrupted(state.actions, call))
     action = state.get(answer.get("id"))
     if action and answer.get("waitsFor") in ("person", "limit"):
@@ -34,12 +36,15 @@ def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
 
 def _record_wait(state: State, call: ToolCall, action: Action) -> None:
     """A session that waits must be on record, so that another one's withdrawal leaves a shared action open."""
-    # A poll continues an earlier wait, which may have been withdrawn since.
-    is_poll = call.attempt is None and call.wait_seconds > 0
     if call.later:
         state.add_due(action, call, Moment())
-    elif not is_poll and call.session not in action.list_waiters():
+    elif not _is_poll(call) and call.session not in action.list_waiters():
         action.waiters[call.session] = True
+
+
+def _is_poll(call: ToolCall) -> bool:
+    """A poll continues an earlier wait, which may have been withdrawn since."""
+    return call.attempt is None and call.wait_seconds > 0
 
 
 def answer_poller(state: State, call: ToolCall, joined: Action | None) -> Fields:

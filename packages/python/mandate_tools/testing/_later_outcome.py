@@ -39,12 +39,12 @@ def _was_withdrawn(due: DueCall) -> bool:
 def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
     """Returns what has happened to a call, and what to tell the user."""
     action, call = due.action, name_call(due.call.tool, due.call.input)
-    if due.has_left:
+    if due.has_left and action.status != "withdrawn":
         return (
             f"Not cancelled: this conversation no longer waits for {call}, but the same was requested elsewhere.",
             "Tell the user that it may still be done, unless you already have.",
         )
-    if due.own_end:
+    if due.own_end and not due.has_left:
         return f"Not done: {call} did not run.", due.own_end["message"]
 
     error = end_sentence(action.error or "")
