@@ -1,0 +1,64 @@
+"""A support agent in LangGraph, with a hand-written tool node and one governed tool."""
+
+import logging
+import os
+import sqlite3
+
+from langchain.chat_models import init_chat_model
+from langchain_core.messages import AIMessage, AnyMessage, SystemMessage, ToolCall, ToolMessage
+from langchain_core.tools import tool
+from langgraph.checkpoint.sqlite import SqliteSaver
+from langgraph.graph import START, MessagesState, StateGraph
+from langgraph.prebuilt import tools_condition
+
+import bank
+from mandate_tools import NothingHappened, govern
+
+INSTRUCTION = "You refund orders for a shop. When a [Notice] arrives, tell the customer what it means for them."
+
+
+@tool
+def refund(order: str, amount: int) -> str:
+    """Refunds an order."""
+    try:
+        bank.pay(order, amount)
+    except ConnectionRefusedError as error:
+        raise NothingHappened("The bank is unavailable.", temporary=True) from error
+    return f"Refunded {amount}."
+
+
+# Mandate uses the thread's ID as the session.
+tools = {each.name: each for each in govern([refund], later=True)}
+model = init_chat_model(os.environ.get("MODEL", "openai:gpt-4.1")).bind_tools(list(tools.values()))
+
+
+def call_model(state: MessagesState) -> dict[str, list[AnyMessage]]:
+    return {"messages": [model.invoke([SystemMessage(INSTRUCTION), *state["messages"]])]}
+
+
+def call_tools(state: MessagesState) -> dict[str, list[ToolMessage]]:
+    request = state["messages"][-1]
+    assert isinstance(request, AIMessage)
+    return {"messages": [call_tool(call) for call in request.tool_calls]}
+
+
+def call_tool(call: ToolCall) -> ToolMessage:
+    try:
+        # Pass the whole call. With only call["args"], a call that has to wait raises CallError.
+        return tools[call["name"]].invoke(call)
+    except Exception as error:
+        # Providers reject a conversation in which a call has no answer.
+        logging.exception("The tool %s failed.", call["name"])
+        return ToolMessage(f"Error: {error}", tool_call_id=call["id"], status="error")
+
+
+checkpointer = SqliteSaver(sqlite3.connect("chats.db", check_same_thread=False))
+graph = (
+    StateGraph(MessagesState)
+    .add_node("model", call_model)
+    .add_node("tools", call_tools)
+    .add_edge(START, "model")
+    .add_conditional_edges("model", tools_condition)
+    .add_edge("tools", "model")
+    .compile(checkpointer)
+)
