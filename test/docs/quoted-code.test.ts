@@ -3,16 +3,22 @@ import { expect, it } from 'vitest';
 
 const ROOT = new URL('../../', import.meta.url);
 
-/** On each page, the code blocks in these languages are quoted from the examples. */
+/** On each page, or in one section of it, the code blocks in these languages are quoted from the examples. */
 const PAGES = [
   { page: 'docs/start/governed-run.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
   { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
+  { page: 'docs/guides/python.md', section: 'Chats', languages: ['python'], examples: ['chat-langgraph', 'chat-adk'] },
 ];
 
 const read = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8');
 
-function listCode(page: string, languages: readonly string[]): string[] {
-  const blocks = [...read(page).matchAll(/^```(\w+)\n(.*?)^```$/gms)];
+function readSection(page: string, title: string): string {
+  const sections = read(page).split(/^## /m);
+  return sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
+}
+
+function listCode(text: string, languages: readonly string[]): string[] {
+  const blocks = [...text.matchAll(/^```(\w+)\n(.*?)^```$/gms)];
   return blocks.filter(([, language = '']) => languages.includes(language)).map(([, , code = '']) => code);
 }
 
@@ -22,9 +28,9 @@ function readExample(example: string): string[] {
 }
 
 // Other tests run the examples, so code that they contain works as shown.
-it.each(PAGES)('$page quotes its examples exactly', ({ page, languages, examples }) => {
+it.each(PAGES)('$page quotes its examples exactly', ({ page, section, languages, examples }) => {
   const files = examples.flatMap(readExample);
-  const blocks = listCode(page, languages);
+  const blocks = listCode(section === undefined ? read(page) : readSection(page, section), languages);
 
   expect(blocks).not.toEqual([]);
   expect(blocks.filter((code) => !files.some((file) => file.includes(code)))).toEqual([]);
