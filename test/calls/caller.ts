@@ -11,11 +11,21 @@ import { readSituation } from '../../src/calls/read-situation.ts';
 import { Wait } from '../../src/calls/wait.ts';
 import { startWorkflow } from '../../src/calls/workflow.ts';
 import { createMandate } from '../../src/client.ts';
-import type { CallAnswer } from '../../src/contract/call/call.ts';
+import type { CallAnswer, CallOutcome } from '../../src/contract/call/call.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import type { RequestState } from '../../src/policy/approval/request-state.ts';
 import type { CallRequest } from '../../src/policy/call/call-request.ts';
 import { until } from '../support/until.ts';
+
+const REPORTS = {
+  happened: { outcome: 'happened' },
+  failed: { outcome: 'failed' },
+  unknown: { outcome: 'unknown' },
+  temporary: { outcome: 'failed', temporary: true },
+  unstarted: { outcome: 'failed', unstarted: true },
+} as const satisfies Record<string, Partial<CallOutcome>>;
+
+export type Report = keyof typeof REPORTS;
 
 /** A caller that takes one step at a time, so that others can act between its facts and its step. */
 export class Caller {
@@ -34,6 +44,11 @@ export class Caller {
   constructor(call: Call, its: CallDeps) {
     this.call = call;
     this.deps = its;
+  }
+
+  /** Whether the caller has read its situation, and has yet to act on it. */
+  get hasPlan(): boolean {
+    return this.step !== undefined;
   }
 
   async advance(nowMs = Date.now()): Promise<void> {
@@ -77,9 +92,14 @@ export class Caller {
     return outcome === 'accepted';
   }
 
-  async report(outcome: 'happened' | 'failed' | 'unknown'): Promise<void> {
+  /** Returns the time of the next attempt, if the call gets one. */
+  async report(report: Report): Promise<string | undefined> {
     const { agent, given } = this.call;
-    await reportOutcome({ agent, id: this.id, connection: {} }, { attempt: given.attempt, outcome }, this.deps);
+    const { attempt, session, tool, callId, input } = given;
+    const becomesDue = report === 'temporary' && given.later === true && given.dueId === undefined;
+    const outcome = { attempt, ...REPORTS[report], ...(becomesDue && { later: { session, tool, callId, input } }) };
+    const answer = await reportOutcome({ agent, id: this.id, connection: {} }, outcome, this.deps);
+    return answer.status === 'recorded' ? answer.retryAt : undefined;
   }
 }
 

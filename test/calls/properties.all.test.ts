@@ -11,7 +11,7 @@ import { createHookEntrance } from '../../src/calls/entrances/hook.ts';
 import { createServerToolEntrance } from '../../src/calls/entrances/mcp.ts';
 import { createCalls } from '../../src/calls/gate.ts';
 import { raiseRuling, type Ruling } from '../../src/calls/ruling.ts';
-import { withdrawOwnRequest } from '../../src/calls/withdraw.ts';
+import { withdrawOwnRequest, withdrawWaiting } from '../../src/calls/withdraw.ts';
 import { answerTeamCall } from '../../src/hook/team/hook.ts';
 import { createMandate } from '../../src/client.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
@@ -30,6 +30,7 @@ import { issueAgentKey } from '../support/agent-key.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
+import { Attempts } from './attempts.ts';
 import { Caller } from './caller.ts';
 
 const ENTRANCES = ['framework', 'mcp', 'mcp with applied rules', 'hook', 'team hook'] as const;
@@ -289,10 +290,7 @@ it.each(['hook', 'team hook'] as const)(
         if (restriction === 'approval rule')
           served.approvalRules = MinimumApprovalRules.parse({ [`tool:${tool}`]: {} });
         if (restriction === 'deny' || restriction === 'ask') servedRules = `${restriction}: [{ tool: ${tool} }]`;
-        const causes = { pause: 'has paused', limit: 'Not executed yet', deny: 'Denied by rule' } as Record<
-          string,
-          string
-        >;
+        const causes = { pause: 'has paused', limit: 'Delayed.', deny: 'Denied by rule' } as Record<string, string>;
         expect(await send(2)).toContain(causes[restriction] ?? 'Waiting for approval');
       },
     );
@@ -315,7 +313,7 @@ it.each(['limit', 'approval rule'])('a new %s holds a call that was approved for
 
   if (restriction === 'approval rule')
     served.approvalRules = MinimumApprovalRules.parse({ 'tool:Bash': { approvers: [{ id: 'ben' }] } });
-  expect(await send()).toContain(restriction === 'limit' ? 'Not executed yet' : 'Waiting for approval');
+  expect(await send()).toContain(restriction === 'limit' ? 'Delayed.' : 'Waiting for approval');
 });
 
 it.each(['framework', 'mcp'] as const)('%s: an edit is refused at once, or runs', async (name) => {
@@ -352,11 +350,22 @@ const anEvent = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constantFrom('approve', 'edit'), caller: aCaller }) },
   fc.record({ do: fc.constantFrom('step late', 'happened', 'failed', 'failed', 'unknown'), caller: aCaller }),
   fc.record({ do: fc.constantFrom('deny', 'allow', 'ana', 'ben', 'ben', 'pause', 'resume'), caller: aCaller }),
+  { weight: 2, arbitrary: fc.record({ do: fc.constantFrom('temporary', 'temporary', 'withdraw'), caller: aCaller }) },
 );
+type CallEvent = typeof anEvent extends fc.Arbitrary<infer Value> ? Value : never;
 
-it('no sequence of steps claims an action twice, or repeats a call that may have happened', async () => {
+/** Withdraws all calls of a session. Returns how many will never run, or get no further attempt. */
+async function withdrawSession(agent: string, session: string, attempts: Attempts): Promise<number> {
+  const answer = await withdrawWaiting(agent, { session }, deps);
+  if (answer.status === 'refused') throw new Error(answer.message);
+  for (const result of ['withdrawn', 'tooLate'] as const)
+    for (const { actionId } of answer[result]) await attempts.addWithdrawal(actionId, result);
+  return answer.withdrawn.length + answer.tooLate.length;
+}
+
+it('no sequence of steps claims an action twice, or repeats a call that was withdrawn or may have happened', async () => {
   const events = fc.array(anEvent, { minLength: 30, maxLength: 40 });
-  const seen = { claims: 0, approved: 0, edited: 0 };
+  const seen = { claims: 0, approved: 0, edited: 0, retried: 0, withdrawn: 0 };
   const starts = fc.tuple(fc.constantFrom('framework', 'mcp', 'hook'), fc.constantFrom('allow', 'ana', 'ana'));
   const property = fc.asyncProperty(starts, events, async ([name, first], sequence) => {
     const agent = `agent-${randomUUID()}`;
@@ -371,6 +380,7 @@ it('no sequence of steps claims an action twice, or repeats a call that may have
     );
     const holders = new Map<string, Caller>();
     const failed = new Set<string>();
+    const attempts = new Attempts(deps.store);
     for (const event of sequence) {
       const caller = callers[event.caller] as Caller;
       const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
@@ -393,19 +403,30 @@ it('no sequence of steps claims an action twice, or repeats a call that may have
           if (approver !== undefined && 'id' in approver) await caller.approve(approver.id, edits);
           break;
         }
-        case 'happened':
-        case 'failed':
         case 'unknown':
           await caller.report(event.do);
-          if (event.do === 'failed' && holders.get(caller.id) === caller) failed.add(caller.id);
+          break;
+        case 'happened':
+        case 'failed':
+        case 'temporary': {
+          const retryAt = await caller.report(event.do);
+          if (holders.get(caller.id) !== caller) break;
+          attempts.addReport(caller.id, event.do, retryAt);
+          if (event.do !== 'happened') failed.add(caller.id);
+          break;
+        }
+        case 'withdraw':
+          seen.withdrawn += await withdrawSession(agent, 's', attempts);
           break;
         default:
           rules = loadRulesText('rules.yaml', RULES[event.do]);
       }
       for (const running of callers.filter(({ answer }) => answer === 'run')) {
         expect([undefined, running]).toContain(holders.get(running.id));
+        if (!holders.has(running.id) && (await attempts.addClaim(running.id)) > 1) seen.retried += 1;
         holders.set(running.id, running);
       }
+      expect(attempts.faults).toEqual([]);
       expect([...holders.keys()].filter((id) => !failed.has(id)).length).toBeLessThanOrEqual(1);
     }
     const entries = await deps.store.ledger.listEntries({ run: `session/${agent}/s`, type: 'effect.claimed' });
@@ -417,7 +438,10 @@ it('no sequence of steps claims an action twice, or repeats a call that may have
       if (state?.draft?.edited !== undefined) seen.edited += 1;
     }
   });
-  await fc.assert(property, { numRuns: 24, endOnFailure: true });
+  const steps = Array.from({ length: 6 }, () => 'step' as const);
+  const story = [...steps, 'approve', ...steps, 'temporary', ...steps, 'temporary', 'withdraw', ...steps] as const;
+  const byOne = story.map((each): CallEvent => ({ do: each, caller: 0 }));
+  await fc.assert(property, { examples: [[['framework', 'ana'], byOne]], numRuns: 24, endOnFailure: true });
   expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
 });
 
@@ -427,13 +451,14 @@ const aKeyEvent = fc.record({
     { weight: 5, arbitrary: fc.constantFrom('call', 'call', 'step', 'all step') },
     { weight: 2, arbitrary: fc.constantFrom('approve', 'edit') },
     { weight: 3, arbitrary: fc.constantFrom('change input', 'change facts', 'withdraw', 'happened', 'failed') },
+    { weight: 1, arbitrary: fc.constantFrom('temporary', 'leave') },
   ),
   caller: aCaller,
 });
 type KeyEvent = typeof aKeyEvent extends fc.Arbitrary<infer Value> ? Value : never;
 
 it('sessions that share a key run it once, with the recorded arguments, and read nothing that is denied', async () => {
-  const seen = { claims: 0, edited: 0, withdrawn: 0, shared: 0, refused: 0 };
+  const seen = { claims: 0, edited: 0, withdrawn: 0, shared: 0, refused: 0, retried: 0, left: 0 };
   const events = fc.array(aKeyEvent, { minLength: 20, maxLength: 30 });
   const property = fc.asyncProperty(fc.constantFrom('allow', 'ana', 'ana'), events, async (line, sequence) => {
     const agent = `agent-${randomUUID()}`;
@@ -448,6 +473,7 @@ it('sessions that share a key run it once, with the recorded arguments, and read
     );
     const holders = new Map<string, Caller>();
     const [failed, withdrawn] = [new Set<string>(), new Set<string>()];
+    const attempts = new Attempts(deps.store);
 
     const check = async (caller: Caller): Promise<void> => {
       const { answer, id, edits, call } = caller;
@@ -466,6 +492,7 @@ it('sessions that share a key run it once, with the recorded arguments, and read
       expect(getArguments(draft)).toEqual(payload);
       expect(digests).toEqual([digestOf({ ...call.action, payload })]);
       expect([undefined, caller]).toContain(holders.get(id));
+      if (!holders.has(id) && (await attempts.addClaim(id)) > 1) seen.retried += 1;
       holders.set(id, caller);
       seen.claims += 1;
       if (edits !== undefined) seen.edited += 1;
@@ -501,9 +528,12 @@ it('sessions that share a key run it once, with the recorded arguments, and read
           if ((await withdrawOwnRequest({ agent, id }, {}, deps)).status === 'withdrawn') withdrawn.add(id);
           break;
         }
+        case 'leave':
+          seen.left += await withdrawSession(agent, given.session, attempts);
+          break;
         default:
           if (holders.get(caller.id) !== caller) break;
-          await caller.report(event.do);
+          attempts.addReport(caller.id, event.do, await caller.report(event.do));
           if ((await deps.store.requests.get(caller.id))?.state.draft?.status === 'completed_with_error')
             failed.add(caller.id);
       }
@@ -515,12 +545,15 @@ it('sessions that share a key run it once, with the recorded arguments, and read
       }
       expect([...holders.keys()].filter((id) => !failed.has(id)).length).toBeLessThanOrEqual(1);
       expect([...holders.keys()].filter((id) => withdrawn.has(id))).toEqual([]);
+      expect(attempts.faults).toEqual([]);
     }
     seen.withdrawn += withdrawn.size;
   });
   const byKim = (...list: KeyEvent['do'][]): KeyEvent[] => list.map((each) => ({ do: each, caller: 0 }));
   const story = byKim('call', 'withdraw', 'call', 'edit', 'call', 'call', 'happened');
   const byOthers = [1, 1, 2].map((caller): KeyEvent => ({ do: 'call', caller }));
-  await fc.assert(property, { examples: [['ana', [...story, ...byOthers]]], numRuns: 20, endOnFailure: true });
+  const retries = byKim('call', 'approve', 'call', 'temporary', 'call', 'temporary', 'leave', 'call');
+  const examples = [[...story, ...byOthers], retries].map((each): ['ana', KeyEvent[]] => ['ana', each]);
+  await fc.assert(property, { examples, numRuns: 20, endOnFailure: true });
   expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
 });
