@@ -12,6 +12,7 @@ export interface Fault {
     | 'stranger'
     | 'unpermitted'
     | 'unseen'
+    | 'withdrawn'
     | 'undelivered'
     | 'unexplained'
     | 'restricted'

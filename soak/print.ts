@@ -32,6 +32,9 @@ export function formatReport(report: Report): string {
   for (const [verdict, count] of Object.entries(jobs.decisions)) row(`people said ${verdict}`, count);
   row('refunds paid in chats', chats.paid);
   row('  to a changed account', chats.paidAfterChange);
+  row('  after a temporary failure', chats.paidAfterRefusal);
+  row('  attempts refused temporarily', chats.refused);
+  for (const [result, count] of Object.entries(chats.withdrawals)) row(`  withdrawals answered with ${result}`, count);
   for (const [status, count] of Object.entries(chats.answers)) row(`  calls answered with ${status}`, count);
   for (const [verdict, count] of Object.entries(chats.votes)) row(`  people said ${verdict}`, count);
   for (const [status, count] of Object.entries(chats.delivered)) row(`  pollers delivered ${status}`, count);

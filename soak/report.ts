@@ -1,4 +1,4 @@
-import { checkChats, type ChatFacts } from './chats/consistency.ts';
+import { checkChats, listRetriedRefunds, type ChatFacts } from './chats/consistency.ts';
 import { checkConsistency, statusOf, type Fault } from './consistency.ts';
 import type { DraftFacts } from './facts.ts';
 import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
@@ -39,6 +39,10 @@ export interface Report {
     readonly paid: number;
     /** The refunds to an account that was named after the first request. */
     readonly paidAfterChange: number;
+    /** The attempts that the bank has refused temporarily. */
+    readonly refused: number;
+    readonly paidAfterRefusal: number;
+    readonly withdrawals: Counts;
     /** Each delivery counts, also a repeated one. */
     readonly delivered: Counts;
   };
@@ -103,6 +107,9 @@ export function reportOf(findings: Findings): Report {
       votes: countBy(chats.votes.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict))),
       paid: chats.refunds.length,
       paidAfterChange: chats.refunds.filter(({ account }) => account !== 'first').length,
+      refused: chats.refusals.length,
+      paidAfterRefusal: listRetriedRefunds(chats).length,
+      withdrawals: countBy(chats.withdrawals.map(({ result }) => result)),
       delivered: countBy(chats.news.map(({ status }) => status)),
     },
     restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),

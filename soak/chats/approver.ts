@@ -35,6 +35,7 @@ export async function approveRefunds(
     const { chatId, reason } = identifyCall(request);
     const { chat, account } = shop.readChat(chatId);
     if (chat.isDecidedLater && !answers.some((each) => each.chatId === chatId)) return;
+    if (chat.withdrawsWhen === 'pending' && !shop.hasWithdrawn(chat)) return;
     if (chat.changesAccount && account === 'first') shop.saveChat(chat, 'second');
     const seen = {
       account: request.facts?.context['account'],

@@ -10,9 +10,10 @@ import { createPool, type Pool } from '../pool.ts';
 import type { Random } from '../random.ts';
 import type { Tally } from '../tally.ts';
 import { approveRefunds, CHAT_AGENT, createDirectReader } from './approver.ts';
-import { checkChats, type ChatAnswer, type ChatFacts, type Vote } from './consistency.ts';
-import { planChats, type Chat } from './plan.ts';
-import { Shop } from './shop.ts';
+import { checkChats, listRetriedRefunds, type ChatAnswer, type ChatFacts, type Vote } from './consistency.ts';
+import { withdrawRefund } from './customer.ts';
+import { planChat, planChats, RETRIED_CHAT, WITHDRAWN_CHAT, type Chat } from './plan.ts';
+import { Shop, type Access } from './shop.ts';
 
 interface ChatsOptions {
   readonly random: Random;
@@ -25,6 +26,8 @@ const POLLERS = 3;
 const LOOK_MS = 500;
 // After the disturbances. What has not ended by then is a fault.
 const REST_MS = 300_000;
+// A server may still be starting when the disturbances end.
+const EXTRA_ROUNDS = 3;
 // The model tries again after an outage.
 const RETRIED: ReadonlySet<string> = new Set(['failed', 'stopped', 'unreachable']);
 // These faults may only mean that a call has not ended yet.
@@ -43,10 +46,10 @@ export async function runChats(environment: Environment, { random, tally, leavin
   const createdAtMs: Record<string, number | undefined> = {};
   const ended = new AbortController();
 
+  const pickAccess = (retrySeconds = 5): Access => ({ url: random.pick(serverUrls), agentKey, retrySeconds });
   const call = async (chat: Chat, reason: string): Promise<void> => {
     for (let tries = 1; !ended.signal.aborted; tries += 1) {
-      const access = { url: random.pick(serverUrls), agentKey, retrySeconds: Math.min(5 * tries, 60) };
-      const refund = shop.governRefund(chat, access);
+      const refund = shop.governRefund(chat, pickAccess(Math.min(5 * tries, 60)));
       const status = await refund({ amount: chat.amount, reason }, { callId: randomUUID() }).then(
         () => 'done',
         toStatus,
@@ -60,13 +63,18 @@ export async function runChats(environment: Environment, { random, tally, leavin
     shop.saveChat(chat, 'first');
     if (chat.isParallel) await Promise.all(chat.reasons.map((reason) => call(chat, reason)));
     else for (const reason of chat.reasons) await call(chat, reason);
+    if (chat.withdrawsWhen === undefined) return;
+    const withdrawal = await withdrawRefund(chat, { namesCall: random.chance(0.5), pickAccess, ended: ended.signal });
+    if (withdrawal !== undefined) shop.addWithdrawal(withdrawal);
   };
   const gather = async (): Promise<ChatFacts> => {
     const seen = {
       chats,
       answers: [...answers],
       news: shop.listNews(),
+      withdrawals: shop.listWithdrawals(),
       refunds: shop.listRefunds(),
+      refusals: shop.listRefusals(),
       votes: [...votes],
     };
     const failed = seen.news.filter(({ status }) => status === 'failed').map(({ actionId }) => actionId);
@@ -86,17 +94,25 @@ export async function runChats(environment: Environment, { random, tally, leavin
   const approving = approveRefunds(environment, { shop, answers, votes }, ended.signal);
   const killing = killPollers(pollers, { random: random.fork('kills'), tally, leaving });
   try {
+    let facts: ChatFacts;
     // A round begins when the last one has ended, so that a slow machine collects no backlog.
     for (let round = 1; ; round += 1) {
       for (const chat of planChats(random)) {
         // The first round is completed in any case, so that each sort of chat occurs.
         if (leaving.aborted && round > 1) break;
         void talk(chat);
-        await sleep(random.int(100, 600));
+        await sleep(random.int(100, 400));
       }
-      const facts = await waitForRest(gather, leaving);
-      if (leaving.aborted) return facts;
+      facts = await waitForRest(gather, leaving);
+      if (leaving.aborted) break;
     }
+    for (let round = 1; round <= EXTRA_ROUNDS; round += 1) {
+      const spoiled = listSpoiledSorts(facts);
+      if (spoiled.length === 0) break;
+      for (const sort of spoiled) void talk(planChat(sort, random));
+      facts = await waitForRest(gather, leaving);
+    }
+    return facts;
   } finally {
     ended.abort();
     await Promise.all([pollers.stop(), approving, killing]);
@@ -111,6 +127,14 @@ async function waitForRest(gather: () => Promise<ChatFacts>, leaving: AbortSigna
     const isAtRest = checkChats(facts).every(({ book }) => !OPEN_BOOKS.has(book));
     if (isAtRest || Date.now() > disturbedAtMs + REST_MS) return facts;
   }
+}
+
+/** Returns the sorts of chat to repeat, because kills have prevented every retry or every withdrawal. */
+function listSpoiledSorts(facts: ChatFacts): Partial<Chat>[] {
+  if (checkChats(facts).length > 0) return [];
+  const isRetried = listRetriedRefunds(facts).length > 0;
+  const isWithdrawn = facts.withdrawals.some(({ result }) => result === 'withdrawn');
+  return [...(isRetried ? [] : [RETRIED_CHAT]), ...(isWithdrawn ? [] : [WITHDRAWN_CHAT])];
 }
 
 async function killPollers(pollers: Pool, { random, tally, leaving }: ChatsOptions): Promise<void> {

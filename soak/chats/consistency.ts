@@ -1,7 +1,7 @@
 import type { Fault } from '../consistency.ts';
 import { ALLOWED_AMOUNT, DENIED_ABOVE } from '../jobs.ts';
 import type { Chat } from './plan.ts';
-import type { News, Refund } from './shop.ts';
+import type { News, Refund, Refusal, Withdrawal } from './shop.ts';
 
 /** A chat has one call for each of its reasons. */
 interface CallName {
@@ -29,10 +29,12 @@ export interface ChatAnswer extends CallName {
 
 /** What the models, the application and the approver have seen. All lists have the oldest first. */
 export interface ChatFacts {
-  readonly chats: readonly Pick<Chat, 'id' | 'amount' | 'reasons' | 'isToolMissing'>[];
+  readonly chats: readonly Pick<Chat, 'id' | 'amount' | 'reasons' | 'isToolMissing' | 'withdrawsWhen'>[];
   readonly answers: readonly ChatAnswer[];
   readonly votes: readonly Vote[];
   readonly refunds: readonly Refund[];
+  readonly refusals: readonly Refusal[];
+  readonly withdrawals: readonly Withdrawal[];
   readonly news: readonly News[];
   /** By request: the cause that Mandate shows to people for an approved call that has not run. */
   readonly causes: Readonly<Record<string, string | undefined>>;
@@ -43,17 +45,23 @@ export interface ChatFacts {
 type CallFacts = Omit<ChatFacts, 'chats'> & { readonly chat: ChatFacts['chats'][number] };
 type Found = Omit<Fault, 'id'>;
 
-/** Checks the guarantees of calls with `later`, of rewordings and of changed facts. */
+/** Checks the guarantees of calls with `later`, of rewordings, of changed facts and of withdrawals. */
 export function checkChats(facts: ChatFacts): Fault[] {
   return facts.chats.flatMap((chat) => {
     const ofChat = select({ ...facts, chat }, ({ chatId }) => chatId === chat.id);
     const ofCalls = chat.reasons.flatMap((reason) => {
       const call = select(ofChat, (each) => each.reason === reason);
-      const faults = [checkOnce, checkPermission, checkNews, checkCause].flatMap((check) => check(call));
+      const checks = [checkOnce, checkPermission, checkWithdrawal, checkNews, checkCause];
+      const faults = checks.flatMap((check) => check(call));
       return faults.map(({ book, why }) => ({ book, why: `"${reason}" ${why}` }));
     });
     return [...checkRewording(ofChat), ...ofCalls].map((fault) => ({ ...fault, id: chat.id }));
   });
+}
+
+/** Returns the refunds that were paid after a temporary failure. */
+export function listRetriedRefunds({ refunds, refusals }: ChatFacts): Refund[] {
+  return refunds.filter(({ chatId }) => refusals.some((each) => each.chatId === chatId));
 }
 
 function select(facts: CallFacts, matches: (name: CallName) => boolean): CallFacts {
@@ -62,6 +70,8 @@ function select(facts: CallFacts, matches: (name: CallName) => boolean): CallFac
     answers: facts.answers.filter(matches),
     votes: facts.votes.filter(matches),
     refunds: facts.refunds.filter(matches),
+    refusals: facts.refusals.filter(matches),
+    withdrawals: facts.withdrawals.filter(matches),
     news: facts.news.filter(matches),
   };
 }
@@ -99,6 +109,21 @@ function checkPermission({ chat, refunds, votes }: CallFacts): Found[] {
     if (approvals.some((each) => each.account === account)) return [];
     return [{ book: 'unseen', why: `was paid to the account "${account}", which the approver has not seen` }];
   });
+}
+
+function checkWithdrawal({ chat, withdrawals, refunds, votes, createdAtMs }: CallFacts): Found[] {
+  const [withdrawal] = withdrawals;
+  if (withdrawal === undefined)
+    return chat.withdrawsWhen === undefined ? [] : [{ book: 'lost', why: 'has got no answer to its withdrawal' }];
+  const { result, sentAtMs, answeredAtMs } = withdrawal;
+  // A frozen server can read a call long after its model has given up on it. That opens a new request.
+  const isApprovedAnew = votes.some(
+    ({ requestId, verdict }) => verdict === 'approve' && (createdAtMs[requestId] ?? -Infinity) > sentAtMs,
+  );
+  if (isApprovedAnew || refunds.length === 0) return [];
+  if (result === 'withdrawn') return [{ book: 'withdrawn', why: 'was paid although it was withdrawn' }];
+  if (refunds.every(({ lookedUpAtMs }) => lookedUpAtMs <= answeredAtMs)) return [];
+  return [{ book: 'withdrawn', why: 'was paid by an attempt that began after its withdrawal' }];
 }
 
 function checkNews({ chat, answers, news, refunds, votes, createdAtMs }: CallFacts): Found[] {

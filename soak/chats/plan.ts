@@ -23,9 +23,22 @@ export interface Chat {
   /** Whether the pollers lack the tool, as after a renaming. */
   readonly isToolMissing: boolean;
   readonly crashesAt?: CrashPoint;
+  /** How many attempts the bank refuses temporarily. */
+  readonly refusals: number;
+  /**
+   * The status at which the customer withdraws the call. With `pending` the approver waits for that, and with `retrying`
+   * the bank refuses until then. With `approved`, the customer races against the pollers.
+   */
+  readonly withdrawsWhen?: 'pending' | 'approved' | 'retrying';
 }
 
 const REWORDED = ['wet box', 'damaged items'];
+
+/** Without disturbances, this chat is always paid at its second attempt. */
+export const RETRIED_CHAT: Partial<Chat> = { amount: ALLOWED_AMOUNT, refusals: 1 };
+
+/** Without disturbances, this chat's withdrawal is never too late. */
+export const WITHDRAWN_CHAT: Partial<Chat> = { withdrawsWhen: 'pending' };
 
 /** Returns a chat of each sort. */
 export function planChats(random: Random): Chat[] {
@@ -43,8 +56,17 @@ export function planChats(random: Random): Chat[] {
     { crashesAt: 'after effect' },
     { crashesAt: 'before delivery', verdict: random.chance(0.5) ? 'approve' : 'reject' },
     { crashesAt: 'after delivery' },
+    RETRIED_CHAT,
+    { refusals: random.int(1, 2) },
+    WITHDRAWN_CHAT,
+    { withdrawsWhen: 'approved', isDecidedLater: true },
+    { withdrawsWhen: 'retrying' },
   ];
-  return random.shuffled(sorts).map((sort) => ({
+  return random.shuffled(sorts).map((sort) => planChat(sort, random));
+}
+
+export function planChat(sort: Partial<Chat>, random: Random): Chat {
+  return {
     id: random.id(),
     amount: random.int(ALLOWED_AMOUNT + 1, DENIED_ABOVE),
     reasons: REWORDED.slice(0, 1),
@@ -54,6 +76,7 @@ export function planChats(random: Random): Chat[] {
     isDecidedLater: false,
     changesAccount: false,
     isToolMissing: false,
+    refusals: 0,
     ...sort,
-  }));
+  };
 }

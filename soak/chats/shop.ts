@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { govern, type GovernOptions, type LaterOutcome } from '../../packages/tools/index.ts';
+import { govern, NothingHappened, type GovernOptions, type LaterOutcome } from '../../packages/tools/index.ts';
 import { REFUND, type Chat, type CrashPoint } from './plan.ts';
 
 /** A refund that the tool has paid. */
@@ -13,6 +13,22 @@ export interface Refund {
   /** When its facts were looked up, which is before its claim. */
   readonly lookedUpAtMs: number;
   readonly paidAtMs: number;
+}
+
+/** An attempt that the bank has refused temporarily. */
+export interface Refusal {
+  readonly chatId: string;
+  readonly reason: string;
+}
+
+/** What `withdraw` has told a customer. */
+export interface Withdrawal {
+  readonly chatId: string;
+  readonly reason: string;
+  /** `ended` if the answer doesn't list the call. */
+  readonly result: 'withdrawn' | 'tooLate' | 'ended';
+  readonly sentAtMs: number;
+  readonly answeredAtMs: number;
 }
 
 /** An outcome that `onOutcome` has added to its chat. */
@@ -29,7 +45,7 @@ export interface RefundInput {
 }
 
 type GovernedRefund = (input: RefundInput, call: { readonly callId: string }) => Promise<string>;
-type Access = Pick<GovernOptions, 'url' | 'agentKey' | 'retrySeconds'>;
+export type Access = Pick<GovernOptions, 'url' | 'agentKey' | 'retrySeconds'>;
 
 const WORK_MS = 100;
 
@@ -62,6 +78,10 @@ export class Shop {
     };
     const refund = async ({ reason }: RefundInput): Promise<string> => {
       await sleep(WORK_MS);
+      if (this.isBankBusy(chat)) {
+        this.append('refusals', { chatId: chat.id, reason } satisfies Refusal);
+        throw new NothingHappened('The bank is busy.', { temporary: true });
+      }
       this.crashOnce(chat, 'before effect');
       this.append('refunds', { chatId: chat.id, reason, ...facts, paidAtMs: Date.now() } satisfies Refund);
       this.crashOnce(chat, 'after effect');
@@ -78,12 +98,34 @@ export class Shop {
     this.crashOnce(chat, 'after delivery');
   }
 
+  addWithdrawal(withdrawal: Withdrawal): void {
+    this.append('withdrawals', withdrawal);
+  }
+
+  hasWithdrawn({ id }: Chat): boolean {
+    return this.listWithdrawals().some(({ chatId }) => chatId === id);
+  }
+
+  listWithdrawals(): Withdrawal[] {
+    return this.list('withdrawals');
+  }
+
+  listRefusals(): Refusal[] {
+    return this.list('refusals');
+  }
+
   listRefunds(): Refund[] {
     return this.list('refunds');
   }
 
   listNews(): News[] {
     return this.list('news');
+  }
+
+  private isBankBusy(chat: Chat): boolean {
+    // The bank accepts the refund after the withdrawal, so that a further attempt would be paid.
+    if (chat.withdrawsWhen === 'retrying') return !this.hasWithdrawn(chat);
+    return this.listRefusals().filter(({ chatId }) => chatId === chat.id).length < chat.refusals;
   }
 
   private crashOnce({ id, crashesAt }: Chat, point: CrashPoint): void {

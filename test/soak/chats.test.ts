@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { checkChats, type ChatFacts, type Vote } from '../../soak/chats/consistency.ts';
-import type { News, Refund } from '../../soak/chats/shop.ts';
+import type { News, Refund, Withdrawal } from '../../soak/chats/shop.ts';
 import { ALLOWED_AMOUNT, DENIED_ABOVE } from '../../soak/jobs.ts';
 
 const FIRST = { chatId: 'c1', reason: 'wet box' };
@@ -25,12 +25,21 @@ const PAID: ChatFacts = {
   answers: [{ ...FIRST, status: 'waiting' }],
   votes: [aVote(10)],
   refunds: [aRefund(20)],
+  refusals: [],
+  withdrawals: [],
   news: told('done'),
   causes: {},
   createdAtMs: { r5: 5, r10: 10, r15: 15 },
 };
 
 const UNPAID = { refunds: [], news: [] };
+
+function withdrawnAt(atMs: number, result: Withdrawal['result']): Partial<ChatFacts> {
+  return {
+    chats: [{ ...CHAT, withdrawsWhen: 'approved' }],
+    withdrawals: [{ ...FIRST, result, sentAtMs: atMs, answeredAtMs: atMs + 1 }],
+  };
+}
 
 /** Both wordings are paid, at 20 and at 40. */
 function reworded(...votes: Vote[]): Partial<ChatFacts> {
@@ -84,6 +93,23 @@ it.each<[string, Partial<ChatFacts>, string[]]>([
   ['a missing tool', { ...UNPAID, chats: [{ ...CHAT, isToolMissing: true }], causes: { r10: 'No tool.' } }, []],
   ['a missing tool that is not shown', { ...UNPAID, chats: [{ ...CHAT, isToolMissing: true }] }, ['unexplained']],
   ['a call that stays due although it could run', { ...UNPAID, causes: { r10: 'Stopped.' } }, ['undelivered']],
+  [
+    'a withdrawn call',
+    { ...withdrawnAt(12, 'withdrawn'), refunds: [], news: told('failed'), causes: { r10: 'Withdrawn.' } },
+    [],
+  ],
+  [
+    'a withdrawn call whose end is not delivered',
+    { ...withdrawnAt(12, 'withdrawn'), ...UNPAID, causes: { r10: 'Withdrawn.' } },
+    ['undelivered'],
+  ],
+  ['a refund after its withdrawal', withdrawnAt(12, 'withdrawn'), ['withdrawn']],
+  ['a paid refund that is reported as withdrawn', withdrawnAt(30, 'withdrawn'), ['withdrawn']],
+  ['a withdrawal that is too late', withdrawnAt(20, 'tooLate'), []],
+  ['a further attempt after a withdrawal that was too late', withdrawnAt(12, 'tooLate'), ['withdrawn']],
+  ['a refund that its withdrawal has overlooked', withdrawnAt(12, 'ended'), ['withdrawn']],
+  ['a new request after a withdrawal', { ...withdrawnAt(12, 'withdrawn'), votes: [aVote(10), aVote(15)] }, []],
+  ['a withdrawal without an answer', { ...withdrawnAt(30, 'tooLate'), withdrawals: [] }, ['lost']],
 ])('judges %s', (_, facts, books) => {
   expect(checkChats({ ...PAID, ...facts }).map(({ book }) => book)).toEqual(books);
 });

@@ -66,6 +66,9 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       expect(Object.keys(report.chats.delivered)).toEqual(expect.arrayContaining(['done', 'rejected']));
       expect(report.chats.votes['reject, warned']).toBeGreaterThan(0);
       expect(report.chats.paidAfterChange).toBeGreaterThan(0);
+      // The soak repeats these two sorts of chat after the disturbances, if kills have spoiled them.
+      expect(report.chats.paidAfterRefusal).toBeGreaterThan(0);
+      expect(report.chats.withdrawals['withdrawn']).toBeGreaterThan(0);
       // This agent starts after a gap was closed.
       expect((report.jobs.unasked['payer-current'] ?? 0) > 0).toBe(restores === 3);
     },
