@@ -11,7 +11,7 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 import { readLaterTimeMs } from './later-id.ts';
 
 /** A session, by the name that its agent has given it. */
-export interface NamedSession {
+export interface SessionOfAgent {
   readonly agent: string;
   readonly session: string;
 }
@@ -23,7 +23,7 @@ export interface CallOfSession {
   readonly later: LaterCall | undefined;
 }
 
-export async function listWaiting(owner: NamedSession, store: Store): Promise<WaitingList> {
+export async function listWaiting(owner: SessionOfAgent, store: Store): Promise<WaitingList> {
   const calls = (await listOpenCalls(owner, store)).flatMap((call): WaitingCall[] => {
     const { action, later } = call;
     const status = later?.endedAs === undefined ? findWaitingStatus(action.state) : undefined;
@@ -37,7 +37,7 @@ export async function listWaiting(owner: NamedSession, store: Store): Promise<Wa
 }
 
 /** Returns the calls that a session waits for, and those whose outcome it has yet to receive, oldest first. */
-export async function listOpenCalls(owner: NamedSession, store: Store): Promise<CallOfSession[]> {
+export async function listOpenCalls(owner: SessionOfAgent, store: Store): Promise<CallOfSession[]> {
   const sessionId = toSessionKey(owner);
   const calls = new Map<string, CallOfSession>();
   const add = async (found: StoredCall, later?: LaterCall): Promise<void> => {
@@ -58,7 +58,7 @@ export async function listOpenCalls(owner: NamedSession, store: Store): Promise<
 }
 
 /** Shows a session only its own arguments. Those of a shared action may be another customer's. */
-export function describeForSession({ action: { state }, later }: CallOfSession, owner: NamedSession): SessionCall {
+export function describeForSession({ action: { state }, later }: CallOfSession, owner: SessionOfAgent): SessionCall {
   const { requestId: actionId, draft } = state;
   if (later !== undefined) {
     const { tool, content } = later;
@@ -71,7 +71,7 @@ export function describeForSession({ action: { state }, later }: CallOfSession, 
 }
 
 /** Returns the ID under which a session is stored. */
-export function toSessionKey({ agent, session }: NamedSession): string {
+export function toSessionKey({ agent, session }: SessionOfAgent): string {
   return `${agent}/${session}`;
 }
 

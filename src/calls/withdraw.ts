@@ -18,7 +18,7 @@ import type { Call } from './call.ts';
 import { buildCallUpdate, changeCall, saveUpdate, yieldToEqualCall, type CallChange, type Changed } from './change.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { findCall } from './report.ts';
-import { listOpenCalls, describeForSession, toSessionKey, type NamedSession, type CallOfSession } from './waiting.ts';
+import { listOpenCalls, describeForSession, toSessionKey, type SessionOfAgent, type CallOfSession } from './waiting.ts';
 import { notifyWorkflow } from './workflow.ts';
 
 type Result = keyof WithdrawnCalls;
@@ -85,14 +85,14 @@ export function joinAction({ sessionId }: Call, action: StoredCall, { store }: O
 }
 
 /** Leaves out calls that have ended by themselves without an effect, such as rejected ones. */
-async function listAffected(owner: NamedSession, store: Store): Promise<CallOfSession[]> {
+async function listAffected(owner: SessionOfAgent, store: Store): Promise<CallOfSession[]> {
   return (await listOpenCalls(owner, store)).filter(({ action: { state }, later }) => {
     if (later?.endedAs !== undefined) return hasLeft(state, toSessionKey(owner));
     return mayGoOn(state) || hasStarted(state) || state.draft.call.isWithdrawnByAgent === true;
   });
 }
 
-async function findNamed(owner: NamedSession, id: string, store: Store): Promise<CallOfSession[] | undefined> {
+async function findNamed(owner: SessionOfAgent, id: string, store: Store): Promise<CallOfSession[] | undefined> {
   const named = await findCall(owner.agent, id, store);
   if (named === undefined) return undefined;
   const action = await store.toolCalls.findCurrent(named);
@@ -106,7 +106,7 @@ async function findNamed(owner: NamedSession, id: string, store: Store): Promise
 
 async function withdrawForSession(
   found: StoredCall,
-  withdrawer: Withdrawer & NamedSession,
+  withdrawer: Withdrawer & SessionOfAgent,
   deps: OutcomeDeps,
 ): Promise<{ readonly result: Result; readonly current: StoredCall }> {
   const { toolCalls, laterCalls } = deps.store;
@@ -130,7 +130,7 @@ function mayGoOn(action: CallRequest): boolean {
 /** Ends the wait of one session. The new version of the action makes a simultaneous withdrawal look again. */
 async function leaveAction(
   action: StoredCall,
-  withdrawer: Withdrawer & NamedSession,
+  withdrawer: Withdrawer & SessionOfAgent,
   laterCalls: readonly LaterCall[],
   store: Store,
 ): Promise<'continuing' | 'changed'> {
