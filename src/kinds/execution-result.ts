@@ -19,10 +19,12 @@ const MAX_RECEIPT_BYTES = 64 * 1024;
  */
 export function normalizeResult(result: ExecutionResult, kind: string): ExecutionResult {
   const returned: Partial<Record<'happened' | keyof ExecutionFailure, unknown>> = Object(result);
-  // Checked first, so that a result with both a receipt and a failure is never retried.
-  if (returned.happened !== undefined) return { happened: toRecordableReceipt(returned.happened) };
-  if (typeof returned.failed !== 'string') {
-    throw new TypeError(`execute of ${kind} must return { happened: {…} } or { failed: "why" }`);
+  // A receipt outweighs a failure, so that the action is never retried. `null` and `false` aren't receipts.
+  if (returned.happened || typeof returned.failed !== 'string') {
+    if (returned.happened === undefined) {
+      throw new TypeError(`execute of ${kind} must return { happened: {…} } or { failed: "why" }`);
+    }
+    return { happened: toRecordableReceipt(returned.happened) };
   }
   // Modules often pass on a Retry-After header, which is a string and may not be a number at all.
   const holdSeconds = Math.min(Number(returned.holdSeconds), MAX_HOLD_SECONDS);
