@@ -581,6 +581,20 @@ class InLangChain(EachHost, Case):
 class InOpenAi(EachHost, Case):
     host = OpenAi
 
+    async def test_an_outcome_shows_no_result_of_a_tool_with_output_guardrails(self):
+        @agents.tool_output_guardrail
+        def hide(_):
+            return agents.ToolGuardrailFunctionOutput.reject_content("Hidden.")
+
+        def wire(wanted: str):
+            return "card 4111"
+
+        guarded = agents.function_tool(tool_output_guardrails=[hide])
+        self.assertEqual(await self.read_results(self.govern(guarded(wire), later=True)), ["", ""])
+        decorated = self.govern(wire, later=True, session=new_id())
+        made = guarded(decorated)
+        self.assertEqual(await self.read_results(made, decorated), ["", ""])
+
     async def test_an_edit_must_pass_the_input_guardrails(self):
         @agents.tool_input_guardrail
         def limit(data):

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import gc
+import inspect
 import json
 import re
+import sys
 from collections.abc import Callable, Iterable
 from importlib import import_module
 from typing import Any, get_origin
@@ -37,6 +40,9 @@ def _read_langchain_result(tool: Any, result: Any) -> str:
 
 
 def _read_openai_result(tool: Any, result: Any) -> str:
+    if _has_output_guardrails(tool):
+        return ""
+
     def serialize(value: Any) -> Any:
         call = import_module("openai.types.responses").ResponseFunctionToolCall(
             type="function_call", call_id="", name=tool.name, arguments="{}"
@@ -64,6 +70,8 @@ def _read_function_result(function: Any, result: Any) -> str:
     if is_pair and not _returns_list(function):
         # A tool of LangChain around this function may treat the second item as an artifact.
         return ""
+    if any(map(_has_output_guardrails, _find_openai_tools(function))):
+        return ""
 
     def serialize(value: Any) -> str:
         # An object, such as a result of MCP, only shows its parts as JSON.
@@ -78,6 +86,21 @@ _CONVERTERS: dict[str, Callable[[Any, Any], str]] = {
     "langchain_core": _read_langchain_result,
     "pydantic_ai": _read_pydantic_result,
 }
+
+
+def _has_output_guardrails(tool: Any) -> bool:
+    """They may hide a result from the model, and they expect the agent and the context of a run."""
+    return bool(getattr(tool, "tool_output_guardrails", None))
+
+
+def _find_openai_tools(function: Any) -> list[Any]:
+    """Searches the heap, because nothing leads from a decorated function to the tools that hold it."""
+    kind = getattr(sys.modules.get("agents"), "FunctionTool", None)
+    if kind is None:
+        return []
+    # Unlike isinstance, this runs no code of a proxy.
+    tools = [each for each in gc.get_objects() if kind in type(each).__mro__]
+    return [each for each in tools if inspect.unwrap(find_openai_function(each)) is inspect.unwrap(function)]
 
 
 def _restore_type(function: Any, result: Any) -> Any:
