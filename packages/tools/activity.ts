@@ -33,7 +33,7 @@ export const HELD: readonly string[] = ['waiting', 'unknown', 'stopped', 'unreac
 /** Returns whether Temporal must not retry a refused call. After an expired request, it would ask people for ever. */
 export function isFinal(error: CallError): boolean {
   // `runApproved` executes the call. The retry of a repeatable one would open a further request.
-  if (error instanceof LaterError) return true;
+  if (error instanceof LaterError && error.status === 'waiting') return true;
   const { status, cause, isToolError } = error;
   const isPassing = status === 'failed' && (isToolError || (cause !== undefined && !field(cause, 'nonRetryable')));
   return !isPassing && !HELD.includes(status) && !(error instanceof AccessError);

@@ -87,9 +87,12 @@ export class TemporaryError extends CallError {
   }
 }
 
-/** A call with `later` waits. `runApproved` executes it, so its caller must not retry. */
+/**
+ * A call with `later` waits. `runApproved` executes it, so its caller must not retry. The status is `unreachable` if
+ * Mandate hasn't confirmed that the call waits.
+ */
 export class LaterError extends CallError {
-  constructor(message: string, actionId: string) {
-    super('waiting', message, actionId);
+  constructor(message: string, actionId: string, status: 'waiting' | 'unreachable' = 'waiting') {
+    super(status, message, actionId);
   }
 }

@@ -32,6 +32,10 @@ export function describeDelay(actionId: string): string {
   return `Delayed. Nothing has been done yet, because of a temporary failure. It will be tried again automatically. Tell the user only that it is delayed, and promise nothing until you are told the result. Do not repeat the call. (action ${actionId})`;
 }
 
+export function describeUnconfirmedDelay(actionId: string): string {
+  return `Delayed. Nothing has been done yet, because of a temporary failure. It may still be tried again automatically. Tell the user only that it is delayed, and promise nothing. Do not make a different call for the same purpose. (action ${actionId})`;
+}
+
 export function describeReversibleFailure(error: string): string {
   return `Failed: ${endSentence(error)} Correct the call if it has a mistake. Otherwise tell the user that it failed.`;
 }

@@ -11,6 +11,7 @@ import {
   describeEdits,
   describeReversibleFailure,
   describeTemporaryFailure,
+  describeUnconfirmedDelay,
   describeUnknownOutcome,
   notDone,
 } from './messages.ts';
@@ -33,6 +34,8 @@ export interface FailureOptions {
   /** Set if the caller gets the tool's own error, and so can't be told that the call will be retried. */
   readonly isPassedOn?: boolean;
 }
+
+type RetryAnswer = 'confirmed' | 'refused' | 'unanswered';
 
 interface Action {
   readonly id: string;
@@ -80,24 +83,27 @@ async function failTemporarily(asking: Asking, action: Action, cause: unknown, i
   // A call that `runApproved` makes is already stored.
   const later = runsLater && call.due === undefined ? { session, tool, callId, input, hints } : undefined;
 
-  const isRetried = await requestRetry(asking, action, error, later);
-  if (!isRetried) throw toFinalFailure(action.id, cause);
+  const retry = await requestRetry(asking, action, error, later);
+  // Mandate may have stored the report although no answer arrived, and `runApproved` would then execute the call.
+  if (retry === 'unanswered' && runsLater)
+    throw new LaterError(describeUnconfirmedDelay(action.id), action.id, 'unreachable');
+  if (retry !== 'confirmed') throw toFinalFailure(action.id, cause);
   if (runsLater) leaveForLater(asking, describeDelay(action.id), action.id);
   throw new TemporaryError(describeTemporaryFailure(error), action.id, cause);
 }
 
 /** Reports a temporary failure, and returns whether Mandate has confirmed another attempt. */
-async function requestRetry(asking: Asking, action: Action, error: string, later?: Fields): Promise<boolean> {
+async function requestRetry(asking: Asking, action: Action, error: string, later?: Fields): Promise<RetryAnswer> {
   const failed = { outcome: 'failed', error };
   try {
     const { retryAt } = await send(asking, action, { ...failed, temporary: true, later });
-    return retryAt !== undefined;
+    return retryAt === undefined ? 'refused' : 'confirmed';
   } catch (refusal) {
-    if (refusal instanceof OutageError) return false;
+    if (refusal instanceof OutageError) return 'unanswered';
     const reason = refusal instanceof TooOldError ? 'this Mandate is too old. Upgrade it.' : explain(refusal);
     warnOnce(`temporary failures are treated as final: ${reason}`);
     await report(asking, action, failed);
-    return false;
+    return 'refused';
   }
 }
 

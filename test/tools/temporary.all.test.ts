@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
+import { isFinal } from '../../packages/tools/activity.ts';
 import { govern, NothingHappened, runCall, type GovernOptions, type LaterOutcome } from '../../packages/tools/index.ts';
 import { until } from '../support/until.ts';
 import { idOf, useChat } from './chat.ts';
@@ -179,13 +180,20 @@ describe('a temporary failure with later', () => {
     expect(await runToEnd(refund)).toMatchObject([{ status: 'done' }]);
   });
 
-  it('promises no retry if its report does not get through', async () => {
-    const away = { code: 503, error: { message: 'away' } };
-    const url = await chat.startProxy((path) => (path.endsWith('/outcome') ? away : undefined));
-    const refund = govern(failingOnce(), optionsOf({ url, later: true, retrySeconds: 5 }));
-    const { status, message } = await errorOf(refund({ amount: 5 }));
+  it.each([
+    ['throws', throwOutage],
+    ['returns', () => ({ error: 'The bank is down' })],
+  ])('may be retried if every answer to its report is lost, and the tool %s its error', async (_how, first) => {
+    const url = await chat.startProxy((path) => (path.endsWith('/outcome') ? 'lost' : undefined));
+    const run = failingOnce(first);
+    const options = optionsOf({ ...isTemporary, later: true });
+    const call = { tool: 'refund', input: { amount: 5 } };
+    const error = await errorOf(runCall(call, (input) => run(input), { ...options, url, retrySeconds: 1 }));
 
-    expect([status, message]).toEqual(['failed', expect.not.stringContaining('temporary')]);
+    expect(error).toMatchObject({ status: 'unreachable', isToolError: false, message: saying('may still be tried') });
+    // Temporal's retry of an activity finds out whether the call waits.
+    expect(isFinal(error)).toBe(false);
+    expect(await runToEnd(govern(run, options))).toMatchObject([{ status: 'done' }]);
   });
 });
 

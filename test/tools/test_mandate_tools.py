@@ -71,6 +71,13 @@ class OlderServer(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class LosingProxy(OlderServer):
+    """Passes everything on to Mandate, and loses its answers to the reports of outcomes."""
+
+    def send_response(self, code, message=None):
+        super().send_response(503 if self.path.endswith("/outcome") else code, message)
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.runs = []
@@ -88,9 +95,9 @@ class Case(unittest.TestCase):
             call(*args)
         return raised.exception
 
-    def start_older_server(self, new_fields=(), new_routes=()):
+    def start_older_server(self, new_fields=(), new_routes=(), handler=OlderServer):
         """Returns the options with which a call reaches it."""
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), OlderServer)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
         server.new_fields, server.new_routes = new_fields, new_routes
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         self.addCleanup(server.server_close)
@@ -515,6 +522,14 @@ class TemporaryFailures(Case):
         self.assertRaises(NothingHappened, asyncio.run, ping())
         time.sleep(1.2)
         self.assertEqual((run_approved(ping, id).delivered, len(self.runs)), ([], 1))
+
+    def test_a_call_may_be_retried_if_every_answer_to_its_report_is_lost(self):
+        url = self.start_older_server(handler=LosingProxy)["url"]
+        options, ping = {"session": self.session, "later": True}, self.fail_once()
+        error = self.error_of(governed(**options, url=url, retry_seconds=1)(ping))
+        self.assertEqual((error.status, error.is_tool_error), ("unreachable", False))
+        self.assertIn("may still be tried again", error.message)
+        self.assertEqual(self.next_outcome(governed(**options)(ping)).status, "done")
 
     def test_the_failure_is_final_with_an_older_server(self):
         old = self.start_older_server(("temporary",))

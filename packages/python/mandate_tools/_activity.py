@@ -89,7 +89,7 @@ async def _ask_temporal(client: Any, info: Any) -> bool:
 
 def is_final(error: CallError) -> bool:
     """Returns whether Temporal must not retry a refused call. After an expired request, it would ask for ever."""
-    if isinstance(error, LaterError):
+    if isinstance(error, LaterError) and error.status == "waiting":
         return True
     cause = error.__cause__
     may_pass = error.is_tool_error or (cause is not None and not getattr(cause, "non_retryable", False))

@@ -24,7 +24,10 @@ class CallError(Exception):
 
 
 class LaterError(CallError):
-    """A call with `later` waits. `run_approved` executes it, so its caller must not retry."""
+    """A call with `later` waits. `run_approved` executes it, so its caller must not retry.
+
+    The status is `unreachable` if Mandate hasn't confirmed that the call waits.
+    """
 
 
 class TemporaryError(CallError):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from typing import Any
+from typing import Any, Literal
 
 from ._call import Attempt
 from ._connection import Fields, to_action_path
@@ -14,6 +14,8 @@ from ._stored import to_stored
 from ._warnings import warn_once
 
 _LATER_FIELDS = ("session", "tool", "callId", "input", "hints")
+
+RetryAnswer = Literal["confirmed", "refused", "unanswered"]
 
 
 def report_outcome(attempt: Attempt, action_id: str, **report: Any) -> None:
@@ -28,19 +30,20 @@ def report_outcome(attempt: Attempt, action_id: str, **report: Any) -> None:
             _post_outcome(attempt, action_id, {"outcome": report["outcome"]})
 
 
-def report_temporary_failure(attempt: Attempt, action_id: str, error: str, makes_due: bool) -> bool:
+def report_temporary_failure(attempt: Attempt, action_id: str, error: str, makes_due: bool) -> RetryAnswer:
     """Returns whether the call gets another attempt. With `makes_due`, `run_approved` makes that attempt."""
     report: Fields = {"outcome": "failed", "error": error, "temporary": True}
     if makes_due:
         report["later"] = {name: attempt.body[name] for name in _LATER_FIELDS if name in attempt.body}
     try:
-        return "retryAt" in _post_outcome(attempt, action_id, report)
+        return "confirmed" if "retryAt" in _post_outcome(attempt, action_id, report) else "refused"
     except CallError as refusal:
+        if refusal.status == "unreachable":
+            return "unanswered"
         if isinstance(refusal, TooOldError):
             warn_once("this Mandate is too old to retry a temporary failure, so the failure is final. Upgrade it.")
-        if refusal.status != "unreachable":
-            report_outcome(attempt, action_id, outcome="failed", error=error)
-        return False
+        report_outcome(attempt, action_id, outcome="failed", error=error)
+        return "refused"
 
 
 def _post_outcome(attempt: Attempt, action_id: str, report: Fields) -> Fields:

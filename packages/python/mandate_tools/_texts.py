@@ -51,6 +51,14 @@ def describe_delay(action_id: str) -> str:
     )
 
 
+def describe_unconfirmed_delay(action_id: str) -> str:
+    return (
+        "Delayed. Nothing has been done yet, because of a temporary failure. It may still be tried again "
+        "automatically. Tell the user only that it is delayed, and promise nothing. Do not make a different call for "
+        f"the same purpose. (action {action_id})"
+    )
+
+
 def describe_reversible_failure(error: str) -> str:
     advice = "Correct the call if it has a mistake. Otherwise tell the user that it failed."
     return f"Failed: {_to_sentence(error)} {advice}"

@@ -10,6 +10,7 @@ from ._texts import (
     describe_failure,
     describe_reversible_failure,
     describe_temporary_failure,
+    describe_unconfirmed_delay,
     describe_unknown,
 )
 
@@ -24,7 +25,11 @@ def report_tool_error(
     if failure == "temporary":
         is_delayed = options.later and can_delay
         makes_due = is_delayed and attempt.call.due is None
-        if not report_temporary_failure(attempt, action_id, text, makes_due):
+        retry = report_temporary_failure(attempt, action_id, text, makes_due)
+        if retry == "unanswered" and is_delayed:
+            # Mandate may have stored the report although no answer arrived, and `run_approved` would then run the call.
+            return LaterError("unreachable", describe_unconfirmed_delay(action_id), action_id)
+        if retry != "confirmed":
             return CallError("failed", describe_failure(text), action_id, is_tool_error=True)
         if is_delayed:
             # As an error of the tool, a framework could hide this, and the model would report a failure.
