@@ -1,6 +1,7 @@
 import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { findChanges, getArguments } from '../policy/call/call-request.ts';
+import { hasEndedWithdrawn } from '../policy/call/call-status.ts';
 import { isRejectedByPeople } from '../policy/call/choose-call.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Call } from './call.ts';
@@ -34,11 +35,12 @@ export async function blockCall(
   return answerCall(call, action, deps);
 }
 
-/** Returns whether a call's own action has ended without a claim, and no model has read that yet. */
+/** Returns whether a call's own action has ended without a claim or was withdrawn, and no model has read that yet. */
 function isEndUnread({ entrance, attemptDigest, callId, given }: Call, { state }: StoredCall): boolean {
   const { call, begunAtMs } = state.draft;
   // A request without an attempt that does not wait only asks whether the framework must pause.
   const reachesModel = attemptDigest !== undefined || given.waitSeconds > 0;
   if (entrance.mayReuseId !== true || !reachesModel || call.callId !== callId) return false;
-  return begunAtMs === undefined && call.toldTo === undefined && !isRejectedByPeople(state);
+  const isNews = begunAtMs === undefined || hasEndedWithdrawn(state);
+  return isNews && call.toldTo === undefined && !isRejectedByPeople(state);
 }

@@ -149,6 +149,11 @@ export function withEdits(call: Call, edits: JsonObject): Call {
   return { ...call, action: { ...call.action, payload }, question: { ...call.question, title } };
 }
 
+/** Returns whether a request only continues an earlier wait. */
+export function isPoll({ attemptDigest, given }: Call): boolean {
+  return attemptDigest === undefined && given.waitSeconds > 0;
+}
+
 /** Returns whether equal calls with other call IDs are separate calls, even while they wait. */
 export function waitsAlone({ given }: Call): boolean {
   return given.later === true && given.repeatable === true && given.key === undefined;

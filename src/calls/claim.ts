@@ -3,6 +3,7 @@ import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
+import { keepFirstWaiter } from '../policy/call/waiters.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
@@ -16,6 +17,7 @@ import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
 import { GIVEN_BACK, isGivenBack, giveBackUndelivered } from './give-back.ts';
 import { listFactRecords } from './log.ts';
+import { isFromOtherSession } from './other-session.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget, type Ruling } from './ruling.ts';
 import { notifyWorkflow } from './workflow.ts';
@@ -70,6 +72,7 @@ async function saveClaim(
     editedIdentity: identifyEdited(call, draft),
     isSole: (isIdentifiedByArguments(call) && given.repeatable === false) || undefined,
     isClaimedByRepeat: (mayHavePoller && given.dueId === undefined) || undefined,
+    waiters: isFromOtherSession(call, state) ? keepFirstWaiter(draft) : draft.call.waiters,
     isReversible: ruling.isIrreversible === false || undefined,
   };
   const claiming = deps.store.requests.claimRequestEffect(

@@ -3,7 +3,7 @@ import { digestGist, findComparedRemarks, hasOnlyRemarks } from '../policy/call/
 import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasStarted } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
-import { canBeRepeated, isOvertaken, summarizeEarlier, warnOfRepeat } from '../policy/call/possible-repeat.ts';
+import { isOvertaken, selectRepeatable, summarizeEarlier, warnOfRepeat } from '../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Call } from './call.ts';
@@ -64,11 +64,8 @@ async function findPossibleRepeat(
   const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
   const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
 
-  const replacedIds = new Set(alike.map(({ draft }) => draft.call.replaces));
-  const others = alike.filter((other) => {
-    // The approval of an interrupted action has passed to its successor, whose state is the one that matters.
-    if (replacedIds.has(other.requestId)) return false;
-    if (other.draft.call.identity === identity || !canBeRepeated(other, Date.now())) return false;
+  const others = selectRepeatable(alike, Date.now()).filter((other) => {
+    if (other.draft.call.identity === identity) return false;
     // An approver has changed the other call into this one, so the two are equal calls.
     if (identifyCall(agent, { ...given, input: getArguments(other.draft) }) === identity) return false;
     // The first call does not become a repeat because a second one waits.

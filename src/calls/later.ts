@@ -1,22 +1,19 @@
 import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { NOT_DUE } from '../policy/call/answer.ts';
-import { isUnclaimed } from '../policy/call/call-request.ts';
-import { isReplaceable } from '../policy/call/call-status.ts';
+import { digestAsRequested, isUnclaimed } from '../policy/call/call-request.ts';
+import { getCallStatus, isReplaceable, STATUS_MARKS } from '../policy/call/call-status.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
+import { isShared } from '../policy/call/waiters.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
 import type { Call } from './call.ts';
-import { yieldToEqualCall } from './change.ts';
+import { changeCall, yieldToEqualCall } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawRequest } from './end.ts';
 import type { CallStep } from './step.ts';
 
 // What the gate does for calls with `later`. `due.ts` has what pollers ask besides the gate.
-
-// If the facts of a call can't be looked up, it holds up the later calls of its session for this long. A brief outage
-// then doesn't change their order, and an order that no longer exists doesn't block them for days.
-const KEEP_TURN_MS = 300_000;
 
 const OTHER_CALL = {
   status: 'conflict',
@@ -64,9 +61,7 @@ export async function recordForPollers(
 ): Promise<void> {
   const { agent, callId, attemptDigest, connection } = call;
   const { session, tool, input, hints, dueId } = sent;
-  if (dueId !== undefined && step.do === 'refuse without facts')
-    return store.laterCalls.keepTurn(agent, dueId, Date.now() + KEEP_TURN_MS);
-  if (dueId !== undefined) return endDueCall({ agent, dueId }, step, answer, store);
+  if (dueId !== undefined) return endDueCall({ ...call, dueId }, step, answer, store);
   if (answer.status === 'waiting') {
     if (laterId === undefined || answer.waitsFor === 'call') return;
     const content = { callId, input, hints };
@@ -74,8 +69,10 @@ export async function recordForPollers(
   }
   const reachesModel = attemptDigest !== undefined && connection.signal?.aborted !== true;
   if (!reachesModel) return;
-  for (const { state } of await listToldActions(call, step, store))
-    await store.laterCalls.markRead(state.requestId, session, answer.status === 'unknown');
+  for (const action of await listToldActions(call, step, store)) {
+    if (answer.status === 'denied') await dropKeptApproval(action, call.sessionId, store);
+    await store.laterCalls.markRead(action.state.requestId, session, answer.status === 'unknown');
+  }
 }
 
 /** Returns the actions whose end a step has told its caller. */
@@ -85,21 +82,34 @@ async function listToldActions({ identity, given }: Call, step: CallStep, store:
   if (step.action !== undefined) return [step.action];
   // The denial has left these as they were: one whose claim was given back, and that of another session.
   const equal = await store.toolCalls.listEqual(identity, '');
-  return equal.filter(
-    ({ state }) => isReplaceable(state, Date.now()) || (given.key !== undefined && isUnclaimed(state)),
-  );
+  return equal.filter(({ state }) => {
+    if (!isReplaceable(state, Date.now())) return given.key !== undefined && isUnclaimed(state);
+    // Under a key, the denial may be about other arguments.
+    return state.draft.digests.includes(digestAsRequested(state.draft, given.input));
+  });
 }
 
 /** Ends a due call after a refusal that has left its action as it was. */
 async function endDueCall(
-  { agent, dueId }: { readonly agent: string; readonly dueId: string },
+  { agent, sessionId, dueId }: Call & { readonly dueId: string },
   step: CallStep,
   answer: CallAnswer,
-  { laterCalls }: Store,
+  store: Store,
 ): Promise<void> {
+  const { laterCalls, toolCalls } = store;
   if (answer.status !== 'denied' && answer.status !== 'conflict') return;
   if (step.do === 'deny' && (step.action !== undefined || step.ruling.isFaulty === true)) return;
   const due = await laterCalls.get(agent, dueId);
   if (due === undefined) return;
   await laterCalls.end(due.later, answer.status === 'denied' ? 'denied' : 'failed', answer.message);
+  const action = await toolCalls.get(due.later.actionId);
+  if (action !== undefined) await dropKeptApproval(action, sessionId, store);
+}
+
+/** The user is told that the call has ended, so a duplicate must not run with the approval of its last attempt. */
+async function dropKeptApproval(action: StoredCall, sessionId: string, store: Store): Promise<void> {
+  const { state } = action;
+  if (getCallStatus(state) !== 'interrupted' || !isReplaceable(state, Date.now())) return;
+  if (isShared(state, await store.laterCalls.listOfAction(state.requestId), sessionId)) return;
+  await changeCall(action, store, () => STATUS_MARKS.denied);
 }

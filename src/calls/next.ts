@@ -1,7 +1,7 @@
 import { explainStop } from '../agent-runtime/calls/explain.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
-import { describeConflict, describeDelay, describeRetryDelay, NOT_DUE } from '../policy/call/answer.ts';
+import { describeConflict, describeDelay, describeLeft, describeRetryDelay, NOT_DUE } from '../policy/call/answer.ts';
 import {
   deriveCallId,
   digestAsRequested,
@@ -16,12 +16,12 @@ import { isSameEdit } from '../policy/call/executed-arguments.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
 import { isRetryDelayed } from '../policy/call/retry.ts';
 import { asksEnough } from '../policy/call/terms.ts';
-import { listWaiters } from '../policy/call/waiters.ts';
+import { hasLeft, listWaiters } from '../policy/call/waiters.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findObstacle, type Obstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import { toQuestion, waitsAlone, type Call } from './call.ts';
+import { isPoll, toQuestion, waitsAlone, type Call } from './call.ts';
 import { isFromOtherSession, type Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findWithdrawal } from './renewal.ts';
@@ -29,6 +29,8 @@ import { isUnrestricted, type Ruling } from './ruling.ts';
 import type { ApprovedSituation, Judged, Known, NewSituation, Situation } from './situation.ts';
 import type { CallStep } from './step.ts';
 import { refuseAfterWatched } from './watched-key.ts';
+
+const NOT_ITS_TURN = 'an earlier call of this conversation has to finish first';
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
 export function nextCallStep(call: Call, situation: Situation, nowMs: number): CallStep {
@@ -65,6 +67,8 @@ function checkStop({ stop, action }: Known): CallStep | undefined {
 /** Returns the step of a call that can't simply adopt the action that it has found. */
 function checkFoundAction(call: Call, { action, access, due }: Known): CallStep | undefined {
   if (action === undefined) return undefined;
+  if (isPoll(call) && isUnclaimed(action.state) && hasLeft(action.state, call.sessionId))
+    return { do: 'answer', answer: describeLeft(action.state) };
   const withheld = checkAccess(call, action.state, access);
   if (withheld !== undefined) return withheld;
   if (isConflict(action.state, call))
@@ -84,15 +88,17 @@ function toWait(call: Call, { action, ruling }: Pick<ApprovedSituation, 'action'
 }
 
 /** A session that waits for a shared action must be on record, so that another one's withdrawal leaves it open. */
-function mustJoin({ given, entrance, sessionId, attemptDigest }: Call, request: CallRequest): boolean {
-  // A call with `later` is stored anyway. A poll continues an earlier wait, which may have been withdrawn since.
-  const isPoll = attemptDigest === undefined && given.waitSeconds > 0;
-  if (entrance.offersLater !== true || given.key === undefined || given.later === true || isPoll) return false;
+function mustJoin(call: Call, request: CallRequest): boolean {
+  const { given, entrance, sessionId } = call;
+  // A call with `later` is stored anyway.
+  if (entrance.offersLater !== true || given.key === undefined || given.later === true || isPoll(call)) return false;
   return !listWaiters(request, []).includes(sessionId);
 }
 
 /** Only a call with `later` waits between attempts. Other callers choose the time themselves. */
 function awaitRetry(call: Call, situation: NewSituation, nowMs: number): CallStep | undefined {
+  const { retrying } = situation;
+  if (retrying !== undefined) return { do: 'answer', answer: describeConflict(retrying.state, false) };
   const failed = call.given.later === true ? findReplaced(call, situation, nowMs)?.state : undefined;
   if (failed === undefined || !isRetryDelayed(failed.draft, nowMs)) return undefined;
   return { do: 'answer', answer: describeRetryDelay(failed) };
@@ -110,6 +116,7 @@ function nextStepToClaim(call: Call, situation: ApprovedSituation, nowMs: number
   if (obstacle !== undefined) return { do: 'end', action, obstacle };
   if (approval.restore?.why === 'not_covered') return { do: 'ask', action, ruling, reason: approval.restore.reason };
   if (approval.exceeded !== undefined) return { do: 'ask', action, ruling, exceeded: approval.exceeded };
+  if (approval.awaitsTurn === true) return { do: 'answer', answer: describeDelay(action.state, true, NOT_ITS_TURN) };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
   if (approval.isPaused === true) return toPaused(call, action.state);
   return toReady(action.state.requestId, findEdits(action.state.draft));

@@ -13,7 +13,7 @@ import { preventsRepetition, isSameEdit, listExecutions } from '../policy/call/e
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { isIdentifiedByArguments, identifyEdited, waitsAlone, type Call } from './call.ts';
+import { isIdentifiedByArguments, isPoll, identifyEdited, waitsAlone, type Call } from './call.ts';
 import { addConcerns } from './concerns.ts';
 import type { CallDeps } from './deps.ts';
 import { isGivenBack } from './give-back.ts';
@@ -66,7 +66,10 @@ async function readApprovalFacts(
   const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
   const lapse = await explainLapse(action.state, store);
   const isPaused = await isStillPaused(call, action.state, deps);
-  return { claim, lapse, mayClaim, exceeded, restore, isPaused };
+  // A poller has waited for its turn to get its lease.
+  const isRepeat = call.given.later === true && call.given.dueId === undefined && action.unsaved === undefined;
+  const awaitsTurn = isRepeat && (await store.laterCalls.awaitsTurn(action.state.requestId, call.given.session));
+  return { claim, lapse, mayClaim, awaitsTurn, exceeded, restore, isPaused };
 }
 
 /** A claim finds out by itself whether a pause has ended. A caller that only asks would be sent to claim in vain. */
@@ -81,12 +84,14 @@ async function isStillPaused(
 }
 
 /** Returns whether a call's facts are about other arguments, or are too old to decide about an approved action. */
-function isContextStale({ given, attemptDigest }: Call, { action, progress }: Known): boolean {
+function isContextStale(call: Call, { action, progress }: Known): boolean {
+  const { given } = call;
   if (given.context === undefined) return false;
   if (!isSameEdit(given.edits, action === undefined ? progress.replaced?.edits : findEdits(action.state.draft)))
     return true;
-  const isPoll = attemptDigest === undefined && given.waitSeconds > 0;
-  return action !== undefined && getCallStatus(action.state) === 'approved' && (progress.hasWaited === true || isPoll);
+  return (
+    action !== undefined && getCallStatus(action.state) === 'approved' && (progress.hasWaited === true || isPoll(call))
+  );
 }
 
 async function judge(call: Call, situation: Omit<Judged, 'ruling'>, deps: CallDeps): Promise<Ruling> {
@@ -118,7 +123,10 @@ export async function findAction(call: Call, { joinedId }: Progress, deps: CallD
   if (polled === 'gone') return polled;
   const { due, own, replaced } = polled;
   const action = own ?? ofEqualCall;
-  const found = { stop, action, latest: equal.at(-1), sessionApproval, due, replaced };
+  const latest = equal.at(-1);
+  const retrying =
+    action === undefined && latest !== undefined && (await reservesKey(latest.state, call, deps)) ? latest : undefined;
+  const found = { stop, action, latest, retrying, sessionApproval, due, replaced };
   if (!isIdentifiedByArguments(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
   const edited = action && identifyEdited(call, action.state.draft);
   const executions = listExecutions(edited ? await store.toolCalls.listEqual(edited, '') : related, edited ?? identity);
@@ -150,6 +158,14 @@ type Own = Pick<Found, 'due' | 'replaced'> & { readonly own?: StoredCall };
 async function continueAction(action: StoredCall, { toolCalls }: CallDeps['store']): Promise<Own> {
   const current = await toolCalls.findCurrent(action);
   return current === action && isReplaceable(action.state, Date.now()) ? { replaced: action } : { own: current };
+}
+
+/** Returns whether pollers are going to retry an action that has the call's key, and other arguments. */
+async function reservesKey(action: CallRequest, { given }: Call, { store }: CallDeps): Promise<boolean> {
+  const { requestId, draft } = action;
+  if (given.key === undefined || draft.call.retryAtMs === undefined || !isReplaceable(action, Date.now())) return false;
+  if (draft.digests.includes(digestAsRequested(draft, given.input))) return false;
+  return (await store.laterCalls.listOfAction(requestId)).some(({ endedAs }) => endedAs === undefined);
 }
 
 /** Returns whether an action was claimed, and is known to have had no effect. */

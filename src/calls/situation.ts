@@ -53,6 +53,8 @@ export interface Found {
   readonly action?: StoredCall | undefined;
   /** The latest action of an equal call. */
   readonly latest?: StoredCall | undefined;
+  /** Set if the call's key belongs to other arguments that await their retry. */
+  readonly retrying?: StoredCall | undefined;
   /** The request in which people have approved an equal call for the whole session. A new action inherits that. */
   readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
@@ -84,6 +86,8 @@ export interface ApprovalFacts {
   readonly lapse?: string | undefined;
   /** False if the caller has gone, or only asks how its action stands. */
   readonly mayClaim: boolean;
+  /** Set if the model repeats a call with `later` while an earlier one of its session has yet to finish. */
+  readonly awaitsTurn?: boolean | undefined;
   /** Set for a call that neither claims nor waits, while a pause holds its action. */
   readonly isPaused?: boolean;
   /** The budget that has no room for the call. */

@@ -50,10 +50,8 @@ export async function listOpenCalls(owner: SessionOfAgent, store: Store): Promis
     const action = await store.toolCalls.get(later.actionId);
     if (action !== undefined) await add(action, later);
   }
-  for (const action of await store.toolCalls.listOpenOfRun(codingAgentSessionLedgerRun(sessionId))) {
-    const isOwn = action.state.draft.request.agent === owner.agent;
-    if (isOwn && listWaiters(action.state, []).includes(sessionId)) await add(action);
-  }
+  const open = await store.toolCalls.listOpenOfSession(owner.agent, codingAgentSessionLedgerRun(sessionId));
+  for (const action of open) if (listWaiters(action.state, []).includes(sessionId)) await add(action);
   return [...calls.values()].sort((a, b) => getStartMs(a) - getStartMs(b));
 }
 
@@ -65,9 +63,12 @@ export function describeForSession({ action: { state }, later }: CallOfSession, 
     return { actionId, tool, callId: content?.callId ?? '', ...omitUndefined({ input: content?.input }) };
   }
   const sessionId = toSessionKey(owner);
-  const isReadable = isRequestedBy(state, sessionId) && !isErased(draft.call);
-  const callId = isReadable && draft.call.sessionId === sessionId ? draft.call.callId : '';
-  return { actionId, tool: getTool(draft), callId, ...(isReadable && { input: draft.request.action.payload }) };
+  const named = { actionId, tool: getTool(draft) };
+  const { payload } = draft.request.action;
+  const joined = draft.call.waiters?.[sessionId];
+  if (joined) return { ...named, callId: joined.callId, input: { ...payload, ...joined.changes } };
+  if (!isRequestedBy(state, sessionId) || isErased(draft.call)) return { ...named, callId: '' };
+  return { ...named, callId: draft.call.sessionId === sessionId ? draft.call.callId : '', input: payload };
 }
 
 /** Returns the ID under which a session is stored. */

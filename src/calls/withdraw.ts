@@ -3,11 +3,11 @@ import type { Withdrawal, WithdrawalAnswer } from '../contract/call/call.ts';
 import type { SessionWithdrawal, SessionWithdrawalAnswer, WithdrawnCalls } from '../contract/call/waiting.ts';
 import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type Fact } from '../policy/approval/request-state.ts';
-import { isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
+import { findChanges, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded, hasStarted, isReplaceable } from '../policy/call/call-status.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
 import { explainWithdrawal } from '../policy/call/model-messages.ts';
-import { hasLeft, isOwner, listWaiters } from '../policy/call/waiters.ts';
+import { hasLeft, isOwner, isShared, listWaiters } from '../policy/call/waiters.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { toEscapedJson } from '../values/plain-text.ts';
 import { redactSecrets } from '../values/secrets.ts';
@@ -18,7 +18,14 @@ import type { Call } from './call.ts';
 import { buildCallUpdate, changeCall, saveUpdate, yieldToEqualCall, type CallChange, type Changed } from './change.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { findCall } from './report.ts';
-import { listOpenCalls, describeForSession, toSessionKey, type SessionOfAgent, type CallOfSession } from './waiting.ts';
+import {
+  listOpenCalls,
+  listWaiting,
+  describeForSession,
+  toSessionKey,
+  type SessionOfAgent,
+  type CallOfSession,
+} from './waiting.ts';
 import { notifyWorkflow } from './workflow.ts';
 
 type Result = keyof WithdrawnCalls;
@@ -32,6 +39,8 @@ const RECORDED_RESULTS: Readonly<Record<Result, string>> = {
 /** Who withdraws a call, and why. */
 interface Withdrawer extends Withdrawal {
   readonly agent: string;
+  /** Set if the caller itself withdraws, as after an abort. It needn't be told, so its retry starts anew. */
+  readonly isCaller?: true;
 }
 
 /** Ends a request that its agent no longer needs, with its approval if it has one. Safe to repeat. */
@@ -41,18 +50,18 @@ export async function withdrawOwnRequest(
   deps: OutcomeDeps,
 ): Promise<WithdrawalAnswer> {
   const refuse = (message: string): WithdrawalAnswer => ({ status: 'refused', message });
-  for (;;) {
-    const named = await findCall(agent, id, deps.store);
-    if (named === undefined) return refuse(`Agent ${agent} has no call with the id ${id}.`);
-    const action = await deps.store.toolCalls.findCurrent(named);
-    if (session !== undefined && action.state.draft.call.sessionId !== toSessionKey({ agent, session }))
-      return refuse(`Request ${id} belongs to another session, so it stays.`);
-    const result = await endForAgent(action, { agent, session, reason }, deps);
-    if (result === 'changed') continue;
-    if (result === 'tooLate' || getCallStatus(action.state) === 'failed')
-      return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
-    return { status: 'withdrawn', id };
-  }
+  const named = await findCall(agent, id, deps.store);
+  if (named === undefined) return refuse(`Agent ${agent} has no call with the id ${id}.`);
+  const ofOtherSession = refuse(`Request ${id} belongs to another session, so it stays.`);
+  if (session !== undefined && (await findNamed({ agent, session }, id, deps.store)) === undefined)
+    return ofOtherSession;
+
+  const action = await deps.store.toolCalls.findCurrent(named);
+  const { result, current } = await withdrawCall(action, { agent, session, reason, isCaller: true }, deps);
+  if (result === 'continuing') return ofOtherSession;
+  if (result === 'tooLate' || getCallStatus(current.state) === 'failed')
+    return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
+  return { status: 'withdrawn', id };
 }
 
 /** Withdraws one or all of the calls of a session. Safe to repeat. */
@@ -73,15 +82,21 @@ export async function withdrawWaiting(
   const results: WithdrawnCalls = { withdrawn: [], tooLate: [], continuing: [] };
   // Withdrawing the first call would let a poller start the second.
   for (const { action, later } of calls.toReversed()) {
-    const { result, current } = await withdrawForSession(action, { ...owner, reason }, deps);
+    const { result, current } = await withdrawCall(action, { ...owner, reason }, deps);
     results[result].unshift(describeForSession({ action: current, later }, owner));
   }
-  return { status: 'answered', ...results, message: explainWithdrawal(results) };
+  const { calls: waiting } = await listWaiting(owner, deps.store);
+  const stillOpen = waiting.filter(
+    ({ tool, status }) => status !== 'running' && results.withdrawn.some((each) => each.tool === tool),
+  );
+  return { status: 'answered', ...results, message: explainWithdrawal(results, stillOpen) };
 }
 
 /** Records that a session waits for a shared action. */
-export function joinAction({ sessionId }: Call, action: StoredCall, { store }: OutcomeDeps): Promise<Changed> {
-  return changeCall(action, store, () => ({ waiters: { ...action.state.draft.call.waiters, [sessionId]: true } }));
+export function joinAction(call: Call, action: StoredCall, { store }: OutcomeDeps): Promise<Changed> {
+  const { request, call: stored } = action.state.draft;
+  const joined = { callId: call.callId, changes: findChanges(request.action.payload, call.given.input) };
+  return changeCall(action, store, () => ({ waiters: { ...stored.waiters, [call.sessionId]: joined } }));
 }
 
 /** Leaves out calls that have ended by themselves without an effect, such as rejected ones. */
@@ -104,21 +119,24 @@ async function findNamed(owner: SessionOfAgent, id: string, store: Store): Promi
   return isOwn ? [{ action, later }] : undefined;
 }
 
-async function withdrawForSession(
+/** Without a `session`, ends the action for all sessions that wait for it. */
+async function withdrawCall(
   found: StoredCall,
-  withdrawer: Withdrawer & SessionOfAgent,
+  withdrawer: Withdrawer,
   deps: OutcomeDeps,
 ): Promise<{ readonly result: Result; readonly current: StoredCall }> {
   const { toolCalls, laterCalls } = deps.store;
-  const sessionId = toSessionKey(withdrawer);
+  const { agent, session } = withdrawer;
   for (let current = found; ;) {
-    const ofAction = await laterCalls.listOfAction(current.state.requestId);
-    const isShared = mayGoOn(current.state) && listWaiters(current.state, ofAction).some((each) => each !== sessionId);
-    const result = isShared
-      ? await leaveAction(current, withdrawer, ofAction, deps.store)
+    const { state } = current;
+    const ofAction = await laterCalls.listOfAction(state.requestId);
+    const staysOpen =
+      session !== undefined && mayGoOn(state) && isShared(state, ofAction, toSessionKey({ agent, session }));
+    const result = staysOpen
+      ? await leaveAction(current, { ...withdrawer, session }, ofAction, deps.store)
       : await endForAgent(current, withdrawer, deps);
     if (result !== 'changed') return { result, current };
-    current = await toolCalls.findCurrent((await toolCalls.get(current.state.requestId)) ?? current);
+    current = await toolCalls.findCurrent((await toolCalls.get(state.requestId)) ?? current);
   }
 }
 
@@ -161,8 +179,7 @@ async function endForAgent(action: StoredCall, withdrawer: Withdrawer, deps: Out
   return result;
 }
 
-/** A call that waits for the action learns of its end. Any later call asks anew, also with the same call id. */
-function cancel(action: CallRequest, { agent, reason }: Withdrawer): CallChange {
+function cancel(action: CallRequest, { agent, reason, isCaller }: Withdrawer): CallChange {
   // The agent's words are quoted, so that approvers do not take them for Mandate's.
   const why = `Withdrawn by agent ${agent}${reason === undefined ? '.' : `: ${toEscapedJson(redactSecrets(reason))}`}`;
   const changes = createEmptyChanges();
@@ -171,7 +188,8 @@ function cancel(action: CallRequest, { agent, reason }: Withdrawer): CallChange 
   asked?.withdraw(why, nowMs);
   const told = { ...action, ...(asked && { question: asked.question }) };
   const ended = cancelUnstartedParts(told, why, changes, nowMs) as CallRequest;
-  const call = { ...ended.draft.call, toldTo: '', endedAs: 'failed', isWithdrawnByAgent: true } as const;
+  const marks = { endedAs: 'failed', isWithdrawnByAgent: true, ...(isCaller && { toldTo: '' }) } as const;
+  const call = { ...ended.draft.call, ...marks };
   return { state: { ...ended, draft: { ...ended.draft, error: why, expiresAtMs: nowMs, call } }, changes };
 }
 

@@ -122,6 +122,7 @@ function emptyCall({
   concern: _concern,
   rules: _rules,
   followed: _followed,
+  waiters: _waiters,
   question,
   ...others
 }: CallState): CallState {

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { findTool } from '../../packages/tools/later/runner.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import type { CallDraft } from '../../src/policy/call/call-request.ts';
+import { planTurnEndMs } from '../../src/policy/call/later-call.ts';
 import { planRetry } from '../../src/policy/call/retry.ts';
 import { recordCallResultInBreaker } from '../../src/policy/dispatch/breaker.ts';
 
@@ -14,6 +16,12 @@ it('waits longer after each failed attempt, and plans none after the sixth', () 
 
 it('plans no attempt after the approval has expired', () => {
   expect(planRetry(aDraft({}, 1_000), 0)).toBeUndefined();
+});
+
+it('lets a call hold up later ones for five minutes after an error, unless its tool is missing', async () => {
+  const missingTool = await findTool({}, 'chat', 'cancel').catch((error: Error) => error.message);
+
+  expect([planTurnEndMs('The database is down.', 0), planTurnEndMs(missingTool as string, 0)]).toEqual([300_000, 0]);
 });
 
 it('opens the circuit breaker again if its probe was a retry that failed', () => {

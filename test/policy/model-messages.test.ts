@@ -76,7 +76,7 @@ describe('the outcome of a call with later', () => {
 it('starts the answer to a withdrawal with what could not be cancelled', () => {
   const aCall = (tool: string) => [{ actionId: ID, tool, callId: '' }];
 
-  expect(explainWithdrawal({ withdrawn: aCall('book'), tooLate: aCall('cancel'), continuing: [] })).toMatch(
+  expect(explainWithdrawal({ withdrawn: aCall('book'), tooLate: aCall('cancel'), continuing: [] }, [])).toMatch(
     /^Too late to cancel: the call cancel .* Cancelled: the call book .* what could not be cancelled/,
   );
 });

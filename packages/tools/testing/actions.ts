@@ -17,8 +17,8 @@ export interface Action {
   /** The call that has created the action. */
   readonly call: ToolCall;
   readonly made: Moment;
-  /** The sessions that share it through its key: true for one that has joined without `later`, false for one that has left. */
-  waiters: Map<string, boolean>;
+  /** The sessions that share it through its key: the call of one that has joined without `later`, or false if it has left. */
+  waiters: Map<string, ToolCall | false>;
   status: RecordedStatus;
   callId: string;
   context?: JsonObject | undefined;
@@ -49,6 +49,8 @@ export interface Action {
   isReplaced?: boolean;
   /** Set if its tool was never started or failed temporarily, so that the next equal call can use the approval. */
   isInterrupted?: boolean;
+  /** The attempt that has read of its withdrawal. */
+  toldTo?: string;
   /** The number of this attempt, once the call has failed temporarily. */
   attempt?: number | undefined;
   /** Set after a temporary failure: when a call with `later` is tried again. */
@@ -86,6 +88,10 @@ export function isReplaceable({ isInterrupted, replacement }: Action): boolean {
   return isInterrupted === true && replacement === undefined;
 }
 
+export function hasEndedWithdrawn(action: Action): boolean {
+  return action.isWithdrawnByAgent === true && !mayGoOn(action) && !mayHaveRun(action);
+}
+
 /** Returns whether an action, or one that replaces it, may still have an effect. */
 export function mayGoOn(action: Action): boolean {
   return isUnclaimed(action) || action.status === 'running' || action.status === 'unknown' || isReplaceable(action);
@@ -107,8 +113,8 @@ export function isOwner(action: Action, session: string): boolean {
 
 /** Returns the sessions that wait for an action, apart from those that only have a due call. */
 export function listWaiters(action: Action): string[] {
-  const sessions = new Map([[getSession(action), true], ...action.waiters]);
-  return [...sessions.keys()].filter((session) => sessions.get(session));
+  const sessions = new Map<string, unknown>([[getSession(action), true], ...action.waiters]);
+  return [...sessions.keys()].filter((session) => sessions.get(session) !== false);
 }
 
 /** Returns whether equal calls with other call IDs are separate calls, even while they wait. */
@@ -179,6 +185,8 @@ export function listExecutions(actions: readonly Action[], call: ToolCall): Acti
 
 function answers(action: Action, call: ToolCall, joined: Action | undefined): boolean {
   const isOwn = action.callId === call.callId;
+  if (hasEndedWithdrawn(action))
+    return action === joined || (isOwn && (action.toldTo === undefined || action.toldTo === call.attempt));
   if (action.isReplaced === true) return false;
   if (waitsAlone(call) && isUnclaimed(action) && !isOwn) return false;
   switch (action.status) {

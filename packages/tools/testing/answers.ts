@@ -1,11 +1,12 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
-import { findChanges, getArguments, type Action, type EarlierCall } from './actions.ts';
+import { findChanges, getArguments, hasEndedWithdrawn, type Action, type EarlierCall } from './actions.ts';
 import {
   adviseOnRejection,
   explainRetryDelay,
   explainReview,
   explainRunning,
+  explainTurn,
   explainUnknownOutcome,
   NO_OTHER_WAY,
   TELL_FAILURE,
@@ -35,11 +36,15 @@ export const OTHER_CALL: CallAnswer = {
   message: 'Not done: the session, tool, arguments or key of this call have changed since it was made.',
 };
 
+const WITHDRAWN =
+  'Not done: this call was withdrawn. Tell the user that it was cancelled. Make the call again only if they have asked for it again since.';
+
 /** Returns how an action stands, for a call that does not claim it. */
 export function describeAction(action: Action, call: ToolCall): CallAnswer {
   const { id, error = '' } = action;
   const named = nameAction(action, call);
   const cause = endSentence(error);
+  if (hasEndedWithdrawn(action)) return { status: 'failed', id, message: WITHDRAWN };
   switch (action.status) {
     case 'waiting':
       return describeReview(action, call, action.earlier);
@@ -60,12 +65,6 @@ export function describeAction(action: Action, call: ToolCall): CallAnswer {
     case 'rejected':
       return { status: 'rejected', id, message: `Not done: ${cause} ${adviseOnRejection(action.earlier)}` };
     default:
-      if (action.isWithdrawnByAgent === true)
-        return {
-          status: 'failed',
-          id,
-          message: 'Not done: this call was withdrawn. Tell the user that it was cancelled.',
-        };
       return { status: 'failed', id, message: `Not done: ${cause} ${TELL_FAILURE}` };
   }
 }
@@ -80,6 +79,10 @@ export function describeReview(action: Action, call: ToolCall, earlier: EarlierC
 /** Returns the answer to a call with `later` between two attempts. */
 export function describeRetryDelay({ id }: Action): CallAnswer {
   return { status: 'waiting', id, waitsFor: 'limit', message: explainRetryDelay(id) };
+}
+
+export function describeTurn(action: Action, call: ToolCall): CallAnswer {
+  return { status: 'waiting', ...nameAction(action, call), waitsFor: 'limit', message: explainTurn(action.id) };
 }
 
 /** Returns the answer to a call whose session has withdrawn from a shared action while it waited. */

@@ -1,10 +1,15 @@
+import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { DuePage, Lease, LeaseAnswer, Release } from '../../../src/contract/call/due.ts';
-import { isReplaceable } from './actions.ts';
+import { isReplaceable, type Action } from './actions.ts';
 import { toOutcome, type Ending } from './later-outcome.ts';
 import { isRetryDelayed } from './retry.ts';
 import type { DueCall, State } from './state.ts';
 
 // What `runApproved` asks besides its calls.
+
+// A call that a poller has failed to run holds up the later ones for this long, unless its tool is missing.
+const KEEP_TURN_MS = 300_000;
+const MISSING_TOOL = /has no (?:governed )?tool /;
 
 export function listDue(state: State): DuePage {
   const due = state.listDue().filter((each) => !isLeased(each) && findWork(each) !== undefined);
@@ -50,7 +55,14 @@ function isLeasedByOther(due: DueCall, poller: string): boolean {
 
 function endLease(due: DueCall, error: string | undefined): void {
   due.lease = undefined;
-  due.hasError = error !== undefined;
+  if (error === undefined) due.keepsTurnUntilMs = undefined;
+  else due.keepsTurnUntilMs ??= Date.now() + (MISSING_TOOL.test(error) ? 0 : KEEP_TURN_MS);
+}
+
+/** Returns whether the model repeats a call with `later` while an earlier one of its session has yet to finish. */
+export function awaitsTurn(state: State, action: Action, { later, dueId, session }: ToolCall): boolean {
+  const due = later === true && dueId === undefined ? state.findDue(action, session) : undefined;
+  return due !== undefined && isHeldUp(state, due, '');
 }
 
 /** Returns whether another call of the session comes first, or another poller is busy with the session. */
@@ -59,11 +71,10 @@ function isHeldUp(state: State, own: DueCall, poller: string): boolean {
   return others.some((other) => isLeasedByOther(other, poller) || holdsUp(other, own));
 }
 
-function holdsUp({ action, made, ownEnd, hasError, keepsTurnUntilMs = 0 }: DueCall, other: DueCall): boolean {
+function holdsUp({ action, made, ownEnd, keepsTurnUntilMs = Infinity }: DueCall, other: DueCall): boolean {
   if (ownEnd !== undefined) return false;
   if (action.status === 'running') return true;
-  // The application must be corrected first, for example because the tool is missing.
-  const isStuck = hasError === true && Date.now() >= keepsTurnUntilMs;
+  const isStuck = Date.now() >= keepsTurnUntilMs;
   if (isStuck || made.order > other.made.order) return false;
   return action.status === 'approved' || isReplaceable(action);
 }

@@ -2,6 +2,8 @@ import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import {
   findChanges,
   getArguments,
+  getSession,
+  hasEndedWithdrawn,
   isEqualCall,
   isSame,
   isUnclaimed,
@@ -17,13 +19,15 @@ import {
   describeConflict,
   describeDenial,
   describeRetryDelay,
+  describeTurn,
   describeReview,
   describeWatchedKey,
   NO_CONTEXT,
 } from './answers.ts';
+import { awaitsTurn } from './due.ts';
 import { listChangedFacts } from './facts.ts';
 import { listReworded, summarizeEarlier } from './remarks.ts';
-import { isRetryDelayed } from './retry.ts';
+import { findKeyReservation, isRetryDelayed } from './retry.ts';
 import type { State } from './state.ts';
 import type { Ruling } from './verdicts.ts';
 
@@ -52,6 +56,8 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   const watched = findWatchedRun(state, call);
   if (watched?.watchedOutcome === 'happened' && call.repeatable === false) return describeWatchedKey(watched);
 
+  const retrying = found === undefined ? findKeyReservation(state, call) : undefined;
+  if (retrying !== undefined) return describeConflict(retrying, false);
   // Only a call with `later` waits between attempts. Other callers choose the time themselves.
   if (found === undefined && interrupted !== undefined && call.later === true && isRetryDelayed(interrupted))
     return describeRetryDelay(interrupted);
@@ -68,6 +74,7 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (call.attempt !== undefined && !(hasChanged && action.status === 'waiting')) action.context = call.context;
   if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, earlier);
   if (action.status === 'waiting') return describeReview(action, call, earlier);
+  if (awaitsTurn(state, action, call)) return describeTurn(action, call);
   return call.attempt === undefined ? describeAction(action, call) : claim(action, call, ruling);
 }
 
@@ -121,6 +128,7 @@ function answerClaimed(call: ToolCall, action: Action): CallAnswer {
   if (action.status === 'running' && action.holder === call.attempt) return permit(action, call);
   const reachesModel = call.attempt !== undefined || call.waitSeconds > 0;
   if (action.status === 'expired' && reachesModel) action.holder ??= call.attempt ?? '';
+  if (hasEndedWithdrawn(action) && reachesModel && action.callId === call.callId) action.toldTo ??= call.attempt ?? '';
   return describeAction(action, call);
 }
 
@@ -165,6 +173,8 @@ function createAction(state: State, call: ToolCall, before: Action | undefined):
 }
 
 function claim(action: Action, call: ToolCall, { irreversible }: Ruling): CallAnswer {
+  const owner = getSession(action);
+  if (owner !== call.session && !action.waiters.has(owner)) action.waiters.set(owner, action.call);
   action.status = 'running';
   action.claimer = call;
   action.holder = call.attempt;

@@ -40,7 +40,8 @@ function describeEnding(due: DueCall, status: Ending): Wording {
       `Not cancelled: this conversation no longer waits for ${call}, but the same was requested elsewhere.`,
       'Tell the user that it may still be done, unless you already have.',
     ];
-  if (ownEnd !== undefined && ownEnd.status !== 'left') return [`Not done: ${call} did not run.`, ownEnd.message];
+  if (ownEnd !== undefined && ownEnd.status !== 'left')
+    return [`Not done: ${call} did not run.`, ownEnd.message.replace(/^Not done[.:] /, '')];
 
   const error = endSentence(action.error ?? '');
   switch (status) {
@@ -62,7 +63,10 @@ function describeEnding(due: DueCall, status: Ending): Wording {
       return [`Not done: ${call} did not run. Rule ${TESTER} now denies this call: ${error}`, TELL_FAILURE];
     case 'failed':
       if (wasWithdrawn(due))
-        return [`Not done: ${call} was withdrawn.`, 'Tell the user that it was cancelled, unless you already have.'];
+        return [
+          `Not done: ${call} was withdrawn. This does not affect any call made since.`,
+          'Tell the user that it was cancelled, unless you already have.',
+        ];
       if (action.status === 'failed') return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
       return [`Not done: ${call} did not run. ${error}`, TELL_FAILURE];
   }

@@ -10,13 +10,11 @@ import {
   listWaiters,
   type Action,
 } from './actions.ts';
-import { describeLeft, NO_CONTEXT, NOT_DUE, OTHER_CALL } from './answers.ts';
+import { describeLeft, NOT_DUE, OTHER_CALL } from './answers.ts';
 import { passGate } from './gate.ts';
 import { findInterrupted } from './retry.ts';
 import type { DueCall, State } from './state.ts';
-
-// If the facts of a call can't be looked up, it holds up the later calls of its session for this long.
-const KEEP_TURN_MS = 300_000;
+import { isShared } from './withdraw.ts';
 
 /** Answers a call that the agent makes itself, and records what that means for pollers. */
 export function answerAgent(state: State, call: ToolCall, joined: Action | undefined): CallAnswer {
@@ -32,8 +30,12 @@ export function answerAgent(state: State, call: ToolCall, joined: Action | undef
     state.markRead(found, call.session);
   if (answer.status === 'denied' && call.attempt !== undefined) {
     // The denial has left these as they were: one that was interrupted, and that of another session.
-    const isLeft = (each: Action): boolean => isReplaceable(each) || (call.key !== undefined && isUnclaimed(each));
-    for (const left of listEqual(state.actions, call).filter(isLeft)) state.markRead(left, call.session);
+    const isLeft = (each: Action): boolean =>
+      isReplaceable(each) ? isSame(each.call.input, call.input) : call.key !== undefined && isUnclaimed(each);
+    for (const left of listEqual(state.actions, call).filter(isLeft)) {
+      dropKeptApproval(state, left, call.session);
+      state.markRead(left, call.session);
+    }
   }
   return answer;
 }
@@ -41,7 +43,7 @@ export function answerAgent(state: State, call: ToolCall, joined: Action | undef
 /** A session that waits must be on record, so that another one's withdrawal leaves a shared action open. */
 function recordWait(state: State, call: ToolCall, action: Action): void {
   if (call.later === true) return state.addDue(action, call, getMoment());
-  if (!isPoll(call) && !listWaiters(action).includes(call.session)) action.waiters.set(call.session, true);
+  if (!isPoll(call) && !listWaiters(action).includes(call.session)) action.waiters.set(call.session, call);
 }
 
 /** A poll continues an earlier wait, which may have been withdrawn since. */
@@ -61,11 +63,19 @@ export function answerPoller(state: State, call: ToolCall, joined: Action | unde
   const interrupted = isReplaceable(due.action) ? due.action : undefined;
   const found = findAction(state.actions, call, { joined, own: interrupted === undefined ? due.action : undefined });
   const answer = passGate(state, call, { found, joined, interrupted });
-  if (answer === NO_CONTEXT) due.keepsTurnUntilMs ??= Date.now() + KEEP_TURN_MS;
   const isRefused = answer.status === 'conflict' || (answer.status === 'denied' && found?.status !== 'denied');
-  if (isRefused) due.ownEnd = { status: answer.status === 'denied' ? 'denied' : 'failed', message: answer.message };
-  else if (found !== undefined && takesPlaceOf(due, found, call)) follow(state, due, found);
+  if (isRefused) {
+    due.ownEnd = { status: answer.status === 'denied' ? 'denied' : 'failed', message: answer.message };
+    dropKeptApproval(state, due.action, call.session);
+  } else if (found !== undefined && takesPlaceOf(due, found, call)) follow(state, due, found);
   return answer;
+}
+
+/** The user is told that the call has ended, so a duplicate must not run with the approval of its last attempt. */
+function dropKeptApproval(state: State, action: Action, session: string): void {
+  if (!isReplaceable(action) || isShared(state, action, session)) return;
+  action.isInterrupted = false;
+  action.status = 'denied';
 }
 
 function takesPlaceOf(due: DueCall, other: Action, call: ToolCall): boolean {

@@ -1,4 +1,4 @@
-import type { WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
+import type { SessionCall, WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { EarlierCall } from './actions.ts';
 
@@ -31,6 +31,10 @@ export function explainRetryDelay(id: string): string {
   return `Delayed. Nothing has been done yet, because of a temporary failure. It will be tried again automatically. Tell the user only that it is delayed, ${PROMISE_NOTHING} ${NO_REPEAT} (action ${id})`;
 }
 
+export function explainTurn(id: string): string {
+  return `Delayed. Nothing has been done yet: an earlier call of this conversation has to finish first. It will be tried again automatically. Tell the user only that it is delayed, ${PROMISE_NOTHING} ${NO_REPEAT} (action ${id})`;
+}
+
 export function explainRunning(id: string): string {
   return `In progress: the same call is already running, and was not started a second time. Tell the user only that it is in progress, ${PROMISE_NOTHING} ${REPEAT} (action ${id})`;
 }
@@ -56,9 +60,12 @@ export function quoteArguments(values: JsonObject): string {
 }
 
 /** Explains what a withdrawal has achieved. The bad news comes first. */
-export function explainWithdrawal({ withdrawn, tooLate, continuing }: WithdrawnCalls): string {
+export function explainWithdrawal(
+  { withdrawn, tooLate, continuing }: WithdrawnCalls,
+  stillOpen: readonly SessionCall[],
+): string {
   const sentences = [
-    ...tooLate.map((each) => `Too late to cancel: ${nameCall(each)} has already started, and may have taken effect.`),
+    ...tooLate.map((each) => `Too late to cancel: ${nameCall(each)} has already run, or is running.`),
     ...continuing.map(
       (each) => `Not cancelled: ${nameCall(each)} was also requested elsewhere, and may still be done.`,
     ),
@@ -67,8 +74,10 @@ export function explainWithdrawal({ withdrawn, tooLate, continuing }: WithdrawnC
   if (sentences.length === 0)
     return 'Nothing was cancelled, because no call is waiting. Tell the user that there was nothing to cancel.';
   const isComplete = withdrawn.length === sentences.length;
+  sentences.push(...stillOpen.map((each) => `Still open: ${nameCall(each)} was not withdrawn, and may still be done.`));
+  const rest = stillOpen.length === 0 ? '' : ', and what is still open';
   const advice = isComplete
-    ? 'Tell the user that it is cancelled.'
+    ? `Tell the user that it is cancelled${rest}.`
     : 'Tell the user what could not be cancelled, and do not make another call in its place.';
   return [...sentences, advice].join(' ');
 }

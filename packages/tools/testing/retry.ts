@@ -1,5 +1,6 @@
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import { isReplaceable, isSame, listEqual, waitsAlone, type Action } from './actions.ts';
+import type { State } from './state.ts';
 
 // Each attempt is an action of its own, which continues the one that has failed.
 
@@ -14,6 +15,14 @@ export function planRetry({ attempt = 1, isWithdrawnByAgent }: Action): number |
 
 export function isRetryDelayed({ retryAtMs }: Action): boolean {
   return retryAtMs !== undefined && Date.now() < retryAtMs;
+}
+
+/** Returns the action that pollers are going to retry under a call's key, if it has other arguments. */
+export function findKeyReservation(state: State, call: ToolCall): Action | undefined {
+  const latest = call.key === undefined ? undefined : listEqual(state.actions, call).at(-1);
+  if (latest?.retryAtMs === undefined || !isReplaceable(latest) || isSame(latest.call.input, call.input))
+    return undefined;
+  return state.listDue().some((due) => due.action === latest && due.ownEnd === undefined) ? latest : undefined;
 }
 
 /** Returns the interrupted action that an agent's own call continues, if any. */

@@ -21,10 +21,8 @@ export interface DueCall {
   action: Action;
   /** Set if the call has ended without its action, as when one of two sessions that share a key is denied or withdraws. */
   ownEnd?: { readonly status: 'denied' | 'failed'; readonly message: string } | { readonly status: 'left' } | undefined;
-  /** Set if the last poller has failed to run the call. */
-  hasError?: boolean;
-  /** Until when the call holds up later ones despite an error, because only the lookup of its facts has failed. */
-  keepsTurnUntilMs?: number;
+  /** Set while pollers fail to run the call: until when it still holds up the later ones. */
+  keepsTurnUntilMs?: number | undefined;
   knowsUnknown?: boolean;
   lease?: { readonly poller: string; readonly untilMs: number } | undefined;
 }
@@ -63,7 +61,7 @@ export class State {
       if (due.action !== before) continue;
       due.action = action;
       due.knowsUnknown = false;
-      due.hasError = false;
+      due.keepsTurnUntilMs = undefined;
     }
     return action;
   }

@@ -33,10 +33,10 @@ export function listOpenCalls(state: State, session: string): CallOfSession[] {
   return [...later, ...direct].sort((one, other) => getOrder(one) - getOrder(other));
 }
 
-/** Only an approval outlasts an attempt without `later`. A call with `later` that is no longer due has ended. */
+/** An allowed call that was given back is simply judged anew. */
 function isOpen(action: Action): boolean {
   if (!isReplaceable(action)) return mayGoOn(action);
-  return action.approvedAt !== undefined && action.claimer?.later !== true;
+  return action.approvedAt !== undefined || action.retryAtMs !== undefined;
 }
 
 /** Shows a session only its own arguments. Those of a shared action may be another customer's. */
@@ -44,6 +44,8 @@ export function describeForSession({ action, due }: CallOfSession, session: stri
   const { tool, input, callId = '' } = due?.call ?? action.call;
   const named = { actionId: action.id, tool };
   if (due !== undefined) return { ...named, callId, input };
+  const joined = action.waiters.get(session);
+  if (joined) return { ...named, callId: joined.callId ?? '', input: joined.input };
   if (action.call.session !== session) return { ...named, callId: '' };
   return { ...named, callId: getSession(action) === session ? action.callId : '', input };
 }

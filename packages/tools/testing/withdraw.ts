@@ -1,10 +1,10 @@
 import type { Withdrawal, WithdrawalAnswer } from '../../../src/contract/call/call.ts';
 import type { SessionWithdrawal, SessionWithdrawalAnswer, WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
-import { findCurrent, getSession, isOwner, listWaiters, mayGoOn, mayHaveRun, type Action } from './actions.ts';
+import { findCurrent, isOwner, listWaiters, mayGoOn, mayHaveRun, type Action } from './actions.ts';
 import { TESTER } from './answers.ts';
 import { explainWithdrawal } from './messages.ts';
 import type { State } from './state.ts';
-import { describeForSession, listOpenCalls, type CallOfSession } from './waiting.ts';
+import { describeForSession, listOpenCalls, listWaiting, type CallOfSession } from './waiting.ts';
 
 /** Ends a request that its agent no longer needs. */
 export function withdrawRequest(state: State, id: string, { session, reason }: Withdrawal): WithdrawalAnswer {
@@ -12,10 +12,20 @@ export function withdrawRequest(state: State, id: string, { session, reason }: W
   const named = state.actions.find((each) => each.id === id);
   if (named === undefined) return refuse(`Agent ${TESTER} has no call with the id ${id}.`);
   const action = findCurrent(named);
-  if (session !== undefined && session !== getSession(action))
-    return refuse(`Request ${id} belongs to another session, so it stays.`);
+  if (session !== undefined) {
+    const ofOtherSession = refuse(`Request ${id} belongs to another session, so it stays.`);
+    const [own] = findNamed(state, session, id) ?? [];
+    if (own === undefined) return ofOtherSession;
+    if (isShared(state, action, session)) {
+      leave(own, session);
+      return ofOtherSession;
+    }
+  }
+  const wasOpen = mayGoOn(action);
   if (endForAgent(action, reason) === 'tooLate' || action.status === 'failed')
     return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
+  // The caller itself has withdrawn, so its retry starts anew.
+  if (wasOpen) action.toldTo = '';
   return { status: 'withdrawn', id };
 }
 
@@ -33,7 +43,11 @@ export function withdrawWaiting(state: State, withdrawal: SessionWithdrawal): Se
     const result = isShared(state, call.action, session) ? leave(call, session) : endForAgent(call.action, reason);
     results[result].push(describeForSession(call, session));
   }
-  return { status: 'answered', ...results, message: explainWithdrawal(results) };
+  const { calls: waiting } = listWaiting(state, session);
+  const stillOpen = waiting.filter(
+    ({ tool, status }) => status !== 'running' && results.withdrawn.some((each) => each.tool === tool),
+  );
+  return { status: 'answered', ...results, message: explainWithdrawal(results, stillOpen) };
 }
 
 /** Leaves out calls that have ended by themselves without an effect, such as rejected ones. */
@@ -54,7 +68,7 @@ function findNamed(state: State, session: string, id: string): CallOfSession[] |
 }
 
 /** Sessions share an action through their key. It stays open until the last of them has withdrawn. */
-function isShared(state: State, action: Action, session: string): boolean {
+export function isShared(state: State, action: Action, session: string): boolean {
   const dueCalls = state.listDue().filter((due) => due.action === action && due.ownEnd === undefined);
   const sessions = [...listWaiters(action), ...dueCalls.map(({ call }) => call.session)];
   return mayGoOn(action) && sessions.some((each) => each !== session);
@@ -76,7 +90,5 @@ function endForAgent(action: Action, reason: string | undefined): 'withdrawn' | 
   action.isInterrupted = false;
   action.status = 'withdrawn';
   action.error = `Withdrawn by agent ${TESTER}${reason === undefined ? '.' : `: ${JSON.stringify(reason)}`}`;
-  // Only a call that already waits reads of the withdrawal.
-  action.holder = '';
   return result;
 }

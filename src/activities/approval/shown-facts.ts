@@ -1,7 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { digestEditedGist, getApprovalId, isCall } from '../../policy/call/call-request.ts';
-import { canBeRepeated, warnOfRepeat } from '../../policy/call/possible-repeat.ts';
+import { selectRepeatable, warnOfRepeat } from '../../policy/call/possible-repeat.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Returns the latest facts of a call, which after its claim are those of the claim, with those that its approvers saw. */
@@ -28,10 +28,9 @@ export async function readCurrentContext(
   const { gist, identity, concern = '', repeatConcern = '' } = state.draft.call;
   if (gist === undefined) return context;
   const alike = await toolCalls.listOfGists([gist, digestEditedGist(state.draft) ?? gist]);
-  const others = alike
-    .map((each) => each.state)
-    .filter((other) => other.draft.call.identity !== identity && canBeRepeated(other, Date.now()));
-  if (others.length === 0) return context;
+  const states = alike.map((each) => each.state);
+  const others = selectRepeatable(states, Date.now()).filter((other) => other.draft.call.identity !== identity);
+  if (others.length === 0 && repeatConcern === '') return context;
   const shown = typeof context['concern'] === 'string' ? context['concern'] : concern;
   return { ...context, concern: `${warnOfRepeat(others)} ${shown.replace(repeatConcern, '').trim()}`.trim() };
 }

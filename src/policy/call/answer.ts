@@ -7,11 +7,12 @@ import { listRejecters } from '../approval/earlier-rejection.ts';
 import { isErased, REMOVED } from '../retention.ts';
 import { findEdits, getArguments, getTool, type CallRequest } from './call-request.ts';
 import type { EarlierCall } from './call-state.ts';
-import { getCallStatus } from './call-status.ts';
+import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
 import { isRejectedByPeople } from './choose-call.ts';
 import {
   adviseOnRejection,
   explainDelay,
+  explainLeft,
   explainRestoreHold,
   explainRetryDelay,
   explainReview,
@@ -32,7 +33,8 @@ export const NOT_DUE = {
   message: 'Not done: this call is no longer due.',
 } as const satisfies CallAnswer;
 
-const WITHDRAWN = 'Not done: this call was withdrawn. Tell the user that it was cancelled.';
+const WITHDRAWN =
+  'Not done: this call was withdrawn. Tell the user that it was cancelled. Make the call again only if they have asked for it again since.';
 const TELL_DONE = 'Tell the user that it has already been done.';
 
 /** What the answer to a call depends on, besides its action. */
@@ -51,8 +53,7 @@ export function describeCall(request: CallRequest, reader: CallReader, result?: 
   const error = explainActionEnd(request);
   if (getCallStatus(request) === 'rejected')
     return { status: 'rejected', id, message: `Not done: ${error} ${adviseOnRejection(earlier)}` };
-  if (draft.call.isWithdrawnByAgent && draft.call.endedAs !== undefined)
-    return { status: 'failed', id, message: WITHDRAWN };
+  if (hasEndedWithdrawn(request)) return { status: 'failed', id, message: WITHDRAWN };
   switch (draft.status) {
     case 'pending': {
       const isOpened = request.question !== undefined;
@@ -96,6 +97,11 @@ export function describeDelay(request: CallRequest, isLater: boolean | undefined
   const waiting = { id: request.requestId, isLater };
   const isHeld = request.draft.restoredFrom !== undefined;
   return toWaiting(request, 'limit', isHeld ? explainRestoreHold(waiting) : explainDelay(waiting, cause));
+}
+
+/** Returns the answer to a call whose session has withdrawn from a shared action while it waited. */
+export function describeLeft({ requestId: id }: CallRequest): CallAnswer {
+  return { status: 'failed', id, message: explainLeft('this call').join(' ') };
 }
 
 /** Returns the answer to a call with `later` between two attempts. */

@@ -31,6 +31,12 @@ export interface HookTerms {
 /** What has become of the call that a model may have duplicated. `open`: it hasn't started. */
 export type EarlierCall = 'done' | 'running' | 'unknown' | 'open' | 'rejected';
 
+export interface JoinedCall {
+  readonly callId: string;
+  /** Where its arguments differ from the requested ones, as when it asks for what an approver has edited them to. */
+  readonly changes?: JsonObject | undefined;
+}
+
 /** Which call the action belongs to. */
 interface CallOrigin {
   /** The digest that equal calls share. */
@@ -51,11 +57,8 @@ interface CallOrigin {
   readonly replaces?: string | undefined;
   /** How often the call has failed temporarily, in this action and in those that it replaces. */
   readonly failedAttempts?: number | undefined;
-  /**
-   * The sessions that share the action through its key: `true` for one that has joined without `later`, and `false` for
-   * one that has withdrawn.
-   */
-  readonly waiters?: Readonly<Record<string, boolean>> | undefined;
+  /** The sessions that have joined the action through its key without `later`, or have withdrawn from it (`false`). */
+  readonly waiters?: Readonly<Record<string, JoinedCall | false>> | undefined;
 }
 
 /** What the rules said about the call. */

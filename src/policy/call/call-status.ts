@@ -63,6 +63,11 @@ export function hasCallEnded(action: CallRequest): boolean {
   return !['pending', 'approved', 'running', 'unknown'].includes(getCallStatus(action));
 }
 
+/** Returns whether its agent has withdrawn an action, and it has ended without an effect. */
+export function hasEndedWithdrawn(action: CallRequest): boolean {
+  return action.draft.call.isWithdrawnByAgent === true && hasCallEnded(action) && !hasStarted(action);
+}
+
 /** Returns whether an interrupted action has people's approval, which the next equal call can still use. */
 export function keepsApproval(request: CallRequest, nowMs: number): boolean {
   const { question, draft } = request;

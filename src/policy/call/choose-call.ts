@@ -1,6 +1,6 @@
 import { isFinalStatus } from '../dispatch/draft-state.ts';
 import { isUnclaimed, type CallRequest } from './call-request.ts';
-import { getCallStatus } from './call-status.ts';
+import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
 
 /** What a call knows when it looks for its action. */
 export interface CallLookup {
@@ -47,6 +47,8 @@ function isOwn({ draft }: CallRequest, { callId }: CallLookup): boolean {
 /** Returns whether a call gets its answer from this action, so that it needs no new one. */
 function answers(request: CallRequest, lookup: CallLookup): boolean {
   if (lookup.waitsAlone === true && isUnclaimed(request) && !isOwn(request, lookup)) return false;
+  // Otherwise a retry of the same call, such as Temporal's, would start it anew.
+  if (hasEndedWithdrawn(request)) return mustReadEnd(request, lookup);
   switch (getCallStatus(request)) {
     case 'pending':
     case 'unknown':
@@ -69,8 +71,8 @@ function answers(request: CallRequest, lookup: CallLookup): boolean {
 /** A call whose request has expired reads that once. If the model then calls again, people are asked again. */
 function mustReadEnd(request: CallRequest, lookup: CallLookup): boolean {
   if (request.requestId === lookup.joinedId) return true;
-  const { holder, toldTo } = request.draft.call;
-  const reader = holder ?? toldTo;
+  const { holder, toldTo, isWithdrawnByAgent } = request.draft.call;
+  const reader = isWithdrawnByAgent ? toldTo : (holder ?? toldTo);
   const wasReadByOther = lookup.mayReuseId === true && reader !== undefined && reader !== lookup.attemptDigest;
   return isOwn(request, lookup) && !wasReadByOther;
 }

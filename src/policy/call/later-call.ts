@@ -20,10 +20,8 @@ export interface LaterCall {
   readonly endedAs: 'denied' | 'failed' | undefined;
   /** Whether the application has learned that the outcome is unknown. */
   readonly knowsUnknown: boolean;
-  /** Whether the last poller has failed to run the call. */
-  readonly hasError: boolean;
-  /** Until when the call holds up later ones despite an error, because only the lookup of its facts has failed. */
-  readonly keepsTurnUntilMs: number;
+  /** Set while pollers fail to run the call: until when it still holds up the later ones. */
+  readonly keepsTurnUntilMs: number | undefined;
 }
 
 export interface LaterCallWithAction {
@@ -40,6 +38,10 @@ export interface LaterContent {
 }
 
 export type Ending = LaterOutcome['status'];
+
+const KEEP_TURN_MS = 300_000;
+// The error that both libraries report, including the released ones.
+const MISSING_TOOL = /has no (?:governed )?tool /;
 
 /** Returns what a poller must do for a call: run it (`approved`), deliver its outcome, or nothing. */
 export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number): 'approved' | Ending | undefined {
@@ -68,13 +70,20 @@ export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number
   }
 }
 
+/**
+ * Returns until when a call that a poller has failed to run holds up the later ones. A brief outage must not change their
+ * order, and a fault that needs a new deployment must not block them for days.
+ */
+export function planTurnEndMs(error: string, nowMs: number): number {
+  return MISSING_TOOL.test(error) ? nowMs : nowMs + KEEP_TURN_MS;
+}
+
 /** Returns whether a call keeps another approved call of its session from starting. */
 export function holdsUp({ later, action }: LaterCallWithAction, other: LaterCall, nowMs: number): boolean {
   if (later.endedAs !== undefined) return false;
   const status = getCallStatus(action);
   if (status === 'running') return nowMs <= getDueMs(action.draft);
-  // The application must be corrected first, for example because the tool is missing. That can take days.
-  const isStuck = later.hasError && nowMs >= later.keepsTurnUntilMs;
+  const isStuck = nowMs >= (later.keepsTurnUntilMs ?? Infinity);
   if (isStuck || later.id > other.id) return false;
   return status === 'approved' || isReplaceable(action, nowMs);
 }

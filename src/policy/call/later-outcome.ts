@@ -4,9 +4,16 @@ import { truncate } from '../../contract/text.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { explainActionEnd } from './answer.ts';
 import { findChanges, getArguments, type CallRequest } from './call-request.ts';
-import { getCallStatus } from './call-status.ts';
+import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
 import type { Ending, LaterCall } from './later-call.ts';
-import { adviseOnRejection, joinSentences, nameCall, quoteArguments, TELL_FAILURE } from './model-messages.ts';
+import {
+  adviseOnRejection,
+  explainLeft,
+  joinSentences,
+  nameCall,
+  quoteArguments,
+  TELL_FAILURE,
+} from './model-messages.ts';
 import { hasLeft, isOwner } from './waiters.ts';
 
 const MAX_QUOTED_RESULT = 2_000;
@@ -52,8 +59,8 @@ export function toLaterOutcome(later: LaterCall, action: CallRequest, status: En
   };
 }
 
-function wasWithdrawn({ agent, session, endedAs }: LaterCall, action: CallRequest): boolean {
-  if (endedAs !== undefined) return hasLeft(action, `${agent}/${session}`);
+function wasWithdrawn({ agent, session, endedAs, content }: LaterCall, action: CallRequest): boolean {
+  if (endedAs !== undefined) return content?.reason === undefined && hasLeft(action, `${agent}/${session}`);
   return action.draft.call.isWithdrawnByAgent === true;
 }
 
@@ -81,18 +88,27 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending): 
       ];
     case 'denied':
     case 'failed':
-      if (wasWithdrawn(later, action))
-        return [`Not done: ${call} was withdrawn.`, 'Tell the user that it was cancelled, unless you already have.'];
-      if (getCallStatus(action) === 'failed') return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
+      if (wasWithdrawn(later, action)) return describeWithdrawn(call);
+      // The error is the tool's, which the application may hide from its model.
+      if (getCallStatus(action) === 'failed' || action.draft.call.retryAtMs !== undefined)
+        return [`Not done: ${call} has failed, and had no effect.`, TELL_FAILURE];
       return [`Not done: ${call} did not run. ${explainActionEnd(action)}`, TELL_FAILURE];
   }
 }
 
 /** Describes a call that has ended for its session, while its action may go on for another. */
 function describeOwnEnd(later: LaterCall, action: CallRequest, call: string): Wording {
-  if (!wasWithdrawn(later, action)) return [`Not done: ${call} did not run.`, later.content?.reason ?? TELL_FAILURE];
+  if (!wasWithdrawn(later, action)) {
+    // The reason is the gate's answer, which has an opening of its own.
+    const reason = later.content?.reason?.replace(/^Not (?:done|executed)[.:] /, '');
+    return [`Not done: ${call} did not run.`, reason ?? TELL_FAILURE];
+  }
+  return hasEndedWithdrawn(action) ? describeWithdrawn(call) : explainLeft(call);
+}
+
+function describeWithdrawn(call: string): Wording {
   return [
-    `Not cancelled: this conversation no longer waits for ${call}, but the same was requested elsewhere.`,
-    'Tell the user that it may still be done, unless you already have.',
+    `Not done: ${call} was withdrawn. This does not affect any call made since.`,
+    'Tell the user that it was cancelled, unless you already have.',
   ];
 }

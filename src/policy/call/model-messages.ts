@@ -1,4 +1,4 @@
-import type { WithdrawnCalls } from '../../contract/call/waiting.ts';
+import type { SessionCall, WithdrawnCalls } from '../../contract/call/waiting.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
@@ -90,10 +90,24 @@ export function quoteArguments(values: JsonObject): string {
   return truncate(JSON.stringify(values), MAX_QUOTED_ARGUMENTS);
 }
 
-/** Explains what a withdrawal has achieved. The bad news comes first. */
-export function explainWithdrawal({ withdrawn, tooLate, continuing }: WithdrawnCalls): string {
+/** Explains that a session has withdrawn from an action that others wait for. */
+export function explainLeft(call: string): [state: string, advice: string] {
+  return [
+    `Not cancelled: this conversation no longer waits for ${call}, but the same was requested elsewhere.`,
+    'Tell the user that it may still be done, unless you already have.',
+  ];
+}
+
+/**
+ * Explains what a withdrawal has achieved, with the bad news first. `stillOpen` are other calls of the same tool: a model
+ * that has reworded its refund may believe that it has only made one.
+ */
+export function explainWithdrawal(
+  { withdrawn, tooLate, continuing }: WithdrawnCalls,
+  stillOpen: readonly SessionCall[],
+): string {
   const sentences = [
-    ...tooLate.map((each) => `Too late to cancel: ${nameCall(each)} has already started, and may have taken effect.`),
+    ...tooLate.map((each) => `Too late to cancel: ${nameCall(each)} has already run, or is running.`),
     ...continuing.map(
       (each) => `Not cancelled: ${nameCall(each)} was also requested elsewhere, and may still be done.`,
     ),
@@ -102,8 +116,10 @@ export function explainWithdrawal({ withdrawn, tooLate, continuing }: WithdrawnC
   if (sentences.length === 0)
     return 'Nothing was cancelled, because no call is waiting. Tell the user that there was nothing to cancel.';
   const isComplete = withdrawn.length === sentences.length;
+  sentences.push(...stillOpen.map((each) => `Still open: ${nameCall(each)} was not withdrawn, and may still be done.`));
+  const rest = stillOpen.length === 0 ? '' : ', and what is still open';
   const advice = isComplete
-    ? 'Tell the user that it is cancelled.'
+    ? `Tell the user that it is cancelled${rest}.`
     : 'Tell the user what could not be cancelled, and do not make another call in its place.';
   return joinSentences(...sentences, advice);
 }

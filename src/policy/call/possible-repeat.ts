@@ -12,8 +12,15 @@ import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 const MAX_NAMED = 3;
 const MAX_ARGUMENTS_LENGTH = 300;
 
+/** Returns those of the actions with one gist that another call can repeat. */
+export function selectRepeatable(alike: readonly CallRequest[], nowMs: number): CallRequest[] {
+  // The approval of an interrupted action has passed to its successor, whose state is the one that matters.
+  const replacedIds = new Set(alike.map(({ draft }) => draft.call.replaces));
+  return alike.filter((other) => !replacedIds.has(other.requestId) && canBeRepeated(other, nowMs));
+}
+
 /** Returns whether an action has had its effect, may have, or may yet have, or whether people have rejected it. */
-export function canBeRepeated(other: CallRequest, nowMs: number): boolean {
+function canBeRepeated(other: CallRequest, nowMs: number): boolean {
   const status = getCallStatus(other);
   if (status === 'interrupted') return keepsApproval(other, nowMs);
   return status !== 'failed' && status !== 'lapsed' && status !== 'withdrawn';
@@ -29,6 +36,8 @@ export function isOvertaken({ question }: CallRequest, others: readonly CallRequ
 
 /** Tells approvers of the calls that a call may repeat. */
 export function warnOfRepeat(others: readonly CallRequest[]): string {
+  if (others.length === 0)
+    return 'This repeats an earlier call, which has since been withdrawn or has ended without an effect.';
   const named = selectNamed(others).map(
     (other) => `${quoteCall(other)} ${describeState(other)} (action ${other.requestId}).`,
   );

@@ -3,6 +3,7 @@ import type { CallRequest } from '../../policy/call/call-request.ts';
 import {
   findDueWork,
   holdsUp,
+  planTurnEndMs,
   type Ending,
   type LaterCall,
   type LaterCallWithAction,
@@ -19,6 +20,8 @@ export type NewLaterCall = Pick<LaterCall, 'id' | 'agent' | 'session' | 'tool' |
 export interface LeasedCall extends LaterCallWithAction {
   readonly work: 'approved' | Ending;
 }
+
+const NO_ERROR = { error: null, keepsTurnUntil: null };
 
 /** The calls with `later` that had to wait. A delivered call is deleted, so finished calls do not slow a poller. */
 export function createLaterCalls(database: Database) {
@@ -116,32 +119,27 @@ export function createLaterCalls(database: Database) {
         const mustWait = work === 'approved' && !isRenewal && (await isHeldUp(tx, call.later, poller, nowMs));
         const leased = tx.updateTable('later_calls').where('id', '=', id);
         if (work === undefined || mustWait) {
-          if (isRenewal) await send(tx, leased.set({ poller: null, leasedUntil: '', error: null }));
+          if (isRenewal) await send(tx, leased.set({ poller: null, leasedUntil: '', ...NO_ERROR }));
           return undefined;
         }
         await send(tx, leased.set({ poller, leasedUntil: new Date(nowMs + seconds * 1_000).toISOString() }));
         return { ...call, work };
       }),
 
-    /** Lets a call hold up the later ones despite its error. Only the first time counts. */
-    async keepTurn(agent: string, id: string, untilMs: number): Promise<void> {
-      await database.write((tx) =>
-        tx
-          .updateTable('later_calls')
-          .set({ keepsTurnUntil: new Date(untilMs).toISOString() })
-          .where('id', '=', id)
-          .where('agent', '=', agent)
-          .where('keepsTurnUntil', 'is', null)
-          .execute(),
-      );
+    /** Returns whether a session's call for an action has to wait for its turn. */
+    async awaitsTurn(actionId: string, session: string): Promise<boolean> {
+      const later = await findOfSession(actionId, session);
+      return later !== undefined && database.read((db) => isHeldUp(db, later, '', Date.now()));
     },
 
     /** Ends the lease of a poller, unless another one has taken the call since. */
     async release(id: string, poller: string, error: string | undefined): Promise<void> {
+      const turnEnd = error === undefined ? undefined : new Date(planTurnEndMs(error, Date.now())).toISOString();
+      const keepsTurnUntil = turnEnd === undefined ? null : sql<string>`coalesce(keeps_turn_until, ${turnEnd})`;
       await database.write((tx) =>
         tx
           .updateTable('later_calls')
-          .set({ poller: null, leasedUntil: '', error: error ?? null })
+          .set({ poller: null, leasedUntil: '', error: error ?? null, keepsTurnUntil })
           .where('id', '=', id)
           .where('poller', '=', poller)
           .execute(),
@@ -172,7 +170,10 @@ export function createLaterCalls(database: Database) {
 export async function moveLaterCalls(tx: Transaction<Tables>, fromId: string, toId: string): Promise<void> {
   await send(
     tx,
-    tx.updateTable('later_calls').set({ actionId: toId, knowsUnknown: 0, error: null }).where('actionId', '=', fromId),
+    tx
+      .updateTable('later_calls')
+      .set({ actionId: toId, knowsUnknown: 0, ...NO_ERROR })
+      .where('actionId', '=', fromId),
   );
 }
 
@@ -201,8 +202,8 @@ function lockSessionOf(id: string) {
 }
 
 /** Returns whether another call of the session comes first, or another poller is busy with the session. */
-async function isHeldUp(tx: Transaction<Tables>, own: LaterCall, poller: string, nowMs: number): Promise<boolean> {
-  const rows = await selectOfAgent(tx, own.agent)
+async function isHeldUp(db: Kysely<Tables>, own: LaterCall, poller: string, nowMs: number): Promise<boolean> {
+  const rows = await selectOfAgent(db, own.agent)
     .where('session', '=', own.session)
     .where('later_calls.id', '!=', own.id)
     .where((eb) =>
@@ -236,7 +237,7 @@ function toCallWithAction({ state, ...row }: Row & { readonly state: string }): 
 }
 
 function toLaterCall(row: Row): LaterCall {
-  const { id, agent, session, tool, actionId, content, endedAs, knowsUnknown, error, keepsTurnUntil } = row;
+  const { id, agent, session, tool, actionId, content, endedAs, knowsUnknown, keepsTurnUntil } = row;
   return {
     id,
     agent,
@@ -246,7 +247,6 @@ function toLaterCall(row: Row): LaterCall {
     content: content === '' ? undefined : (JSON.parse(content) as LaterContent),
     endedAs: endedAs ?? undefined,
     knowsUnknown: knowsUnknown === 1,
-    hasError: error !== null,
-    keepsTurnUntilMs: keepsTurnUntil === null ? 0 : Date.parse(keepsTurnUntil),
+    keepsTurnUntilMs: keepsTurnUntil === null ? undefined : Date.parse(keepsTurnUntil),
   };
 }

@@ -19,6 +19,9 @@ import { saveCallRecord } from './call-log.ts';
 import { CHANGED_CALLS } from './call-watch.ts';
 import { moveLaterCalls } from './later-calls.ts';
 
+// A caller that hasn't retried an allowed call by then has probably given up.
+const AWAIT_RETRY_MS = 300_000;
+
 /** Saves what follows from a change of a call's request. If it is the claim, returns the call for its session's record. */
 export async function saveCall(
   database: Database,
@@ -30,8 +33,11 @@ export async function saveCall(
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
   for (const record of records) await saveCallRecord(tx, record);
   const { status, begunAtMs, call } = draft;
-  if (status === before?.status && before.call !== undefined) return undefined;
+  const isShared = call.waiters !== undefined;
+  const isNewlyShared = isShared && before?.call?.waiters === undefined;
+  if (status === before?.status && before.call !== undefined && !isNewlyShared) return undefined;
   const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because, contextDigest } = call;
+  const keptUntilMs = findKeptUntilMs(draft, question !== undefined);
   const columns = {
     callId,
     ended: isFinalStatus(status) ? 1 : 0,
@@ -40,7 +46,8 @@ export async function saveCall(
     gist: call.gist ?? null,
     editedGist: digestEditedGist(draft) ?? null,
     grantKey: approvesToolForSession(draft) ? toSessionToolKey(sessionId, getTool(draft)) : null,
-    ...(call.isInterrupted && question !== undefined && { keptUntil: new Date(draft.expiresAtMs).toISOString() }),
+    ...(keptUntilMs !== undefined && { keptUntil: new Date(keptUntilMs).toISOString() }),
+    ...(isShared && { isShared: 1 }),
     // Only the gate writes a running claim, so restoring a lost one never conflicts with another.
     ...(status === 'executing' && call.isSole === true && { soleIdentity: call.editedIdentity ?? identity }),
     ...(isFinalStatus(status) && status !== 'completed' && { soleIdentity: null }),
@@ -51,7 +58,7 @@ export async function saveCall(
     .onConflict((conflict) => conflict.column('id').doUpdateSet(columns));
   await send(tx, upsert);
   if (before?.call === undefined && call.replaces !== undefined) await moveLaterCalls(tx, call.replaces, id);
-  if (isRefunded(draft, before)) await refundBudget(database, tx, id);
+  if (status !== before?.status && isRefunded(draft, before)) await refundBudget(database, tx, id);
   if (begunAtMs === undefined || before?.begunAtMs !== undefined) return undefined;
   return {
     id: `${id}/claimed`,
@@ -68,6 +75,13 @@ export async function saveCall(
     because,
     contextDigest,
   };
+}
+
+/** Returns until when an interrupted action is listed as waiting for the next equal call. */
+function findKeptUntilMs({ call, expiresAtMs }: CallDraft, wasAsked: boolean): number | undefined {
+  if (!call.isInterrupted) return undefined;
+  if (wasAsked) return expiresAtMs;
+  return call.retryAtMs === undefined ? undefined : call.retryAtMs + AWAIT_RETRY_MS;
 }
 
 /**

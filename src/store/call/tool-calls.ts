@@ -59,15 +59,21 @@ export function createToolCalls(database: Database) {
       if ((await findSuccessorId(tx, database.kind, action)) !== undefined) throw new SuccessionRace();
     },
 
-    /** Returns the open actions of a run of the ledger, and the interrupted ones whose approval may still be used. */
-    listOpenOfRun: (run: string): Promise<StoredCall[]> =>
+    /**
+     * Returns the actions that a session may wait for: those of its run in the ledger, and those that sessions of its
+     * agent share. They are open, or interrupted with an approval that may still be used.
+     */
+    listOpenOfSession: (agent: string, run: string): Promise<StoredCall[]> =>
       list((db) => {
-        const kept = selectCalls(db).where('keptUntil', '>', new Date().toISOString()).where(HAS_NO_SUCCESSOR);
-        const open = selectCalls(db).where('requests.ended', '=', 0);
-        return open
-          .where('run', '=', run)
-          .unionAll(kept.where('run', '=', run))
-          .execute();
+        // As a plain condition, it would make SQLite read all requests of the agent through their index.
+        const ofAgent = selectCalls(db).where(sql<boolean>`agent || '' = ${agent}`);
+        const own = ofAgent.where('run', '=', run).where('requests.ended', '=', 0);
+        const shared = ofAgent.where(sql<boolean>`is_shared = 1`).where(OPEN);
+        const kept = ofAgent
+          .where('keptUntil', '>', new Date().toISOString())
+          .where((eb) => eb.or([eb('run', '=', run), eb('isShared', '=', 1)]))
+          .where(HAS_NO_SUCCESSOR);
+        return own.unionAll(shared).unionAll(kept).execute();
       }),
 
     /**

@@ -434,6 +434,8 @@ export const TABLES = {
     editedGist: asNullable(text),
     /** The expiry of the approval that an interrupted action keeps, until a worker has seen what became of it. */
     keptUntil: asNullable(text),
+    /** 1 if the call has `waiters`, because sessions share it through its key. */
+    isShared: asNullable(whole),
   },
 
   /** The calls with `later` whose end their application has not learned yet. */

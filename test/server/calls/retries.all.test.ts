@@ -203,11 +203,10 @@ describeOnSharedDatabases('approved calls', (useDatabase) => {
       expect(await tryLease(bookId)).toBe('not_due');
     });
 
-    it('wait for an earlier call whose facts are briefly missing', async () => {
+    it('wait for an earlier call that a poller has briefly failed to make', async () => {
       const [cancelId, bookId] = await approveBoth();
       const cancel = await leaseById(cancelId);
-      await cancel.run({ context: undefined, contextFailed: true });
-      await cancel.release({ error: 'no facts' });
+      await cancel.release({ error: 'The database is down.' });
 
       expect(await tryLease(bookId)).toBe('not_due');
     });

@@ -71,12 +71,21 @@ describeOnSharedDatabases('the waiting calls of a session', (useDatabase) => {
     const answer = await withdraw({ actionId: wrong.id, reason: 'typo' });
 
     expect(answer).toMatchObject({ withdrawn: [{ actionId: wrong.id, input: { amount: 900 } }], tooLate: [] });
+    expect(answer.message).toContain('Still open: the call refund {"amount":90}');
     expect(await withdraw({ actionId: wrong.id })).toEqual(answer);
     expect(await listWaiting()).toMatchObject([{ actionId: right.id }]);
     expect(await deliver()).toMatchObject({ status: 'failed', isWithdrawn: true, actionId: wrong.id });
     expect(await listWithdrawals()).toMatchObject([
       { requestId: wrong.id, by: 'support', session: `support/${session}`, reason: 'typo', result: 'withdrawn' },
     ]);
+  });
+
+  it('no longer count as the original of a possible duplicate', async () => {
+    const first = await send('refund', { amount: 900, reason: 'wet' }, { later: true });
+    const second = await send('refund', { amount: 900, reason: 'damaged' }, { later: true });
+    await withdraw({ actionId: first.id });
+
+    expect((await world.client.request(second.id)).context['concern']).toMatch(/^This repeats .* withdrawn/);
   });
 
   it('are out of reach for other sessions and other agents', async () => {

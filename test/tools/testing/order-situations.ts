@@ -80,13 +80,17 @@ export const ORDER_SITUATIONS: Situations = {
   "the tool of a session's first call is missing": [
     ...TWO_APPROVED,
     FIRST_STARTS,
-    { release: 'first', isDelivered: false, error: 'there is no tool refund', gets: 'released' },
+    { release: 'first', isDelivered: false, error: 'run_approved has no tool refund.', gets: 'released' },
     SECOND_STARTS,
   ],
-  "the facts of a session's first call are missing": [
+  'the model repeats the second of two approved calls': [
+    ...TWO_APPROVED,
+    waits({ ...LATER, ...LOW }),
+    gets('run', LATER),
+  ],
+  "a poller briefly fails to make a session's first call": [
     ...TWO_APPROVED,
     FIRST_STARTS,
-    { resume: { contextFailed: true }, gets: 'failed' },
     { release: 'first', isDelivered: false, error: 'the shop is down', gets: 'released' },
     SECOND_WAITS,
   ],

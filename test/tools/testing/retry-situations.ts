@@ -29,7 +29,14 @@ import {
 const MUG = { ...LATER, repeatable: true };
 
 export const RETRY_SITUATIONS: Situations = {
-  'an allowed call fails temporarily': [ALLOW, fails(SAME_ID), NONE_DUE, lists(''), runs(SAME_ID), gets('done')],
+  'an allowed call fails temporarily': [
+    ALLOW,
+    fails(SAME_ID),
+    NONE_DUE,
+    lists('retrying'),
+    runs(SAME_ID),
+    gets('done'),
+  ],
   'an approved call fails temporarily': [
     ASK,
     waits(),
@@ -137,6 +144,33 @@ export const RETRY_SITUATIONS: Situations = {
     DENY,
     { resume: {}, gets: 'denied' },
     ...delivers('denied'),
+  ],
+  'a denied retry loses its approval': [
+    ASK,
+    waits(LATER),
+    APPROVE,
+    ...LEASE,
+    RESUME_FAILS,
+    SKIP,
+    DENY,
+    { resume: {}, gets: 'denied' },
+    ...delivers('denied'),
+    lists(''),
+    ASK,
+    waits(LATER),
+  ],
+  'a denial of other arguments under its key leaves a retry due': [
+    ALLOW,
+    fails({ ...LATER, ...KEY }),
+    SKIP,
+    DENY,
+    gets('denied', { ...LATER, ...KEY, ...LOW }),
+    ...LEASE,
+  ],
+  'a call that awaits its retry keeps its key': [
+    ALLOW,
+    fails({ ...LATER, ...KEY }),
+    gets('conflict', { ...KEY, ...LOW, session: 'b' }),
   ],
   'a retry needs approval': [
     ALLOW,

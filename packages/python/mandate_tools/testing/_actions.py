@@ -10,7 +10,7 @@ import json
 import time
 import uuid
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, Literal
 
 from ._types import RecordedCall, RecordedStatus
 
@@ -75,8 +75,8 @@ class Action:
     context: Fields | None
     id: str = dataclasses.field(default_factory=lambda: str(uuid.uuid4()))
     made: Moment = dataclasses.field(default_factory=Moment)
-    waiters: dict[str, bool] = dataclasses.field(default_factory=dict)
-    """The sessions that share it: True for one that has joined without `later`, False for one that has left."""
+    waiters: dict[str, ToolCall | Literal[False]] = dataclasses.field(default_factory=dict)
+    """The sessions that share it: the call of one that has joined without `later`, or False if it has left."""
     edits: Fields | None = None
     show: Sequence[str] = ()
     changed_facts: Sequence[str] = ()
@@ -100,6 +100,8 @@ class Action:
     is_settled: bool = False
     is_replaced: bool = False
     """Set if no call gets its answer from this action any more."""
+    told_to: str | None = None
+    """The attempt that has read of its withdrawal."""
     is_interrupted: bool = False
     """Set if its tool was never started or failed temporarily, so that the next equal call can use the approval."""
     attempt: int | None = None
@@ -120,6 +122,10 @@ class Action:
     @property
     def may_have_run(self) -> bool:
         return self.status in ("running", "unknown", "done")
+
+    @property
+    def has_ended_withdrawn(self) -> bool:
+        return self.is_withdrawn_by_agent and not self.may_go_on and not self.may_have_run
 
     @property
     def is_replaceable(self) -> bool:
@@ -154,7 +160,7 @@ class Action:
 
     def list_waiters(self) -> list[str]:
         """Returns the sessions that wait for it, apart from those that only have a due call."""
-        return [session for session, is_waiting in {self.session: True, **self.waiters}.items() if is_waiting]
+        return [session for session, joined in {self.session: True, **self.waiters}.items() if joined is not False]
 
     def to_record(self) -> RecordedCall:
         call = self.call
@@ -227,6 +233,8 @@ def list_executions(actions: list[Action], call: ToolCall) -> list[Action]:
 
 def _answers(action: Action, call: ToolCall, joined: Action | None) -> bool:
     is_own = action.call_id == call.call_id
+    if action.has_ended_withdrawn:
+        return action is joined or (is_own and action.told_to in (None, call.attempt))
     if action.is_replaced:
         return False
     if call.waits_alone and action.is_unclaimed and not is_own:

@@ -10,6 +10,7 @@ from ._messages import (
     explain_retry_delay,
     explain_review,
     explain_running,
+    explain_turn,
     explain_unknown_outcome,
 )
 
@@ -33,6 +34,10 @@ OTHER_CALL: Fields = {
     "status": "conflict",
     "message": "Not done: the session, tool, arguments or key of this call have changed since it was made.",
 }
+_WITHDRAWN = (
+    "Not done: this call was withdrawn. Tell the user that it was cancelled. "
+    "Make the call again only if they have asked for it again since."
+)
 
 
 def describe_action(action: Action, call: ToolCall) -> Fields:
@@ -40,6 +45,8 @@ def describe_action(action: Action, call: ToolCall) -> Fields:
     status, error = action.status, action.error or ""
     named = name_action(action, _find_edits(action, call))
     cause = end_sentence(error)
+    if action.has_ended_withdrawn:
+        return {"status": "failed", "id": action.id, "message": _WITHDRAWN}
     if status == "waiting":
         return describe_review(action, call, action.earlier)
     if status == "approved":
@@ -64,9 +71,6 @@ def describe_action(action: Action, call: ToolCall) -> Fields:
     if status == "rejected":
         message = f"Not done: {cause} {advise_on_rejection(action.earlier)}"
         return {"status": "rejected", "id": action.id, "message": message}
-    if action.is_withdrawn_by_agent:
-        message = "Not done: this call was withdrawn. Tell the user that it was cancelled."
-        return {"status": "failed", "id": action.id, "message": message}
     return {"status": "failed", "id": action.id, "message": f"Not done: {cause} {TELL_FAILURE}"}
 
 
@@ -81,6 +85,11 @@ def describe_review(action: Action, call: ToolCall, earlier: str | None) -> Fiel
 def describe_retry_delay(failed: Action) -> Fields:
     """Returns the answer to a call with `later` between two attempts."""
     return {"status": "waiting", "id": failed.id, "waitsFor": "limit", "message": explain_retry_delay(failed.id)}
+
+
+def describe_turn(action: Action, call: ToolCall) -> Fields:
+    named = name_action(action, _find_edits(action, call))
+    return {"status": "waiting", **named, "waitsFor": "limit", "message": explain_turn(action.id)}
 
 
 def describe_left(action: Action) -> Fields:

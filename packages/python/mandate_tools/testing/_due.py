@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import re
 import time
 
-from ._actions import Fields
+from ._actions import Action, Fields, ToolCall
 from ._later_outcome import to_outcome
 from ._retry import is_retry_delayed
 from ._state import DueCall, State
+
+# A call that a poller has failed to run holds up the later ones for this long, unless its tool is missing.
+_KEEP_TURN_SECONDS = 300
+_MISSING_TOOL = re.compile("has no (?:governed )?tool ")
 
 
 def list_due(state: State) -> Fields:
@@ -54,7 +59,16 @@ def _is_leased_by_other(due: DueCall, poller: str) -> bool:
 def _end_lease(due: DueCall, error: str | None) -> None:
     due.poller = None
     due.leased_until = 0
-    due.has_error = error is not None
+    if error is None:
+        due.keeps_turn_until = None
+    elif due.keeps_turn_until is None:
+        due.keeps_turn_until = time.time() + (0 if _MISSING_TOOL.search(error) else _KEEP_TURN_SECONDS)
+
+
+def awaits_turn(state: State, action: Action, call: ToolCall) -> bool:
+    """Returns whether the model repeats a call with `later` while an earlier one of its session has yet to finish."""
+    due = state.find_due(action, call.session) if call.later and call.due_id is None else None
+    return due is not None and _is_held_up(state, due, "")
 
 
 def _is_held_up(state: State, own: DueCall, poller: str) -> bool:
@@ -68,8 +82,7 @@ def _holds_up(due: DueCall, other: DueCall) -> bool:
         return False
     if due.action.status == "running":
         return True
-    # The application must be corrected first, for example because the tool is missing.
-    is_stuck = due.has_error and time.time() >= due.keeps_turn_until
+    is_stuck = due.keeps_turn_until is not None and time.time() >= due.keeps_turn_until
     if is_stuck or due.made.order > other.made.order:
         return False
     return due.action.status == "approved" or due.action.is_replaceable

@@ -15,12 +15,14 @@ from ._answers import (
     describe_denial,
     describe_retry_delay,
     describe_review,
+    describe_turn,
     describe_watched_key,
     name_action,
 )
+from ._due import awaits_turn
 from ._facts import list_changed_facts
 from ._remarks import list_reworded, summarize_earlier
-from ._retry import is_retry_delayed
+from ._retry import find_key_reservation, is_retry_delayed
 from ._state import State
 from ._types import Verdict
 
@@ -48,6 +50,8 @@ def pass_gate(
     if watched and watched.watched_outcome == "happened" and not call.repeatable:
         return describe_watched_key(watched)
 
+    if not found and (retrying := find_key_reservation(state, call)):
+        return describe_conflict(retrying, False)
     # Only a call with `later` waits between attempts. Other callers choose the time themselves.
     if not found and interrupted and call.later and is_retry_delayed(interrupted):
         return describe_retry_delay(interrupted)
@@ -68,6 +72,8 @@ def pass_gate(
         state.ask(action, verdict, earlier)
     if action.status == "waiting":
         return describe_review(action, call, earlier)
+    if awaits_turn(state, action, call):
+        return describe_turn(action, call)
     return describe_action(action, call) if call.attempt is None else _claim(action, call, verdict)
 
 
@@ -130,6 +136,8 @@ def _answer_claimed(call: ToolCall, action: Action) -> Fields:
     reaches_model = call.attempt is not None or call.wait_seconds > 0
     if action.status == "expired" and reaches_model and action.holder is None:
         action.holder = call.attempt or ""
+    if action.has_ended_withdrawn and reaches_model and action.call_id == call.call_id and action.told_to is None:
+        action.told_to = call.attempt or ""
     return describe_action(action, call)
 
 
@@ -176,6 +184,8 @@ def _create_action(state: State, call: ToolCall, before: Action | None) -> Actio
 
 
 def _claim(action: Action, call: ToolCall, verdict: Verdict) -> Fields:
+    if action.session != call.session:
+        action.waiters.setdefault(action.session, action.call)
     action.status = "running"
     action.claimer = call
     action.holder = call.attempt

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-import time
-
 from ._actions import Action, Fields, Moment, ToolCall, find_action, is_same, list_equal
-from ._answers import NO_CONTEXT, NOT_DUE, OTHER_CALL, describe_left
+from ._answers import NOT_DUE, OTHER_CALL, describe_left
 from ._gate import pass_gate
 from ._retry import find_interrupted
 from ._state import DueCall, State
-
-# If the facts of a call can't be looked up, it holds up the later calls of its session for this long.
-_KEEP_TURN_SECONDS = 300
+from ._withdraw import is_shared
 
 
 def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
@@ -29,7 +25,9 @@ def answer_agent(state: State, call: ToolCall, joined: Action | None) -> Fields:
     if answer["status"] == "denied" and call.attempt is not None:
         # The denial has left these as they were: one that was interrupted, and that of another session.
         for left in list_equal(state.actions, call):
-            if left.is_replaceable or (call.key is not None and left.is_unclaimed):
+            is_interrupted = left.is_replaceable and is_same(left.call.input, call.input)
+            if is_interrupted or (call.key is not None and left.is_unclaimed):
+                _drop_kept_approval(state, left, call.session)
                 state.mark_read(left, call.session)
     return answer
 
@@ -39,7 +37,7 @@ def _record_wait(state: State, call: ToolCall, action: Action) -> None:
     if call.later:
         state.add_due(action, call, Moment())
     elif not _is_poll(call) and call.session not in action.list_waiters():
-        action.waiters[call.session] = True
+        action.waiters[call.session] = call
 
 
 def _is_poll(call: ToolCall) -> bool:
@@ -60,14 +58,20 @@ def answer_poller(state: State, call: ToolCall, joined: Action | None) -> Fields
     interrupted = due.action if due.action.is_replaceable else None
     found = find_action(state.actions, call, joined, None if interrupted else due.action)
     answer = pass_gate(state, call, found, joined, interrupted)
-    if answer is NO_CONTEXT and not due.keeps_turn_until:
-        due.keeps_turn_until = time.time() + _KEEP_TURN_SECONDS
     has_ended_action = found is not None and found.status == "denied"
     if answer["status"] == "conflict" or (answer["status"] == "denied" and not has_ended_action):
         due.own_end = answer
+        _drop_kept_approval(state, due.action, call.session)
     elif found and _takes_place_of(due, found):
         _follow(state, due, found)
     return answer
+
+
+def _drop_kept_approval(state: State, action: Action, session: str) -> None:
+    """The user is told that the call has ended, so a duplicate must not run with the approval of its last attempt."""
+    if action.is_replaceable and not is_shared(state, action, session):
+        action.is_interrupted = False
+        action.status = "denied"
 
 
 def _takes_place_of(due: DueCall, other: Action) -> bool:

@@ -45,7 +45,7 @@ def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
             "Tell the user that it may still be done, unless you already have.",
         )
     if due.own_end and not due.has_left:
-        return f"Not done: {call} did not run.", due.own_end["message"]
+        return f"Not done: {call} did not run.", due.own_end["message"].removeprefix("Not done. ").removeprefix("Not done: ")
 
     error = end_sentence(action.error or "")
     if status == "done":
@@ -64,7 +64,10 @@ def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
     if status == "denied":
         return f"Not done: {call} did not run. Rule {TESTER} now denies this call: {error}", TELL_FAILURE
     if _was_withdrawn(due):
-        return f"Not done: {call} was withdrawn.", "Tell the user that it was cancelled, unless you already have."
+        return (
+            f"Not done: {call} was withdrawn. This does not affect any call made since.",
+            "Tell the user that it was cancelled, unless you already have.",
+        )
     if action.status == "failed":
         return f"Not done: {call} has failed, and had no effect.", TELL_FAILURE
     return f"Not done: {call} did not run. {error}", TELL_FAILURE

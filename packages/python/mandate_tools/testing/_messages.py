@@ -33,7 +33,7 @@ _REVIEWS = {
 
 # The bad news comes first.
 _WITHDRAWALS = {
-    "tooLate": "Too late to cancel: {} has already started, and may have taken effect.",
+    "tooLate": "Too late to cancel: {} has already run, or is running.",
     "continuing": "Not cancelled: {} was also requested elsewhere, and may still be done.",
     "withdrawn": "Cancelled: {} was not done, and will not be.",
 }
@@ -48,6 +48,14 @@ def explain_retry_delay(action_id: str) -> str:
     return (
         "Delayed. Nothing has been done yet, because of a temporary failure. It will be tried again automatically. "
         f"Tell the user only that it is delayed, {_PROMISE_NOTHING} {_NO_REPEAT} (action {action_id})"
+    )
+
+
+def explain_turn(action_id: str) -> str:
+    return (
+        "Delayed. Nothing has been done yet: an earlier call of this conversation has to finish first. "
+        f"It will be tried again automatically. Tell the user only that it is delayed, {_PROMISE_NOTHING} "
+        f"{_NO_REPEAT} (action {action_id})"
     )
 
 
@@ -85,7 +93,7 @@ def quote_arguments(arguments: Fields) -> str:
     return to_json_text(arguments)[:500]
 
 
-def explain_withdrawal(results: dict[str, list[Fields]]) -> str:
+def explain_withdrawal(results: dict[str, list[Fields]], still_open: list[Fields]) -> str:
     sentences = [
         sentence.format(name_call(call["tool"], call.get("input")))
         for result, sentence in _WITHDRAWALS.items()
@@ -93,7 +101,10 @@ def explain_withdrawal(results: dict[str, list[Fields]]) -> str:
     ]
     if not sentences:
         return "Nothing was cancelled, because no call is waiting. Tell the user that there was nothing to cancel."
-    advice = "Tell the user that it is cancelled."
+    advice = "Tell the user that it is cancelled" + (", and what is still open." if still_open else ".")
     if len(results["withdrawn"]) < len(sentences):
         advice = "Tell the user what could not be cancelled, and do not make another call in its place."
+    for call in still_open:
+        name = name_call(call["tool"], call.get("input"))
+        sentences.append(f"Still open: {name} was not withdrawn, and may still be done.")
     return " ".join([*sentences, advice])

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 
 from ._actions import Action, ToolCall, is_same, list_equal
+from ._state import State
 
 # The server's delays between its six attempts.
 _DELAY_SECONDS = (1, 4, 16, 64, 256)
@@ -20,6 +21,15 @@ def plan_retry(action: Action) -> float | None:
 
 def is_retry_delayed(action: Action) -> bool:
     return action.retry_at is not None and time.time() < action.retry_at
+
+
+def find_key_reservation(state: State, call: ToolCall) -> Action | None:
+    """Returns the action that pollers are going to retry under a call's key, if it has other arguments."""
+    equal = [] if call.key is None else list_equal(state.actions, call)
+    latest = equal[-1] if equal else None
+    if not latest or latest.retry_at is None or not latest.is_replaceable or is_same(latest.call.input, call.input):
+        return None
+    return latest if any(due.action is latest and not due.own_end for due in state.list_due()) else None
 
 
 def find_interrupted(actions: list[Action], call: ToolCall) -> Action | None:

@@ -26,10 +26,8 @@ class DueCall:
     made: Moment
     own_end: Fields | None = None
     """Set if the call has ended without its action: a refusal, or the status "left" if others still wait for it."""
-    has_error: bool = False
-    """Set if the last poller has failed to run the call."""
-    keeps_turn_until: float = 0
-    """Until when the call holds up later ones despite an error, because only the lookup of its facts has failed."""
+    keeps_turn_until: float | None = None
+    """Set while pollers fail to run the call: until when it still holds up the later ones."""
     knows_unknown: bool = False
     poller: str | None = None
     leased_until: float = 0
@@ -77,7 +75,7 @@ class State:
             if due.action is before:
                 due.action = action
                 due.knows_unknown = False
-                due.has_error = False
+                due.keeps_turn_until = None
         return action
 
     def withdraw(self, action: Action, reason: str) -> None:

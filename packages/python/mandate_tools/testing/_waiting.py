@@ -45,10 +45,10 @@ def list_open_calls(state: State, session: str) -> list[CallOfSession]:
 
 
 def _is_open(action: Action) -> bool:
-    """Only an approval outlasts an attempt without `later`. A call with `later` that is no longer due has ended."""
+    """An allowed call that was given back is simply judged anew."""
     if not action.is_replaceable:
         return action.may_go_on
-    return action.approved_at is not None and not (action.claimer and action.claimer.later)
+    return action.approved_at is not None or action.retry_at is not None
 
 
 def describe_for_session(call: CallOfSession, session: str) -> Fields:
@@ -57,6 +57,8 @@ def describe_for_session(call: CallOfSession, session: str) -> Fields:
     named = {"actionId": action.id, "tool": action.call.tool}
     if due:
         return {**named, "callId": due.call.call_id or "", "input": due.call.input}
+    if joined := action.waiters.get(session):
+        return {**named, "callId": joined.call_id or "", "input": joined.input}
     if action.call.session != session:
         return {**named, "callId": ""}
     call_id = action.call_id if action.session == session else None

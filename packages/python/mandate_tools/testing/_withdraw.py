@@ -6,7 +6,7 @@ from ._actions import Action, Fields, to_json_text
 from ._answers import TESTER, refuse
 from ._messages import explain_withdrawal
 from ._state import State
-from ._waiting import CallOfSession, describe_for_session, list_open_calls
+from ._waiting import CallOfSession, describe_for_session, list_open_calls, list_waiting
 
 
 def withdraw_request(state: State, action_id: str, withdrawal: Fields) -> Fields:
@@ -14,10 +14,21 @@ def withdraw_request(state: State, action_id: str, withdrawal: Fields) -> Fields
     if named is None:
         return refuse(f"Agent {TESTER} has no call with the id {action_id}.")
     action = named.find_current()
-    if withdrawal.get("session", action.session) != action.session:
-        return refuse(f"Request {action_id} belongs to another session, so it stays.")
+    session = withdrawal.get("session")
+    if session is not None:
+        of_other_session = refuse(f"Request {action_id} belongs to another session, so it stays.")
+        own = _find_named(state, session, action_id)
+        if own is None:
+            return of_other_session
+        if is_shared(state, action, session):
+            _leave(own, session)
+            return of_other_session
+    was_open = action.may_go_on
     if _end_for_agent(action, withdrawal.get("reason")) == "tooLate" or action.status == "failed":
         return refuse(f"Action {action_id} is already claimed, so it can no longer be withdrawn.")
+    if was_open:
+        # The caller itself has withdrawn, so its retry starts anew.
+        action.told_to = ""
     return {"status": "withdrawn", "id": action_id}
 
 
@@ -33,10 +44,13 @@ def withdraw_waiting(state: State, session: str, action_id: str | None, reason: 
         )
     results: dict[str, list[Fields]] = {"withdrawn": [], "tooLate": [], "continuing": []}
     for call in calls:
-        is_shared = _is_shared(state, call.action, session)
-        result = _leave(call, session) if is_shared else _end_for_agent(call.action, reason)
+        stays_open = is_shared(state, call.action, session)
+        result = _leave(call, session) if stays_open else _end_for_agent(call.action, reason)
         results[result].append(describe_for_session(call, session))
-    return {"status": "answered", **results, "message": explain_withdrawal(results)}
+    tools = {call["tool"] for call in results["withdrawn"]}
+    waiting = list_waiting(state, session)["calls"]
+    still_open = [call for call in waiting if call["tool"] in tools and call["status"] != "running"]
+    return {"status": "answered", **results, "message": explain_withdrawal(results, still_open)}
 
 
 def _is_affected(call: CallOfSession) -> bool:
@@ -57,7 +71,7 @@ def _find_named(state: State, session: str, action_id: str) -> CallOfSession | N
     return CallOfSession(action, due) if has_joined or named.is_owner(session) or action.is_owner(session) else None
 
 
-def _is_shared(state: State, action: Action, session: str) -> bool:
+def is_shared(state: State, action: Action, session: str) -> bool:
     """Sessions share an action through their key. It stays open until the last of them has withdrawn."""
     later = [due.call.session for due in state.list_due() if due.action is action and not due.own_end]
     return action.may_go_on and any(each != session for each in [*action.list_waiters(), *later])
@@ -82,6 +96,4 @@ def _end_for_agent(action: Action, reason: str | None) -> str:
     action.is_interrupted = False
     action.status = "withdrawn"
     action.error = f"Withdrawn by agent {TESTER}" + ("." if reason is None else f": {to_json_text(reason)}")
-    # Only a call that already waits reads of the withdrawal.
-    action.holder = ""
     return result
