@@ -21,6 +21,8 @@ interface Waiting {
   readonly signal?: AbortSignal | undefined;
   /** The answer to a claim is awaited despite the signal, so that the claim can be given back. */
   readonly isClaim?: boolean;
+  /** What the model reads if Mandate is unreachable. Default: that the call was not done. */
+  readonly outageMessage?: string | undefined;
 }
 
 interface Access {
@@ -74,7 +76,7 @@ export async function post(options: GovernOptions, path: string, given: Body, wa
     // Remarks do not identify the attempt, and an older server would refuse them.
     if (isClaim && isLastTry) await giveBack(access, JSON.stringify({ ...body, remarks: undefined, unstarted: true }));
     signal?.throwIfAborted();
-    if (isOver) throw new OutageError(access.url, received.failure);
+    if (isOver) throw new OutageError(access.url, received.failure, waiting.outageMessage);
     await sleep(RETRY_MS);
   }
 }

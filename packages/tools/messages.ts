@@ -5,6 +5,8 @@ export const CORRECT_OR_TELL =
   'Correct the call if it has a mistake. Otherwise tell the user that it could not be done.';
 export const TELL_NOT_DONE = 'Tell the user that it could not be done.';
 export const TELL_NOT_NOW = 'Tell the user that it cannot be done right now.';
+export const NOT_CANCELLED =
+  'Not cancelled: the service that must cancel the call is unavailable, so the call may still run. Tell the user that it is not cancelled and may still happen, and try to cancel it again later.';
 
 // Servers up to 0.4.0 start with the second form.
 const NOT_DONE = /^Not (?:done|executed)[:.] /;
@@ -45,7 +47,7 @@ export function describeUnknownOutcome(error: string, actionId: string): string 
 }
 
 export function describeDuplicate(time: string): string {
-  return `Already done: the same call was completed at ${time}. It was not done a second time, and this is its earlier result. Tell the user that it has already been done.`;
+  return `Already done: the same call was completed at ${time}. It was not done a second time, and this is its earlier result. Tell the user that it has already been done, unless that result says otherwise.`;
 }
 
 export function describeEdits(edits: object | undefined): string | undefined {

@@ -12,8 +12,8 @@ export class OutageError extends CallError {
   /** The cause and the remedy, for the developer. */
   readonly advice: string;
 
-  constructor(url: string, cause: unknown) {
-    super('unreachable', FOR_MODEL, undefined, cause);
+  constructor(url: string, cause: unknown, message = FOR_MODEL) {
+    super('unreachable', message, undefined, cause);
     // `fetch` only says "fetch failed", and keeps the reason in its cause.
     const reason = field(cause, 'cause') ?? cause;
     const code = field(reason, 'code');

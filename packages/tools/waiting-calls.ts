@@ -1,5 +1,6 @@
 import { post } from './connection.ts';
 import { CallError } from './errors.ts';
+import { NOT_CANCELLED } from './messages.ts';
 import type { GovernOptions } from './options.ts';
 import { OutageError } from './outage.ts';
 import { isObject, typeOf, type Fields } from './values.ts';
@@ -61,23 +62,27 @@ export async function withdraw(options: WithdrawOptions): Promise<WithdrawResult
   const session = readSession('withdraw', options);
   requireKnownOptions('withdraw', options, WITHDRAW_OPTIONS);
   const { actionId, reason } = options;
-  if (actionId !== undefined && !isFilled(actionId)) {
-    const advice = "Pass the id of a waiting call, or leave it out to withdraw all of the session's calls.";
-    throw new TypeError(`withdraw: actionId is ${describeValue(actionId)}. ${advice}`);
-  }
+  if (actionId !== undefined && !isFilled(actionId))
+    throw new TypeError(`withdraw: actionId is ${describeValue(actionId)}. Pass the id of a waiting call.`);
   if (reason !== undefined && typeof reason !== 'string')
     throw new TypeError(`withdraw: reason is ${describeValue(reason)}. Pass a string.`);
 
   const body = { session, actionId, reason: isFilled(reason) ? reason : undefined };
-  const answer = await send('withdraw', options, '/waiting/withdraw', body);
+  const answer = await send('withdraw', options, '/waiting/withdraw', body, NOT_CANCELLED);
   const { withdrawn, tooLate, continuing, message } = answer as unknown as WithdrawResult;
   if (answer['status'] === 'refused') throw new CallError('invalid', message, actionId);
   return { withdrawn, tooLate, continuing, message };
 }
 
-async function send(name: string, options: ListWaitingOptions, path: string, body: Fields): Promise<Fields> {
+async function send(
+  name: string,
+  options: ListWaitingOptions,
+  path: string,
+  body: Fields,
+  outageMessage?: string,
+): Promise<Fields> {
   try {
-    return await post(options, path, body);
+    return await post(options, path, body, { outageMessage });
   } catch (error) {
     if (error instanceof OutageError) warn(`${name} has failed: ${error.advice}`);
     throw error;

@@ -36,7 +36,10 @@ it('lets an adapter pause, and then run the approved call once', async () => {
   await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
   expect(await mustWait(call, options)).toBe(false);
   expect(await runCall(call, pay, options)).toEqual({ result: 200, note: expect.stringContaining('approver changed') });
-  expect(await runCall(call, pay, options)).toEqual({ result: 200, note: expect.stringContaining('Already done') });
+  expect(await runCall(call, pay, options)).toEqual({
+    result: 200,
+    note: expect.stringMatching(/^Already done.*unless that result says otherwise/),
+  });
   expect(pay).toHaveBeenCalledOnce();
 });
 

@@ -78,6 +78,11 @@ class LosingProxy(OlderServer):
         super().send_response(503 if self.path.endswith("/outcome") else code, message)
 
 
+class UnavailableServer(OlderServer):
+    def do_POST(self):
+        self.send_error(503)
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.runs = []
@@ -122,6 +127,19 @@ class Govern(Case):
         ping()
         self.assertEqual(ping(), {"note": mock.ANY, "status": "paid", "result": result})
         self.assertIn("Already done", ping()["note"])
+
+    def test_the_note_on_a_duplicate_defers_to_the_earlier_result(self):
+        ping = governed(raises=False)(lambda: {"status": "rejected"})
+        ping()
+        self.assertIn("already been done, unless that result says otherwise.", ping()["note"])
+
+    def test_a_session_function_that_needs_a_missing_context_is_a_setup_error(self):
+        for session in [lambda ctx: ctx.state["chat_id"], lambda ctx: ctx["chat_id"]]:
+            error = self.error_of(governed(session=session)(self.tool))
+            self.assertEqual((error.status, self.runs), ("invalid", []))
+            self.assertIn("tool_context: ToolContext", error.message)
+        self.assertRaises(AttributeError, governed(session=lambda _: self.missing)(self.tool))
+        self.assertEqual(governed(session=lambda ctx: ctx.id if ctx else uuid.uuid4())(self.tool)(), {"runs": 1})
 
     def test_repeatable_calls_are_executed_again(self):
         ping = governed(repeatable=True)(self.tool)
@@ -508,6 +526,16 @@ class TemporaryFailures(Case):
         self.assertEqual((outcome.status, len(self.runs)), ("done", 3))
         self.assertTrue(outcome.message.endswith(' Result: {"status": "paid"}'), outcome.message)
 
+    def test_later_passes_on_plain_json_that_does_not_fit_its_annotation(self):
+        def ping(items: list[dict], value: float, count: int, day: datetime.date):
+            if self.tool((items, value, count, day))["runs"] == 1:
+                raise NothingHappened("busy", temporary=True)
+
+        ping = governed(session=self.session, later=True)(ping)
+        given = (["soil-123"], "8", "2", datetime.date(2026, 1, 2))
+        self.assertEqual(self.error_of(ping, *given).status, "waiting")
+        self.assertEqual((self.next_outcome(ping).status, self.runs), ("done", [given] * 2))
+
     def test_an_own_adapter_learns_of_the_delay_after_a_returned_error(self):
         options = {"session": self.session, "later": True, "nothing_happened": lambda _: "temporary"}
         error = self.error_of(lambda: run_call(ModelCall("ping", {}), lambda _: {"error": "busy"}, **options))
@@ -591,6 +619,17 @@ class WaitingCalls(Case):
             self.assertRaises(TypeError, withdraw, session=self.session, **bad)
         self.assertEqual(self.error_of(lambda: withdraw(session="other", action_id=action_id)).status, "invalid")
         self.assertEqual([each.action_id for each in list_waiting(session=self.session)], [action_id])
+
+    def test_an_empty_id_does_not_suggest_withdrawing_everything(self):
+        with self.assertRaisesRegex(TypeError, r"Pass the id of a waiting call\.$"):
+            withdraw(session=self.session, action_id="")
+
+    def test_the_call_may_still_run_if_mandate_is_unreachable(self):
+        url = self.start_older_server(handler=UnavailableServer)["url"]
+        with contextlib.redirect_stderr(io.StringIO()):
+            error = self.error_of(lambda: withdraw(session=self.session, url=url, retry_seconds=0))
+        self.assertEqual((type(error), error.status), (CallError, "unreachable"))
+        self.assertRegex(error.message, "^Not cancelled: .* may still run")
 
     def test_an_older_server_names_the_missing_function(self):
         old = self.start_older_server(new_routes=("/waiting", "/waiting/withdraw"))

@@ -81,7 +81,7 @@ describe('withdraw', () => {
     [{ session: ' ' }, 'session is empty'],
     [{ session: () => 'chat' }, 'session is of type Function'],
     [{ actionId: null }, 'actionId is null'],
-    [{ actionId: '' }, 'actionId is empty'],
+    [{ actionId: '' }, 'actionId is empty. Pass the id of a waiting call.'],
     [{ actionId: 0 }, 'actionId is 0'],
     [{ actionId: ['one'] }, 'actionId is of type Array'],
     [{ id: 'one' }, 'the option id is unknown'],
@@ -92,6 +92,13 @@ describe('withdraw', () => {
 
     await expect(withdraw({ ...inChat(), url, ...(options as object) })).rejects.toThrow(message);
     expect(listener).not.toHaveBeenCalled();
+  });
+
+  it('says that the call may still run if Mandate is unreachable', async () => {
+    const url = await startServer(({ socket }) => void socket.destroy());
+    const error = await errorOf(withdraw({ ...inChat(), url, retrySeconds: 0 }));
+
+    expect(error.message).toMatch(/^Not cancelled: .* may still run/);
   });
 });
 

@@ -170,12 +170,24 @@ class Attempt:
     def _find_session(self) -> str:
         session = self.options.session
         if callable(session):
-            session = session(*[self.call.runtime][: count_required(session)])
+            session = self._read_session(session)
         elif session is None:
             session = self.call.thread
         if not isinstance(session, (str, int, uuid.UUID)):
             raise invalid("the tool has no session. Pass the id of the conversation to govern.", SetupError)
         return str(session)
+
+    def _read_session(self, read: Callable[..., object]) -> object:
+        if count_required(read) == 0:
+            return read()
+        try:
+            return read(self.call.runtime)
+        except (AttributeError, TypeError) as error:
+            if self.call.runtime is not None or "NoneType" not in str(error):
+                raise
+            problem = f"the session function of {self.tool} needs the run's context, but the tool did not receive one."
+            advice = "Add a context parameter to the tool (for ADK, tool_context: ToolContext)."
+            raise invalid(f"{problem} {advice}", SetupError) from error
 
     def find_key(self, arguments: Arguments) -> str | None:
         """Refuses a key that is missing or differs each time, because the call could run again in another session."""

@@ -51,6 +51,7 @@ class Connection:
         given: Fields | Callable[[], Fields],
         until: float = 0,
         cancelled: threading.Event | None = None,
+        outage_message: str = UNREACHABLE,
     ) -> Fields:
         """Retries until the given time, and at least for retry_seconds. A function makes a body for each try."""
         give_up_at = None
@@ -70,7 +71,7 @@ class Connection:
                 warn_once(explanation)
                 cause = ConnectionError(explanation)
                 cause.__cause__ = self.failure
-                raise CallError("unreachable", UNREACHABLE) from cause
+                raise CallError("unreachable", outage_message) from cause
             time.sleep(RETRY_SECONDS)
 
     def send(self, path: str, data: bytes, timeout: float) -> Fields | None:

@@ -46,6 +46,14 @@ def to_sent_arguments(stored: Arguments, hints: dict[str, Any]) -> Arguments:
     return sent
 
 
+def is_plain_json(value: Any) -> bool:
+    if type(value) is dict:
+        return all(type(name) is str and is_plain_json(each) for name, each in value.items())
+    if type(value) is list:
+        return all(map(is_plain_json, value))
+    return value is None or type(value) in (str, int, float, bool)
+
+
 def list_differences(stored: Arguments, found: Arguments) -> list[str]:
     """Returns the names of the arguments that differ in JSON, or that only one side has."""
     return sorted({path[0] for path, *_ in _list_changes(stored, _as_stored(found), [])})

@@ -14,6 +14,10 @@ UNREACHABLE = (
     f"{NOT_DONE}the service that must permit this call is unavailable. Tell the user to try again later. Do not try it "
     "in another way."
 )
+NOT_CANCELLED = (
+    "Not cancelled: the service that must cancel the call is unavailable, so the call may still run. Tell the user "
+    "that it is not cancelled and may still happen, and try to cancel it again later."
+)
 NOT_SET_UP = (
     f"{NOT_DONE}this tool is not set up correctly. Tell the user that this cannot be done right now. Do not try it in "
     "another way."
@@ -84,7 +88,7 @@ def describe_earlier_unknown(action_id: str | None) -> str:
 def describe_duplicate(time: str) -> str:
     return (
         f"Already done: the same call was completed at {time}. It was not done a second time, and this is its earlier "
-        "result. Tell the user that it has already been done."
+        "result. Tell the user that it has already been done, unless that result says otherwise."
     )
 
 

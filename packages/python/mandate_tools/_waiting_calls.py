@@ -11,6 +11,7 @@ from ._activity import refuse_workflow
 from ._connection import Connection, Fields
 from ._errors import CallError
 from ._options import Options
+from ._texts import NOT_CANCELLED
 from ._threads import in_thread
 
 if TYPE_CHECKING:
@@ -89,7 +90,7 @@ def withdraw(
     The ledger records `reason`. Raises CallError if Mandate is unreachable, or if the session has no such call.
     """
     body = {"session": _read_session("withdraw", session), **_describe_withdrawal(action_id, reason)}
-    answer = _connect("withdraw", options).post("/waiting/withdraw", body)
+    answer = _connect("withdraw", options).post("/waiting/withdraw", body, outage_message=NOT_CANCELLED)
     if answer["status"] == "refused":
         raise CallError("invalid", answer["message"], action_id)
     return WithdrawResult(
@@ -132,8 +133,7 @@ def _describe_withdrawal(action_id: object, reason: object) -> Fields:
     fields: Fields = {}
     if action_id is not None:
         if not isinstance(action_id, str) or not action_id.strip():
-            advice = "Pass the id of a waiting call, or leave it out to withdraw all of the session's calls."
-            raise TypeError(f"withdraw: action_id is {action_id!r}. {advice}")
+            raise TypeError(f"withdraw: action_id is {action_id!r}. Pass the id of a waiting call.")
         fields["actionId"] = action_id
     if reason is not None and not isinstance(reason, str):
         raise TypeError(f"withdraw: reason is {reason!r}. Pass a string.")

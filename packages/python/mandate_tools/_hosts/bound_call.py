@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from typing import Any
 
 from .._arguments import Arguments, apply_edits
 from .._call import Call, ModelCall
 from .._due import DueCall
 from .._errors import SetupError, invalid
-from .._hints import plan_rebuild
+from .._hints import is_plain_json, plan_rebuild
 from .annotations import check_constraints, from_json, read_annotation, to_readable
 from .results import find_returned_error
 from .run_context import build_context, find_framework, is_run_context, read_call_id, to_runtime_hints
@@ -86,10 +86,14 @@ class BoundCall:
 
     def _to_hints(self) -> dict[str, Any]:
         arguments = dict(self.call.input)
+        # ADK doesn't enforce annotations, so a model's "8" reaches a float parameter as it is.
+        unconverted = [name for name, value in arguments.items() if is_plain_json(value) and not self._fits(name)]
         try:
-            hints = plan_rebuild(arguments, to_readable(arguments), lambda sent: _convert(self.function, sent))
+            hints = self._plan_rebuild(arguments, unconverted)
         except Exception as error:
             raise ValueError(f"{error}. Annotate each parameter with its type, or pass the framework's tool") from error
+        if unconverted:
+            hints["unconverted"] = unconverted
         sources = {name: self._find_source(name) for name in self.filled if not self._has_default(name)}
         from_runtime = [name for name, source in sources.items() if source not in ("callId", "receiver")]
         if len(from_runtime) > 1:
@@ -97,6 +101,17 @@ class BoundCall:
         for name in from_runtime:
             hints.update(to_runtime_hints(self.filled[name]))
         return {**hints, "sources": sources} if sources else hints
+
+    def _plan_rebuild(self, arguments: Arguments, unconverted: Container[str] = ()) -> dict[str, Any]:
+        return plan_rebuild(arguments, to_readable(arguments), lambda sent: _convert(self.function, sent, unconverted))
+
+    def _fits(self, name: str) -> bool:
+        """Returns whether converting an argument to its annotated type gives the same value back."""
+        try:
+            self._plan_rebuild({name: self.call.input[name]})
+        except Exception:
+            return False
+        return True
 
     def _has_default(self, name: str) -> bool:
         parameter = self.bound.signature.parameters.get(name)
@@ -118,7 +133,8 @@ def _is_receiver(name: str, value: object) -> bool:
 
 def bind_due(function: Callable[..., Any], ignore: Iterable[str], due: DueCall) -> BoundCall:
     filled = {name: _fill(source, due) for name, source in due.hints.get("sources", {}).items()}
-    bound = due.parse(lambda sent: _bind_by_name(function, {**_convert(function, sent), **filled}))
+    unconverted = due.hints.get("unconverted", ())
+    bound = due.parse(lambda sent: _bind_by_name(function, {**_convert(function, sent, unconverted), **filled}))
     # The application may pass an object of its own for the context of a framework that has no adapter.
     made = BoundCall(function, [*ignore, *filled], bound.args, bound.kwargs)
     runtime = made.call.runtime or due.runtime
@@ -136,7 +152,7 @@ def _fill(source: str, due: DueCall) -> Any:
     return due.receiver
 
 
-def _convert(function: Callable[..., Any], sent: Arguments) -> Arguments:
+def _convert(function: Callable[..., Any], sent: Arguments, unconverted: Container[str]) -> Arguments:
     parameters = inspect.signature(function).parameters
     rest = next((each for each in parameters.values() if each.kind is each.VAR_KEYWORD), None)
     converted: Arguments = {}
@@ -144,7 +160,7 @@ def _convert(function: Callable[..., Any], sent: Arguments) -> Arguments:
         parameter = parameters.get(name, rest)
         if parameter is None:
             raise TypeError(f"it has no parameter {name}")
-        annotation = read_annotation(function, parameter.annotation)
+        annotation = Any if name in unconverted else read_annotation(function, parameter.annotation)
         is_sequence = parameter.kind is parameter.VAR_POSITIONAL
         try:
             converted[name] = from_json(value, tuple[annotation, ...] if is_sequence else annotation)
