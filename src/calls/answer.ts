@@ -38,9 +38,10 @@ export async function blockCall(
 /** Returns whether a call's own action has ended without a claim or was withdrawn, and no model has read that yet. */
 function isEndUnread({ entrance, attemptDigest, callId, given }: Call, { state }: StoredCall): boolean {
   const { call, begunAtMs } = state.draft;
+  if (entrance.mayReuseId !== true || call.callId !== callId || call.toldTo !== undefined) return false;
+  // The Temporal plugin makes the call again after a poll, and after a failed lookup of its facts.
+  if (hasEndedWithdrawn(state)) return attemptDigest !== undefined && given.contextFailed !== true;
   // A request without an attempt that does not wait only asks whether the framework must pause.
   const reachesModel = attemptDigest !== undefined || given.waitSeconds > 0;
-  if (entrance.mayReuseId !== true || !reachesModel || call.callId !== callId) return false;
-  const isNews = begunAtMs === undefined || hasEndedWithdrawn(state);
-  return isNews && call.toldTo === undefined && !isRejectedByPeople(state);
+  return reachesModel && begunAtMs === undefined && !isRejectedByPeople(state);
 }

@@ -50,7 +50,7 @@ export interface Action {
   /** Set if its tool was never started or failed temporarily, so that the next equal call can use the approval. */
   isInterrupted?: boolean;
   /** The attempt that has read of its withdrawal. */
-  toldTo?: string;
+  toldTo?: string | undefined;
   /** The number of this attempt, once the call has failed temporarily. */
   attempt?: number | undefined;
   /** Set after a temporary failure: when a call with `later` is tried again. */

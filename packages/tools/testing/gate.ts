@@ -128,7 +128,8 @@ function answerClaimed(call: ToolCall, action: Action): CallAnswer {
   if (action.status === 'running' && action.holder === call.attempt) return permit(action, call);
   const reachesModel = call.attempt !== undefined || call.waitSeconds > 0;
   if (action.status === 'expired' && reachesModel) action.holder ??= call.attempt ?? '';
-  if (hasEndedWithdrawn(action) && reachesModel && action.callId === call.callId) action.toldTo ??= call.attempt ?? '';
+  const isOwnTry = action.callId === call.callId && call.contextFailed !== true;
+  if (hasEndedWithdrawn(action) && isOwnTry) action.toldTo ??= call.attempt;
   return describeAction(action, call);
 }
 

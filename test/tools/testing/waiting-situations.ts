@@ -162,6 +162,8 @@ export const WAITING_SITUATIONS: Situations = {
     waits(SAME_ID),
     APPROVE,
     withdraws('withdrawn'),
+    { ask: { ...SAME_ID, waitSeconds: 1 }, gets: 'failed' },
+    gets('failed', { ...SAME_ID, contextFailed: true }),
     gets('failed', SAME_ID),
     waits(SAME_ID),
   ],

@@ -136,8 +136,9 @@ def _answer_claimed(call: ToolCall, action: Action) -> Fields:
     reaches_model = call.attempt is not None or call.wait_seconds > 0
     if action.status == "expired" and reaches_model and action.holder is None:
         action.holder = call.attempt or ""
-    if action.has_ended_withdrawn and reaches_model and action.call_id == call.call_id and action.told_to is None:
-        action.told_to = call.attempt or ""
+    is_own_try = action.call_id == call.call_id and not call.context_failed
+    if action.has_ended_withdrawn and is_own_try and action.told_to is None:
+        action.told_to = call.attempt
     return describe_action(action, call)
 
 

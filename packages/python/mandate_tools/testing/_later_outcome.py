@@ -45,7 +45,8 @@ def _describe_ending(due: DueCall, status: str) -> tuple[str, str]:
             "Tell the user that it may still be done, unless you already have.",
         )
     if due.own_end and not due.has_left:
-        return f"Not done: {call} did not run.", due.own_end["message"].removeprefix("Not done. ").removeprefix("Not done: ")
+        reason = due.own_end["message"].removeprefix("Not done. ").removeprefix("Not done: ")
+        return f"Not done: {call} did not run.", reason
 
     error = end_sentence(action.error or "")
     if status == "done":
