@@ -3,11 +3,12 @@
 import os
 
 from google.adk import Agent
+from google.adk.agents.callback_context import CallbackContext
 from google.adk.tools.agent_tool import AgentTool
 from google.adk.tools.tool_context import ToolContext
 
 import bank
-from mandate_tools import NothingHappened, govern
+from mandate_tools import CallError, NothingHappened, govern, withdraw_async
 
 MODEL = os.environ.get("MODEL", "gemini-flash-latest")
 
@@ -23,6 +24,21 @@ async def refund(order: str, amount: int, tool_context: ToolContext) -> dict[str
     return {"status": "ok", "message": f"Refunded {amount}."}
 
 
+async def withdraw_request(request_id: str, tool_context: ToolContext) -> str:
+    """Withdraws a waiting refund, given the ID in its result. To correct a refund, withdraw it first."""
+    if not request_id.strip():
+        return "Nothing was withdrawn. Pass the ID of the request."
+    try:
+        result = await withdraw_async(session=tool_context.state["chat_id"], action_id=request_id, retry_seconds=3)
+    except CallError as error:
+        return f"The request may still be open, so do not replace it yet. Withdraw it again. Error: {error}"
+    return result.message
+
+
+def save_chat_id(callback_context: CallbackContext) -> None:
+    callback_context.state["chat_id"] = callback_context.session.id
+
+
 billing = Agent(
     name="billing",
     model=MODEL,
@@ -34,5 +50,6 @@ support = Agent(
     name="support",
     model=MODEL,
     instruction="You help a shop's customers. When a [Notice] arrives, tell the customer what it means for them.",
-    tools=[AgentTool(billing)],
+    tools=[AgentTool(billing), withdraw_request],
+    before_agent_callback=save_chat_id,
 )

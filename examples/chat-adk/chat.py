@@ -8,7 +8,7 @@ from collections import defaultdict
 from typing import Any
 
 from google.adk import Runner
-from google.adk.events import Event
+from google.adk.events import Event, EventActions
 from google.adk.sessions import Session
 from google.adk.sessions.sqlite_session_service import SqliteSessionService
 from google.genai.types import UserContent
@@ -49,7 +49,7 @@ async def take_turn(chat_id: str, text: str | None, state: dict[str, Any] | None
 
 async def send(chat_id: str, text: str) -> None:
     async with locks[chat_id]:
-        await take_turn(chat_id, text, {"chat_id": chat_id})
+        await take_turn(chat_id, text)
 
 
 async def deliver(outcome: LaterOutcome) -> None:
@@ -58,8 +58,15 @@ async def deliver(outcome: LaterOutcome) -> None:
         if chat is None:
             return  # The chat was closed.
         mark = f"outcome_{outcome.id}"
-        if mark not in chat.state:
-            await take_turn(chat.id, f"[Notice] {outcome.message}", {mark: True})
+        notice = f"[Notice] {outcome.message}"
+        if outcome.is_withdrawn:
+            # The customer already knows, so save the notice without starting a turn.
+            if mark not in chat.state:
+                actions = EventActions(state_delta={mark: True})
+                event = Event(invocation_id=mark, author="user", content=UserContent(notice), actions=actions)
+                await sessions.append_event(chat, event)
+        elif mark not in chat.state:
+            await take_turn(chat.id, notice, {mark: True})
         elif not read_reply(chat.events[-1]):
             await take_turn(chat.id, None)  # The notice was saved, but its turn was cut short.
 

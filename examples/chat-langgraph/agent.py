@@ -6,15 +6,20 @@ import sqlite3
 
 from langchain.chat_models import init_chat_model
 from langchain_core.messages import AIMessage, AnyMessage, SystemMessage, ToolCall, ToolMessage
+from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import tool
 from langgraph.checkpoint.sqlite import SqliteSaver
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import tools_condition
 
 import bank
-from mandate_tools import NothingHappened, govern
+from mandate_tools import CallError, NothingHappened, govern, withdraw
 
 INSTRUCTION = "You refund orders for a shop. When a [Notice] arrives, tell the customer what it means for them."
+MAY_HAVE_RUN = (
+    "Unless this error plainly refuses the call, the call may have taken effect. In that case, do not repeat it, "
+    "even with other arguments or another tool, and tell the user only that it is being checked."
+)
 
 
 @tool
@@ -27,8 +32,21 @@ def refund(order: str, amount: int) -> str:
     return f"Refunded {amount}."
 
 
+@tool
+def withdraw_request(request_id: str, config: RunnableConfig) -> str:
+    """Withdraws a waiting refund, given the ID in its result. To correct a refund, withdraw it first."""
+    if not request_id.strip():
+        return "Nothing was withdrawn. Pass the ID of the request."
+    chat_id = config.get("configurable", {})["thread_id"]
+    try:
+        return withdraw(session=chat_id, action_id=request_id, retry_seconds=3).message
+    except CallError as error:
+        return f"The request may still be open, so do not replace it yet. Withdraw it again. Error: {error}"
+
+
 # Mandate uses the thread's ID as the session.
-tools = {each.name: each for each in govern([refund], later=True)}
+governed = govern([refund], later=True)
+tools = {each.name: each for each in [*governed, withdraw_request]}
 model = init_chat_model(os.environ.get("MODEL", "openai:gpt-4.1")).bind_tools(list(tools.values()))
 
 
@@ -49,7 +67,7 @@ def call_tool(call: ToolCall) -> ToolMessage:
     except Exception as error:
         # Providers reject a conversation in which a call has no answer.
         logging.exception("The tool %s failed.", call["name"])
-        return ToolMessage(f"Error: {error}", tool_call_id=call["id"], status="error")
+        return ToolMessage(f"Error: {error}\n{MAY_HAVE_RUN}", tool_call_id=call["id"], status="error")
 
 
 checkpointer = SqliteSaver(sqlite3.connect("chats.db", check_same_thread=False))

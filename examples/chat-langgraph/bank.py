@@ -1,4 +1,4 @@
-"""Stands in for a bank's API. It refuses connections while a file named bank-is-down exists."""
+"""Stands in for a bank's API. It fails while a file named bank-is-down or bank-is-slow exists."""
 
 from pathlib import Path
 
@@ -7,3 +7,5 @@ def pay(order: str, amount: int) -> None:
     if Path("bank-is-down").exists():
         raise ConnectionRefusedError
     print(f"The bank pays {amount} for order {order}.")
+    if Path("bank-is-slow").exists():
+        raise TimeoutError("The bank timed out.")

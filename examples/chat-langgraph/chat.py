@@ -10,7 +10,7 @@ from langchain_core.messages import HumanMessage
 from langchain_core.runnables import RunnableConfig
 from langgraph.graph import MessagesState
 
-from agent import checkpointer, graph, tools
+from agent import checkpointer, governed, graph
 from mandate_tools import CallError, LaterOutcome, list_waiting, run_approved, withdraw
 
 POLL_SECONDS = 1
@@ -19,6 +19,11 @@ LABELS = {"pending": "Waiting for approval", "approved": "Approved", "retrying":
 
 # A run overwrites whatever is added to its thread in the meantime, so each chat takes one turn at a time.
 locks: defaultdict[str, threading.Lock] = defaultdict(threading.Lock)
+
+
+def get_lock(chat_id: str | uuid.UUID) -> threading.Lock:
+    # An outcome's session is always a string, and must find the same lock.
+    return locks[str(chat_id)]
 
 
 def to_config(chat_id: str) -> RunnableConfig:
@@ -37,27 +42,36 @@ def finish_turn(chat_id: str) -> None:
         take_turn(chat_id, None)
 
 
+def list_message_ids(chat_id: str) -> list[str]:
+    return [message.id for message in graph.get_state(to_config(chat_id)).values.get("messages", [])]
+
+
 def send(chat_id: str, text: str) -> None:
-    with locks[chat_id]:
+    with get_lock(chat_id):
         finish_turn(chat_id)
         take_turn(chat_id, {"messages": [HumanMessage(text)]})
 
 
 def deliver(outcome: LaterOutcome) -> None:
     chat_id = outcome.session
-    with locks[chat_id]:
+    with get_lock(chat_id):
         finish_turn(chat_id)
-        messages = graph.get_state(to_config(chat_id)).values.get("messages")
-        if not messages:
-            return  # The chat was closed.
-        if all(message.id != outcome.id for message in messages):
-            take_turn(chat_id, {"messages": [HumanMessage(f"[Notice] {outcome.message}", id=outcome.id)]})
+        message_ids = list_message_ids(chat_id)
+        if not message_ids or outcome.id in message_ids:
+            return  # The chat was closed, or already has this notice.
+        update: MessagesState = {"messages": [HumanMessage(f"[Notice] {outcome.message}", id=outcome.id)]}
+        if outcome.is_withdrawn:
+            graph.update_state(to_config(chat_id), update, as_node="model")  # Starts no turn.
+        else:
+            take_turn(chat_id, update)
+        if outcome.id not in list_message_ids(chat_id):
+            raise RuntimeError("The graph dropped the notice. Check that its input schema has `messages`.")
 
 
 def poll(stop: threading.Event) -> None:
     while not stop.wait(POLL_SECONDS):
         try:
-            run_approved(tools, deliver, signal=stop, retry_seconds=RETRY_SECONDS)
+            run_approved(governed, deliver, signal=stop, retry_seconds=RETRY_SECONDS)
         except CallError as error:
             logging.warning("Could not run approved calls: %s", error.__cause__ or error)
 
@@ -71,7 +85,7 @@ def show_waiting(chat_id: str) -> None:
 
 
 def close(chat_id: str) -> None:
-    with locks[chat_id]:
+    with get_lock(chat_id):
         # If Mandate is down, this raises, and the chat stays open.
         result = withdraw(session=chat_id, reason="The customer closed the chat.", retry_seconds=RETRY_SECONDS)
         checkpointer.delete_thread(chat_id)

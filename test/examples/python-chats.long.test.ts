@@ -1,11 +1,15 @@
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { Refusal } from '../agents/support/model.ts';
+import type { Reply } from '../agents/support/protocols.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { castVote } from '../support/cast-vote.ts';
-import { GOOGLE_ADK, installPythonPackages, PYTHON_FRAMEWORKS } from '../support/python.ts';
+import { GOOGLE_ADK, installPythonPackages, PYTHON_FRAMEWORKS, PYTHON_SOURCE } from '../support/python.ts';
 import { until } from '../support/until.ts';
 import { findExampleFile, openChat, startChatModel, type Chat, type ChatModel } from './support/python-chat.ts';
 
@@ -22,13 +26,36 @@ async function isInInbox(requestId: string): Promise<boolean> {
 const approve = (requestId: string): Promise<void> =>
   castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
 
+/** Delivers to a thread with a UUID, in a graph whose input schema has no `messages`. */
+const DELIVER_TO_OTHER_GRAPH = `
+import typing, uuid
+from langgraph.graph import START, MessagesState, StateGraph
+from mandate_tools import LaterOutcome
+import chat
+
+class Question(typing.TypedDict):
+    question: str
+
+chat_id = uuid.uuid4()
+
+def answer(state: MessagesState):
+    print("Locked:", chat.get_lock(chat_id).locked())
+    return {"messages": [("ai", "Hello")]}
+
+builder = StateGraph(MessagesState, input_schema=Question).add_node(answer).add_edge(START, "answer")
+chat.graph = builder.compile(chat.checkpointer)
+chat.show_waiting = lambda chat_id: None
+chat.graph.invoke({"question": "Hi"}, chat.to_config(str(chat_id)))
+chat.deliver(LaterOutcome("outcome-1", "done", "action-1", str(chat_id), "refund", "call-1", "Finished."))
+`;
+
 // The frameworks take seconds to import, so the tests of an example share one chat, and each has its own order.
 describe.each([
   ['chat-langgraph', PYTHON_FRAMEWORKS],
   ['chat-adk', GOOGLE_ADK],
 ])('examples/%s', (example, packages) => {
   let [python, folder] = ['', ''];
-  let model: ChatModel;
+  let model: Omit<ChatModel, 'intercept'> & { intercept: (text: string) => Promise<Refusal | Reply | undefined> };
   let chat: Chat;
   const actionIds: string[] = [];
   const open = (): Chat => openChat(example, { example, python, folder, world, model });
@@ -75,6 +102,14 @@ describe.each([
     await waitForDelivery();
     await say('Thanks');
     return model.texts.filter((text) => text.startsWith('[Notice]') && text.includes(order)).length;
+  }
+
+  /** Makes the model call its tool for withdrawals, and returns what the model reads. */
+  async function askToWithdraw(requestId: string): Promise<string | undefined> {
+    const call = { id: randomUUID(), tool: 'withdraw_request', input: { request_id: requestId } };
+    model.intercept = (text) => Promise.resolve(text === 'Take it back' ? call : undefined);
+    await say('Take it back');
+    return model.texts.at(-1);
   }
 
   it('pays a duplicate refund once, even if it comes from a new delegation', async () => {
@@ -143,12 +178,46 @@ describe.each([
     expect(count(toAnswer('A-5'))).toBe(1);
   });
 
+  it('lets the model withdraw a request by its ID, and starts no turn for the outcome', async () => {
+    const requestId = await askForRefund('A-8');
+
+    expect(await askToWithdraw('')).toContain('Nothing was withdrawn');
+    expect(await askToWithdraw('no-such-request')).toContain('may still be open');
+    expect(await isInInbox(requestId)).toBe(true);
+
+    await askToWithdraw(requestId);
+    await until('the request to end', async () => !(await isInInbox(requestId)));
+
+    expect(await countNotices('A-8')).toBe(1);
+    expect(count(toAnswer('A-8'))).toBe(0);
+  });
+
+  it.runIf(example === 'chat-langgraph')('tells the model not to repeat a call that timed out', async () => {
+    writeFileSync(join(folder, 'bank-is-slow'), '');
+    onTestFinished(() => rmSync(join(folder, 'bank-is-slow')));
+
+    await say('Refund A-9 40');
+
+    expect(model.texts.at(-1)).toMatch(/The bank timed out.*may have taken effect.*do not repeat/s);
+  });
+
+  it.runIf(example === 'chat-langgraph')('locks a UUID thread, and raises if its graph drops the notice', async () => {
+    const env = { PYTHONPATH: [PYTHON_SOURCE, findExampleFile(example, '')].join(delimiter), OPENAI_API_KEY: 'unused' };
+    const options = { cwd: folder, env, extendEnv: false, reject: false };
+
+    const { stdout, stderr } = await execa(python, ['-c', DELIVER_TO_OTHER_GRAPH], options);
+
+    expect(stderr).toContain('RuntimeError: The graph dropped the notice');
+    expect(stdout).toMatch(/Locked: False.*Locked: True/s);
+  });
+
   it('keeps the chat open while Mandate is down, and pays afterwards', async () => {
     const requestId = await askForRefund('A-6');
     await world.stopServer();
     try {
       chat.send('/close');
       await say('Still there?');
+      expect(await askToWithdraw(requestId)).toContain('may still be open');
       await chat.waitFor(/Could not run approved calls/);
       await chat.waitFor(/Please try again.*I read: Still there\?.*can't be shown/s);
     } finally {
