@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import type { PayloadCodec } from '@temporalio/common';
 import { describe, expect, it } from 'vitest';
+import { withdraw } from '../../packages/tools/index.ts';
 import { castVote } from '../support/cast-vote.ts';
 import { resetPoints } from '../support/resets.ts';
 import { until } from '../support/until.ts';
@@ -297,6 +298,14 @@ export function checkTemporaryFailures(shop: Shop): void {
       expect(shop.paidBy(handle)).toEqual([]);
       await handle.terminate();
     });
+  });
+
+  it('fails an activity whose waiting call the application has withdrawn', async () => {
+    const handle = await shop.start([refund(250)]);
+    await shop.askedBy(handle);
+    await withdraw({ session: handle.workflowId, url: shop.world.url, agentKey: shop.world.key });
+
+    expect(await shop.finish(handle)).toMatchObject([[{ failure: 'Mandate.failed' }], []]);
   });
 }
 
