@@ -194,8 +194,8 @@ describeOnSharedDatabases('the waiting calls of a session', (useDatabase) => {
       expect(await withdraw()).toMatchObject({ withdrawn: [], continuing: [{ actionId: id }] });
       expect(await listWaiting()).toEqual([]);
       expect(await readStatus(id)).toBe('pending');
-      const outcome = isFirstLater ? await deliver() : (await listDue())[0];
-      expect(outcome).toEqual(isFirstLater ? expect.objectContaining({ isWithdrawn: true }) : undefined);
+      const outcomes = (await listDue()).length === 0 ? [] : [await deliver()];
+      expect(outcomes).toMatchObject(isFirstLater ? [{ status: 'failed', isWithdrawn: true }] : []);
 
       expect(await withdraw({ session: other, actionId: id })).toMatchObject({ withdrawn: [{ actionId: id }] });
       expect(await readStatus(id)).toBe('cancelled');
