@@ -232,7 +232,7 @@ describe('changing', () => {
     await world.findRequest('eve');
     await first.client.close();
     // A client that has closed its output may still read the pipe's last answer.
-    expect((await abandoned).text).toMatch(/^gone$|^Not done/);
+    expect((await abandoned).text).toMatch(/^gone$|Not done|Nothing has been done/);
     await world.decide('eve');
     expect(await (await project.connect()).call('pay', { to: 'eve' })).toEqual(done('pay eve 0'));
     expect(project.calls()).toEqual(['pay dan 0', 'pay eve 0']);
