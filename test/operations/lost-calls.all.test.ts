@@ -110,7 +110,7 @@ it('repeats no payment unasked after the loss of both databases', async () => {
     [approved, 'did-not-happen', 'run'],
   ] as const) {
     const held = await call(each);
-    expect(held).toMatchObject({ status: 'waiting', message: expect.stringContaining('mandate reconcile') });
+    expect(held).toMatchObject({ status: 'waiting', message: expect.stringContaining('until an operator') });
     await run('reconcile', held.id, outcome);
     expect(await call(each)).toMatchObject({ status });
   }

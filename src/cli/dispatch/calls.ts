@@ -15,7 +15,7 @@ interface CallsOptions {
 export function addListOutgoingCallsCommand(program: Command): void {
   program
     .command('calls')
-    .description('list attempts to send notifications, retry actions and look up outcomes')
+    .description('list attempts at notifications, retries and lookups')
     .option('--subject <id>', 'list only attempts for this action or notification (default: all)')
     .option('--limit <count>', 'list at most this many of the latest attempts', parseLimitOption, 100)
     .option('--json', 'print one JSON document')

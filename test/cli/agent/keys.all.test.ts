@@ -95,7 +95,7 @@ it('lets a key use no operation of people, sign in nowhere, and prove no message
   const asToken = `mdt${key.slice(3)}`;
   const page = new PageWorld(store);
   const ofPeople = Object.values<Operation>(OPERATIONS).filter(({ agents }) => agents === undefined);
-  expect(Object.keys(OPERATIONS).length - ofPeople.length).toBe(8);
+  expect(Object.keys(OPERATIONS).length - ofPeople.length).toBe(10);
 
   for (const given of [key, asToken, createProof(parts, { to: 'api' }, Date.now())]) {
     const headers = { Authorization: `Bearer ${given}` };
