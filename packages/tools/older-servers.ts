@@ -32,7 +32,7 @@ export function findMissingRoute(path: string): string | undefined {
   if (path === '/watched') return 'the option watch';
   if (path === '/due') return 'runApproved';
   if (path === '/waiting') return 'listWaiting';
-  if (path === '/waiting/withdraw') return 'withdraw';
+  if (path === '/waiting/withdrawal') return 'withdraw';
   if (path.endsWith('/withdraw')) return 'withdrawals';
   return undefined;
 }

@@ -68,7 +68,7 @@ export async function withdraw(options: WithdrawOptions): Promise<WithdrawResult
     throw new TypeError(`withdraw: reason is ${describeValue(reason)}. Pass a string.`);
 
   const body = { session, actionId, reason: isFilled(reason) ? reason : undefined };
-  const answer = await send('withdraw', options, '/waiting/withdraw', body, NOT_CANCELLED);
+  const answer = await send('withdraw', options, '/waiting/withdrawal', body, NOT_CANCELLED);
   const { withdrawn, tooLate, continuing, message } = answer as unknown as WithdrawResult;
   if (answer['status'] === 'refused') throw new CallError('invalid', message, actionId);
   return { withdrawn, tooLate, continuing, message };

@@ -275,8 +275,8 @@ export const OPERATIONS = {
     answer: WaitingList,
     agents: { maxBytes: MAX_CALL_BYTES },
   }),
-  // The path also matches that of withdrawCall, so this one comes first.
-  withdrawWaitingCalls: definePost('/calls/waiting/withdraw', {
+  // Not `withdraw`, which older servers would read as withdrawCall for an action named `waiting`.
+  withdrawWaitingCalls: definePost('/calls/waiting/withdrawal', {
     what: "withdraw one or all of a session's calls, and report which were too late; safe to retry",
     input: SessionWithdrawal,
     answer: SessionWithdrawalAnswer,

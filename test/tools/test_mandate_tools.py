@@ -632,7 +632,7 @@ class WaitingCalls(Case):
         self.assertRegex(error.message, "^Not cancelled: .* may still run")
 
     def test_an_older_server_names_the_missing_function(self):
-        old = self.start_older_server(new_routes=("/waiting", "/waiting/withdraw"))
+        old = self.start_older_server(new_routes=("/waiting", "/waiting/withdrawal"))
         for function in (list_waiting, withdraw):
             error = self.error_of(functools.partial(function, session=self.session, **old))
             self.assertIn(f"too old for {function.__name__}.", error.message)

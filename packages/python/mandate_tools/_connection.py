@@ -153,6 +153,6 @@ def _is_answer(body: Fields, path: str) -> bool:
         return body["status"] in ("listed", "approved", "ended", "not_due", "released")
     if path == "/waiting":
         return body["status"] == "listed"
-    if path == "/waiting/withdraw":
+    if path == "/waiting/withdrawal":
         return body["status"] in ("answered", "refused")
     return isinstance(body["status"], str) and ("id" in body or "message" in body)

@@ -20,7 +20,7 @@ _NEW_FIELDS = {
 _NEW_ROUTES = {
     "/watched": "the option watch",
     "/waiting": "list_waiting",
-    "/waiting/withdraw": "withdraw",
+    "/waiting/withdrawal": "withdraw",
     "/withdraw": "withdrawals",
     "/due": "run_approved",
 }

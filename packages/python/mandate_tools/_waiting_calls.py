@@ -90,7 +90,7 @@ def withdraw(
     The ledger records `reason`. Raises CallError if Mandate is unreachable, or if the session has no such call.
     """
     body = {"session": _read_session("withdraw", session), **_describe_withdrawal(action_id, reason)}
-    answer = _connect("withdraw", options).post("/waiting/withdraw", body, outage_message=NOT_CANCELLED)
+    answer = _connect("withdraw", options).post("/waiting/withdrawal", body, outage_message=NOT_CANCELLED)
     if answer["status"] == "refused":
         raise CallError("invalid", answer["message"], action_id)
     return WithdrawResult(

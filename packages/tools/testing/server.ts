@@ -58,7 +58,7 @@ function route(state: State, path: string, body: Fields, hasLeft: () => boolean)
   if (path === '/api/calls/watched') return recordWatched(state, readCall(body) as ToolCall & WatchedCall);
   if (path === '/api/calls/due') return listDue(state);
   if (path === '/api/calls/waiting') return listWaiting(state, readLine('session', body['session']));
-  if (path === '/api/calls/waiting/withdraw') return withdrawWaiting(state, readWithdrawal(body));
+  if (path === '/api/calls/waiting/withdrawal') return withdrawWaiting(state, readWithdrawal(body));
   if (operation === 'lease') return lease(state, id, { seconds: 60, ...body } as never);
   if (operation === 'release') return release(state, id, body as never);
   if (operation === 'outcome') return reportOutcome(state, id, body as never);

@@ -82,7 +82,7 @@ export function createChatApi(current: () => { world: CallWorld; session: string
 
   async function withdraw(more = {}, key = current().world.key) {
     const { world, session } = current();
-    const response = await world.post('/calls/waiting/withdraw', { session, ...more }, { key });
+    const response = await world.post('/calls/waiting/withdrawal', { session, ...more }, { key });
     return SessionWithdrawalAnswer.parse(await response.json()) as Withdrawn;
   }
 

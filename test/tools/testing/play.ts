@@ -100,7 +100,7 @@ class Game {
   }
 
   private async withdrawWaiting(body: object): Promise<unknown> {
-    const status = await this.post('/waiting/withdraw', body);
+    const status = await this.post('/waiting/withdrawal', body);
     if (status !== 'answered') return status;
     const answer = this.answers.at(-1) as WithdrawnCalls;
     const results = ['withdrawn', 'tooLate', 'continuing'] as const;

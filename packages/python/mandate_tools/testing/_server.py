@@ -122,7 +122,7 @@ def _route(state: State, path: str, body: Fields) -> Fields:
         return list_due(state)
     if path == "/api/calls/waiting":
         return list_waiting(state, _read_line(body, "session"))
-    if path == "/api/calls/waiting/withdraw":
+    if path == "/api/calls/waiting/withdrawal":
         action_id = _read_line(body, "actionId") if "actionId" in body else None
         return withdraw_waiting(state, _read_line(body, "session"), action_id, body.get("reason"))
     if operation == "lease":
