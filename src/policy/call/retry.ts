@@ -2,7 +2,7 @@ import type { RetryPolicy } from '../../contract/dispatch/limits.ts';
 import { retryDelayMs } from '../../contract/retry.ts';
 import type { CallDraft } from './call-request.ts';
 
-// Nothing is blocked during these delays, so they can outlast a bank's restart. The customer still hears of a failure
+// No process waits during these delays, so they can outlast a bank's restart. The customer still hears of a failure
 // within minutes.
 export const CALL_RETRY: RetryPolicy = { attempts: 6, initialSeconds: 1, factor: 4, maxSeconds: 256 };
 
