@@ -17,6 +17,8 @@ export const RequestAnswer = z.enum([
   'earlier_rejection',
   // Cancelled or replaced before people had decided.
   'withdrawn',
+  // The rules allowed it without an approval. Only listed on request.
+  'allowed',
 ]);
 export type RequestAnswer = z.infer<typeof RequestAnswer>;
 

@@ -29,9 +29,14 @@ const OUTCOMES: Readonly<Record<DraftStatus, RequestOutcome>> = {
   terminal_unrecoverable: 'not_run',
 };
 
-/** Returns whether people have a part in a request. The calls that a line allows have no row. */
+/** Returns whether people have a part in a request. Only these requests are in the report by default. */
 export function hasRow({ question, draft }: RequestState): boolean {
   return question !== undefined || draft?.mandate !== undefined;
+}
+
+/** Returns whether the rules allowed a call or another action without any approval. */
+export function isAllowed(state: RequestState): boolean {
+  return !hasRow(state) && state.draft?.approvedBy === 'policy';
 }
 
 /**
@@ -41,7 +46,7 @@ export function hasRow({ question, draft }: RequestState): boolean {
 export function toRequestRow(state: RequestState, grant?: RequestState): RequestRow {
   const { requestId, createdAtMs, question, draft } = state;
   const decisions = listDecisions(question === undefined ? grant : state);
-  const answer = question === undefined ? 'standing_approval' : findAnswer(question, decisions);
+  const answer = question === undefined ? findUnaskedAnswer(state) : findAnswer(question, decisions);
   const endedAtMs = question?.approvedIn === undefined ? question?.approval.endedAtMs : undefined;
   const title = question?.subject.title ?? draft?.call?.question.title ?? draft?.request.title ?? '';
   return {
@@ -90,6 +95,10 @@ function citeLine({
   if (question?.approval.action.kind !== AGENT_CALL_KIND) return {};
   const folder = asText(question.approval.action.target['folder']);
   return omitUndefined({ rule: asText(question.subject.context['rule']), folder });
+}
+
+function findUnaskedAnswer(state: RequestState): RequestAnswer {
+  return isAllowed(state) ? 'allowed' : 'standing_approval';
 }
 
 function findAnswer(question: ApprovalQuestion, decisions: readonly RowDecision[]): RequestAnswer {

@@ -1,0 +1,48 @@
+import type { JsonObject } from '../contract/json.ts';
+import type { RequestRow } from '../contract/request-table.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
+import type { ShowField } from './rule-line.ts';
+import type { RuleSet } from './rule-set.ts';
+import { findCurrency, formatField } from './show.ts';
+import { findShow } from './tool-rules.ts';
+
+export type RowAmounts = Pick<RequestRow, 'amount' | 'requestedAmount' | 'currency'>;
+
+export interface ReportedCall {
+  readonly tool: string;
+  /** The arguments that the agent sent. */
+  readonly requested: JsonObject;
+  /** The arguments after all edits. */
+  readonly approved: JsonObject;
+  /** The line number of the rule that decided the call. */
+  readonly line?: number | undefined;
+}
+
+/** Returns the amounts in a call's row. Reads no facts, not even a currency, because they stay out of exports. */
+export function findAmounts({ tool, requested, approved, line }: ReportedCall, rules: RuleSet): RowAmounts {
+  const show = findShow({ tool, input: requested }, rules, line);
+  const field = show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
+  if (field === undefined) return {};
+  const [before, after] = [
+    formatField(field, { input: requested }, 'UTC'),
+    formatField(field, { input: approved }, 'UTC'),
+  ];
+  if (after === undefined) return {};
+  const currency = findCurrency(field, { input: approved });
+  const isChanged = before !== undefined && before !== after && hasCurrency(field, requested, currency);
+  return omitUndefined({
+    amount: toDecimal(after),
+    requestedAmount: isChanged ? toDecimal(before) : undefined,
+    currency,
+  });
+}
+
+/** A row has one currency, so it omits the requested amount if approvers have changed that too. */
+function hasCurrency(field: ShowField, input: JsonObject, currency: string | undefined): boolean {
+  return findCurrency(field, { input }) === currency;
+}
+
+/** Returns `1061.50` for `1,061.50 EUR`. */
+function toDecimal(money: string): string {
+  return money.replaceAll(/[^\d.-]/g, '');
+}
