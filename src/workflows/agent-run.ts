@@ -5,6 +5,7 @@ import type { Phase } from '../policy/agent/phase.ts';
 import { awaitAction } from './agent/await-action.ts';
 import { runTurn } from './agent/run-turn.ts';
 import { endAgent, finishAgent, prepareAgent } from './shared/activities.ts';
+import { refuseCronRepeat } from './shared/cron.ts';
 import { toEndReason } from './shared/failures.ts';
 
 /**
@@ -14,6 +15,7 @@ import { toEndReason } from './shared/failures.ts';
  * A stage of a governed run starts this workflow. It takes no messages: to end the agent, its run cancels it.
  */
 export async function agentRun(): Promise<AgentOutcome> {
+  refuseCronRepeat();
   try {
     showPhases('BOOTSTRAP', 'PREFLIGHT');
     const { secret, ...prepared } = await prepareAgent();

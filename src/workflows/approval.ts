@@ -12,6 +12,7 @@ import {
   supersedeSignal,
 } from './messages.ts';
 import { Request } from './request/request.ts';
+import { refuseCronRepeat } from './shared/cron.ts';
 import { handleSignals, takesAllSignals } from './shared/signals.ts';
 
 /**
@@ -27,6 +28,7 @@ export async function runRequest(
   kind: 'approval' | 'action',
   input: unknown,
 ): Promise<ApprovalResult | DispatchOutcome> {
+  refuseCronRepeat();
   const outside = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const request = new Request();

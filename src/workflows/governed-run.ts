@@ -16,6 +16,7 @@ import {
 } from './messages.ts';
 import { Run } from './run/run.ts';
 import { judgeRun, openRun, passDecisions } from './shared/activities.ts';
+import { refuseCronRepeat } from './shared/cron.ts';
 import { showOutcome } from './shared/search-attributes.ts';
 import { handleSignals } from './shared/signals.ts';
 
@@ -33,6 +34,7 @@ const QUIET_MS = 1_000;
  * A long history continues as new. The state is in the database, and running stages are adopted as after a reset.
  */
 export async function governedRun(input: unknown): Promise<RunReport> {
+  refuseCronRepeat();
   const outside = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const run = new Run();

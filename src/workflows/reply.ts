@@ -1,9 +1,11 @@
 import { isCancellation, log } from '@temporalio/workflow';
 import type { ReplyOutcome } from '../contract/reply.ts';
 import { answerSender, judgeReply } from './shared/activities.ts';
+import { refuseCronRepeat } from './shared/cron.ts';
 
 /** Reads the decision in a mail that answers a notification, and replies to its sender with the result. */
 export async function reply(input: unknown): Promise<ReplyOutcome> {
+  refuseCronRepeat();
   const { outcome, toSender } = await judgeReply(input);
   if (toSender === undefined) return outcome;
   try {

@@ -1,6 +1,7 @@
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
 import { decideUpdate, supersedeSignal } from '../../../src/workflows/messages.ts';
-import { ask, signalRaw } from '../ask.ts';
+import { aRequest, ask, signalRaw } from '../ask.ts';
+import { runCronTwice } from '../cron.ts';
 import type { Mandate } from '../open-mandate.ts';
 import { until } from '../until.ts';
 import type { Path } from './path.ts';
@@ -45,6 +46,11 @@ export const APPROVALS: Record<string, Path> = {
     await mandate.work(['worker']);
     await handle.result();
     return [handle];
+  },
+  'approval-repeated-by-cron': async ({ mandate }) => {
+    const options = { workflowId: 'approval/repeated-by-cron', args: [aRequest({ timeoutSeconds: 1 })] };
+    const [, second] = await runCronTwice(mandate.client, 'approval', options);
+    return [second];
   },
   'approval-continued': async ({ mandate, continuesAt }) => {
     const handle = await ask(mandate.client);
