@@ -13,3 +13,9 @@ activity.enableStandalone:
 # an approved action opts out, and always waits in the queue for an executor.
 system.enableActivityEagerExecution:
   - value: true
+# No worker polls this queue, so each of its extra partitions would keep forwarding tasks to the first one, ten times a
+# second.
+matching.numTaskqueueWritePartitions:
+  - value: 1
+    constraints:
+      taskQueueName: mandate-calls

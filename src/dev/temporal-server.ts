@@ -181,6 +181,10 @@ function createServerArguments(options: TemporalServerOptions, port: number, uiP
   // Workers cannot answer an update above 2 MiB. With the server's default of 20 MiB, such an update would be retried
   // forever and block all decisions about its request.
   args.push('--dynamic-config-value', 'history.maxInFlightUpdatePayloads=1572864');
+  // No worker polls the queue of calls, so each of its extra partitions would keep forwarding tasks to the first one,
+  // ten times a second. This option can't name a single queue. All four partitions are still read, because an existing
+  // database may have tasks in any of them.
+  args.push('--dynamic-config-value', 'matching.numTaskqueueWritePartitions=1');
   for (const setting of options.settings ?? []) args.push('--dynamic-config-value', setting);
   if (options.dataFile) {
     // Doubles the throughput. If the whole machine crashes, the last transactions may be lost.

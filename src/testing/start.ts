@@ -42,8 +42,8 @@ const Options = z.strictObject({
   timeoutSeconds: z.number().positive().optional(),
 } satisfies Record<keyof TestMandateOptions, z.ZodType>);
 
-// One worker polls each queue, and would otherwise start with four partitions of each.
-const SERVER_SETTINGS = ['matching.numTaskqueueReadPartitions=1', 'matching.numTaskqueueWritePartitions=1'];
+// The database is new, so only the first partition of each queue ever has tasks. Workers would otherwise poll four.
+const SERVER_SETTINGS = ['matching.numTaskqueueReadPartitions=1'];
 
 // Everything that a Mandate's workers start inherits its kinds.
 const kindScopes = new AsyncLocalStorage<KindScope>();

@@ -9,6 +9,7 @@ import { parse } from 'yaml';
 import { parseDraftKeys } from '../../src/activities/dispatch/draft-keys.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { readConfigFile } from '../../src/config/file.ts';
+import { CALLS_QUEUE } from '../../src/contract/ids.ts';
 
 interface Service {
   readonly image: string;
@@ -163,6 +164,17 @@ describe('docker-compose.yml', () => {
     const open = services.flatMap(([, { ports = [] }]) => ports);
 
     expect(open.filter((port) => !port.startsWith('127.0.0.1:'))).toEqual([]);
+  });
+});
+
+describe('deploy/temporal-dynamic-config.yaml', () => {
+  it('writes the copies of calls to one partition, and keeps reading all partitions', async () => {
+    const settings: unknown = parse(await readFile(path.join(ROOT, 'deploy/temporal-dynamic-config.yaml'), 'utf8'));
+
+    expect(settings).toMatchObject({
+      'matching.numTaskqueueWritePartitions': [{ value: 1, constraints: { taskQueueName: CALLS_QUEUE } }],
+    });
+    expect(Object.keys(settings as object)).not.toContain('matching.numTaskqueueReadPartitions');
   });
 });
 
