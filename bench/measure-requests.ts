@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { RequestState } from '../src/policy/approval/request-state.ts';
-import { hasRow } from '../src/policy/request-row.ts';
+import { hasRow, isAllowed } from '../src/policy/request-row.ts';
 import { findGrant, listKeyRows, readGrants } from '../src/store/approval/request-keys.ts';
 import { toRequestColumns } from '../src/store/approval/requests.ts';
 import { openDatabase, openStore } from '../src/store/open.ts';
@@ -29,6 +29,14 @@ const FILTERS: Readonly<Record<string, string>> = {
   'period, person, agent and tool': 'period=7d&person=ana&agent=support&tool=payout',
   'a person without decisions': 'person=carla',
   'two frequent names that never meet': 'person=ana&tool=remind',
+  'with allowed calls': 'allowed=included',
+};
+
+const EXPORTS: Readonly<Record<string, readonly string[]>> = {
+  csv: ['--format', 'csv'],
+  json: ['--format', 'json'],
+  text: ['--format', 'text'],
+  'csv with as many allowed calls': ['--format', 'csv', '--include-allowed'],
 };
 
 /** Measures exports of the table of requests with few and with many rows, and "Decided" against the inbox. */
@@ -39,8 +47,8 @@ export async function measureRequests({ few, many, loads }: RequestsSize): Promi
     await createRequests(small, few);
     await createRequests(large, many);
     const figures: Figure[] = [];
-    for (const format of ['csv', 'json', 'text']) {
-      const args = ['report', '--since', '30d', '--requests', '--format', format];
+    for (const [format, options] of Object.entries(EXPORTS)) {
+      const args = ['report', '--since', '30d', '--requests', ...options];
       const ofFew = await measureCommand(args, { MANDATE_DATA: small });
       const ofMany = await measureCommand(args, { MANDATE_DATA: large });
       figures.push({
@@ -90,7 +98,7 @@ async function timePages(folder: string, requests: number, loads: number): Promi
   }
 }
 
-/** Copies the ended requests of the sample, and spreads the copies over the last weeks. */
+/** Copies the ended requests of the sample, each with an allowed call, and spreads the copies over the last weeks. */
 async function createRequests(folder: string, count: number): Promise<void> {
   const file = path.join(folder, 'mandate.db');
   await mkdir(folder);
@@ -102,14 +110,15 @@ async function createRequests(folder: string, count: number): Promise<void> {
   await database.write(async (tx) => {
     const ended = await tx.selectFrom('requests').selectAll().where('ended', '=', 1).execute();
     const sample = ended.filter(({ state }) => hasRow(JSON.parse(state) as RequestState));
+    const allowed = ended.find(({ state }) => isAllowed(JSON.parse(state) as RequestState));
     const grants = await readGrants(
       tx,
       sample.map(({ state }) => JSON.parse(state) as RequestState),
     );
-    for (let number = 0; number < count; number += 1) {
-      const original = sample[number % sample.length];
+    for (let number = 0; number < 2 * count; number += 1) {
+      const original = number % 2 === 0 ? sample[(number / 2) % sample.length] : allowed;
       if (original === undefined) throw new Error('The sample has no requests.');
-      const createdAtMs = Math.round(Date.now() - PERIOD_MS * (1 - number / count));
+      const createdAtMs = Math.round(Date.now() - PERIOD_MS * (1 - number / (2 * count)));
       const byMs = createdAtMs - Date.parse(original.createdAt);
       const id = `${number}-${original.id}`;
       const text = original.state
@@ -121,10 +130,8 @@ async function createRequests(folder: string, count: number): Promise<void> {
         .insertInto('requests')
         .values({ ...original, ...columns })
         .execute();
-      await tx
-        .insertInto('request_keys')
-        .values(listKeyRows(state, findGrant(state, grants)))
-        .execute();
+      const keys = listKeyRows(state, findGrant(state, grants));
+      if (keys.length > 0) await tx.insertInto('request_keys').values(keys).execute();
     }
   });
   await database.close();

@@ -18,7 +18,7 @@ export function printAnswer(json: boolean, value: unknown, human: () => string):
 }
 
 /** Prints a long result part by part, and waits for a slow reader. */
-export async function printParts(parts: AsyncIterable<string | Buffer>): Promise<void> {
+export async function printParts(parts: AsyncIterable<string | Buffer> | readonly string[]): Promise<void> {
   for await (const part of parts)
     if (!process.stdout.write(part)) await new Promise((resolve) => process.stdout.once('drain', resolve));
 }

@@ -63,10 +63,19 @@ export async function* exportLedger(access: ApiAccess, run?: string): AsyncGener
 /** Starts an export of the table of requests. A refusal is thrown here, before the caller has printed anything. */
 export async function exportRequestRows(
   access: ApiAccess,
-  query: RequestRowsQuery,
+  { includeAllowed, ...filters }: RequestRowsQuery,
 ): Promise<AsyncIterable<RequestRow>> {
-  const { body } = await createRequestSender(access)('requestRows', {}, query);
-  return parseJsonLines(body, access.url);
+  // Servers up to 0.4.0 refuse the parameter, even if it is false.
+  const query = includeAllowed === true ? { ...filters, includeAllowed } : filters;
+  try {
+    const { body } = await createRequestSender(access)('requestRows', {}, query);
+    return parseJsonLines(body, access.url);
+  } catch (cause) {
+    const isTooOld = cause instanceof MandateError && cause.faults.some(({ path }) => path === 'includeAllowed');
+    if (!isTooOld) throw cause;
+    const message = `The server at ${access.url} is too old to report allowed calls. Upgrade it, or request the report without them.`;
+    throw new MandateError('InvalidInput', message, { cause });
+  }
 }
 
 /** Splits at line feeds only. Newer versions of `readline` also split at U+2028, which JSON leaves unescaped. */

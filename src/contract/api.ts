@@ -400,7 +400,7 @@ export const OPERATIONS = {
     answer: PeriodReport,
   }),
   requestRows: defineGet('/report/requests', {
-    what: 'export the requests of a period with their decisions, edits and outcomes, oldest first',
+    what: 'export the requests of a period with their decisions, edits and outcomes, oldest first; includeAllowed adds automatically allowed calls',
     input: RequestRowsQuery,
     answer: RequestRow,
     streams: 'lines',

@@ -96,5 +96,7 @@ export const RequestRowsQuery = z.strictObject({
   person: Name.optional(),
   agent: Name.optional(),
   tool: Name.optional(),
+  /** Adds the calls and other actions that the rules allowed without an approval. */
+  includeAllowed: z.stringbool().optional(),
 });
 export type RequestRowsQuery = z.infer<typeof RequestRowsQuery>;

@@ -4,7 +4,7 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ShowField } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 import { findCurrency, formatField } from './show.ts';
-import { findShow } from './tool-rules.ts';
+import { findShow, listToolLines } from './tool-rules.ts';
 
 export type RowAmounts = Pick<RequestRow, 'amount' | 'requestedAmount' | 'currency'>;
 
@@ -21,7 +21,7 @@ export interface ReportedCall {
 /** Returns the amounts in a call's row. Reads no facts, not even a currency, because they stay out of exports. */
 export function findAmounts({ tool, requested, approved, line }: ReportedCall, rules: RuleSet): RowAmounts {
   const show = findShow({ tool, input: requested }, rules, line);
-  const field = show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
+  const field = findMoneyField(show) ?? findSharedMoneyField(tool, rules);
   if (field === undefined) return {};
   const [before, after] = [
     formatField(field, { input: requested }, 'UTC'),
@@ -35,6 +35,21 @@ export function findAmounts({ tool, requested, approved, line }: ReportedCall, r
     requestedAmount: isChanged ? toDecimal(before) : undefined,
     currency,
   });
+}
+
+function findMoneyField(show: readonly ShowField[] = []): ShowField | undefined {
+  return show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
+}
+
+/**
+ * `show` is written for approvers, so it is often only on a rule that a small, allowed payment doesn't match. If the
+ * tool's rules disagree about the argument or its unit, no amount is better than a wrong one.
+ */
+function findSharedMoneyField(tool: string, rules: RuleSet): ShowField | undefined {
+  const [first, ...others] = listToolLines(tool, rules).flatMap(({ show }) => findMoneyField(show) ?? []);
+  const agrees = ({ path, currency, isInCents }: ShowField): boolean =>
+    path === first?.path && currency === first?.currency && isInCents === first?.isInCents;
+  return others.every(agrees) ? first : undefined;
 }
 
 /** A row has one currency, so it omits the requested amount if approvers have changed that too. */

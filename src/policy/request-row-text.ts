@@ -43,3 +43,9 @@ export function listVoters({ decisions }: RequestRow, verdict: 'approve' | 'reje
 export function rowAmountText(amount: string | undefined, currency: string | undefined): string {
   return amount === undefined ? '' : (formatMoney(amount, { currency }) ?? amount);
 }
+
+/** Returns, for example, `3 of 12 rows have no amount.` */
+export function missingAmountsText(missing: number, rows: number): string {
+  const [count, total] = [missing.toLocaleString('en'), rows.toLocaleString('en')];
+  return `${count} of ${total} ${rows === 1 ? 'row' : 'rows'} ${missing === 1 ? 'has' : 'have'} no amount.`;
+}

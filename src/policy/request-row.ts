@@ -2,6 +2,7 @@ import { asText } from '../values/own-value.ts';
 import type { Action } from '../contract/action.ts';
 import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import { parsePromotion } from '../contract/agent/trust.ts';
+import { findProject } from '../contract/approval/inbox-row.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import type { DraftStatus } from '../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../contract/json.ts';
@@ -37,6 +38,11 @@ export function hasRow({ question, draft }: RequestState): boolean {
 /** Returns whether the rules allowed a call or another action without any approval. */
 export function isAllowed(state: RequestState): boolean {
   return !hasRow(state) && state.draft?.approvedBy === 'policy';
+}
+
+/** Returns the project that the request would have shown to approvers. */
+export function findAllowedProject({ draft }: RequestState): string | undefined {
+  return draft && findProject({ context: draft.call?.question.context ?? {}, action: draft.request.action });
 }
 
 /**

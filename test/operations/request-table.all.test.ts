@@ -195,7 +195,7 @@ describe('mandate report --requests', () => {
     const text = (await cli.run(REPORT)).stdout.trimEnd().split('\n');
     const csv = (await cli.run([...REPORT, '--format', 'csv'])).stdout.trimEnd().split('\r\n');
 
-    expect([text.length, csv.length]).toEqual([3 + 11, 1 + 11]);
+    expect([text.length, csv.length]).toEqual([3 + 11 + 3, 1 + 11]);
     expect(text.find((line) => line.includes('99.90 EUR'))).toMatch(
       /support +payout .* 4: payout +edited +ana approved at .* \[no longer counts\]; ben edited and approved at .* \("without shipping"\); ana approved at .* ben: cents 12990 → 9990 +done/,
     );

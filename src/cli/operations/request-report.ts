@@ -1,19 +1,27 @@
 import { readConfig } from '../../config/config.ts';
 import type { RequestRow, RequestRowsQuery } from '../../contract/request-table.ts';
 import { toEscapedJson } from '../../values/plain-text.ts';
-import { rowAmountText, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
+import { missingAmountsText, rowAmountText, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
 import { toCsvParts } from '../../server/record/csv.ts';
 import { REQUEST_CSV_HEAD, toRequestCsvRows } from '../../server/record/request-csv.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withStore } from '../access/store.ts';
 import { toIdCell } from '../ids.ts';
-import { formatTable, printParts, type Cell } from '../output.ts';
+import { formatTable, printParts, printToStderr, type Cell } from '../output.ts';
 import { createTimeFormatter } from '../times.ts';
 import { parsePeriod, type PeriodOptions } from './period-report.ts';
 
-export type RequestReportOptions = PeriodOptions & Pick<RequestRowsQuery, 'person' | 'agent' | 'tool'>;
+export type RequestReportOptions = PeriodOptions &
+  Pick<RequestRowsQuery, 'person' | 'agent' | 'tool' | 'includeAllowed'>;
 
 type Rows = AsyncIterable<RequestRow>;
+
+interface Tally {
+  rows: number;
+  withoutAmount: number;
+}
+
+const WITHOUT_ALLOWED = 'Automatically allowed calls are not listed. To include them, add --include-allowed.';
 
 const HEAD = ['time', 'agent', 'tool', 'title', 'amount', 'line', 'answer', 'decisions', 'edits', 'outcome', 'id'];
 
@@ -27,6 +35,7 @@ export async function printRequestReport({
   person,
   agent,
   tool,
+  includeAllowed,
   ...given
 }: RequestReportOptions): Promise<void> {
   const period = parsePeriod(given);
@@ -37,15 +46,34 @@ export async function printRequestReport({
     person,
     agent,
     tool,
+    includeAllowed,
   };
-  const print = (rows: Rows): Promise<void> => {
-    if (json) return printParts(toJson(period, rows));
-    return printParts(format === 'csv' ? toCsvParts(REQUEST_CSV_HEAD, toRequestCsvRows(rows)) : toText(period, rows));
+  const print = async (found: Rows): Promise<void> => {
+    const tally: Tally = { rows: 0, withoutAmount: 0 };
+    const rows = countRows(found, tally);
+    const isText = !json && format !== 'csv';
+    if (isText) await printParts(toText(period, rows));
+    else await printParts(json ? toJson(period, rows) : toCsvParts(REQUEST_CSV_HEAD, toRequestCsvRows(rows)));
+
+    const notes = tally.withoutAmount === 0 ? [] : [missingAmountsText(tally.withoutAmount, tally.rows)];
+    if (isText && includeAllowed !== true) notes.push(WITHOUT_ALLOWED);
+    if (notes.length === 0) return;
+    // Programs read CSV and JSON, and would trip over a note.
+    if (isText) await printParts([`\n${notes.join('\n')}\n`]);
+    else printToStderr(notes.join('\n'));
   };
   const api = getApiAccessRequiringToken(readConfig(process.env));
   if (api !== undefined) return print(await (await import('../../client/api-client.ts')).exportRequestRows(api, query));
   const { streamRequestRows } = await import('../../server/record/request-rows.ts');
   await withStore((store) => print(streamRequestRows(query, store)));
+}
+
+async function* countRows(rows: Rows, tally: Tally): AsyncGenerator<RequestRow, void> {
+  for await (const row of rows) {
+    tally.rows += 1;
+    if (row.amount === undefined) tally.withoutAmount += 1;
+    yield row;
+  }
 }
 
 async function* toJson({ since, until }: Record<'since' | 'until', string>, rows: Rows): AsyncGenerator<string, void> {

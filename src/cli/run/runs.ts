@@ -72,6 +72,7 @@ interface ReportOptions {
   readonly since?: string;
   readonly until?: string;
   readonly requests?: boolean;
+  readonly includeAllowed?: boolean;
   readonly person?: string;
   readonly agent?: string;
   readonly tool?: string;
@@ -89,6 +90,7 @@ export function addReportCommand(program: Command): void {
     )
     .option('--until <time>', 'end the period before this time (default: now)')
     .option('--requests', 'list each request in the period with its decisions and outcome')
+    .option('--include-allowed', 'also list the calls that the rules allowed automatically')
     .option('--person <id>', 'list only the requests that this person has decided (default: all)')
     .option('--agent <id>', 'list only the requests from this agent (default: all)')
     .option('--tool <name>', 'list only the requests for this tool or action kind (default: all)')
@@ -106,13 +108,17 @@ export function addReportCommand(program: Command): void {
 }
 
 async function printReport(runId: string | undefined, options: ReportOptions): Promise<void> {
-  const { since, until, person, agent, tool, format, json = format === 'json', requests = false } = options;
+  const { since, until, format, json = format === 'json', requests = false } = options;
+  const { person, agent, tool, includeAllowed } = options;
+  if (!requests && includeAllowed === true)
+    throw usageError('--include-allowed adds allowed calls to the list of requests. Add --requests.');
   if (!requests && (person ?? agent ?? tool) !== undefined)
     throw usageError('--person, --agent and --tool filter the list of requests. Add --requests.');
   if (runId === undefined && since !== undefined && format !== 'markdown') {
     const period = { since, until, format, json };
     if (!requests) return (await import('../operations/period-report.ts')).printPeriodReport(period);
-    return (await import('../operations/request-report.ts')).printRequestReport({ ...period, person, agent, tool });
+    const { printRequestReport } = await import('../operations/request-report.ts');
+    return printRequestReport({ ...period, person, agent, tool, includeAllowed });
   }
   if (runId === undefined || (since ?? until) !== undefined || format === 'csv' || requests) {
     throw usageError(

@@ -51,7 +51,10 @@ export function toInboxRow(item: InboxItem): InboxRow {
   };
 }
 
-export function findProject({ context, action: { target } }: InboxItem): string | undefined {
+export function findProject({
+  context,
+  action: { target },
+}: Pick<InboxItem, 'context' | 'action'>): string | undefined {
   const named = [context['project'], context['repository'], target['repository'], target['repo'], target['remote']];
   const name = named
     .find((each) => typeof each === 'string')

@@ -1,6 +1,7 @@
 import type { Context } from 'hono';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { REQUEST_RESULTS } from '../../contract/request-table.ts';
+import { findAllowedProject } from '../../policy/request-row.ts';
 import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
 import type { Store } from '../../store/open.ts';
 import { createCursor, DECIDED_ORDER, splitCursor } from '../cursor.ts';
@@ -32,14 +33,25 @@ export async function listDecided(
   return { decided, end: last && createCursor(last.row, DECIDED_ORDER) };
 }
 
-export async function listDecidedChoices({ requestTable, requestPages }: Store): Promise<FilterChoices> {
+/** No index lists the names in allowed calls, so the menus offer those on the page that is `shown`. */
+export async function listDecidedChoices(
+  shown: readonly ListedRequest[],
+  { requestTable, requestPages }: Store,
+): Promise<FilterChoices> {
   const [person, agent, tool, rows] = await Promise.all([
     requestTable.listNames('person', MAX_NAMES),
     requestTable.listNames('agent', MAX_NAMES),
     requestTable.listNames('tool', MAX_NAMES),
     requestPages.listClosedRows(ROWS_FOR_PROJECTS),
   ]);
-  return { person, agent, tool, project: listProjects(rows), hasResults: true };
+  const allowed = shown.filter(({ row }) => row.answer === 'allowed');
+  return {
+    person,
+    agent: [...agent, ...allowed.flatMap(({ row }) => row.agent ?? [])],
+    tool: [...tool, ...allowed.map(({ row }) => row.tool)],
+    project: [...listProjects(rows), ...allowed.flatMap(({ state }) => findAllowedProject(state) ?? [])],
+    hasResults: true,
+  };
 }
 
 /** Responds with what "Decided" shows, from all its pages. */
@@ -76,5 +88,6 @@ function toFilter(selection: InboxSelection, viewer: Viewer): RequestTableFilter
     missedBy: missed === undefined ? undefined : viewer.person,
     result: REQUEST_RESULTS.find((each) => each === only),
     isClosed: true,
+    includeAllowed: selection.allowed === 'included',
   };
 }

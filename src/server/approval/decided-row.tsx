@@ -2,8 +2,10 @@ import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RequestRow } from '../../contract/request-table.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import { findAllowedProject } from '../../policy/request-row.ts';
 import { listVoters, rowAmountText } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -23,12 +25,17 @@ interface RowProps {
 /** Shows who decided, when, and the result. An action under a standing approval links to the request that gave it. */
 export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): Html {
   const item = state.question && toInboxItem(state, state.question);
-  const notes = [describeApprovers(row), describeEdit(row), ...listApprovalReasons(row)].filter((note) => note !== '');
+  const notes = [
+    describeApprovers(row),
+    describeAllowedAmount(row),
+    describeEdit(row),
+    ...listApprovalReasons(row),
+  ].filter((note) => note !== '');
   return (
     <li class="row request-row">
       <ResultIcon kind={getRequestOutcome(state).group} />
       <p class="row-title">
-        <a href={requestPath(item?.requestId ?? row.approvedIn ?? '')}>
+        <a href={findRowPath({ row, state })}>
           {item ? (
             <RequestTitle item={item} />
           ) : (
@@ -37,7 +44,10 @@ export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): H
         </a>
       </p>
       <p class="row-notes small">
-        <Origin row={item ? toInboxRow(item) : row} run={run} />
+        <Origin
+          row={item ? toInboxRow(item) : { ...row, ...omitUndefined({ project: findAllowedProject(state) }) }}
+          run={run}
+        />
       </p>
       <Age since={row.time} clock={clock} />
       <TaskLine run={run} title={row.title} />
@@ -51,8 +61,21 @@ export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): H
   );
 }
 
+/** An allowed call has no page of its own, so it links to the ledger of its run or session. */
+function findRowPath({ row, state }: ListedRequest): string {
+  if (row.answer === 'allowed') return `/ledger?run=${encodeURIComponent(state.draft?.request.run ?? '')}`;
+  return requestPath(state.question === undefined ? (row.approvedIn ?? '') : row.requestId);
+}
+
+/** The title of an allowed call only names its amount if a rule with `show` matched it. */
+function describeAllowedAmount({ answer, amount, currency, title }: RequestRow): string {
+  const text = answer === 'allowed' ? rowAmountText(amount, currency) : '';
+  return title.includes(text) ? '' : text;
+}
+
 /** The result of a rejection already names its people. */
 function describeApprovers(row: RequestRow): string {
+  if (row.answer === 'allowed') return 'allowed automatically';
   const people = listVoters(row, 'approve').join(', ');
   if (people === '') return row.answer === 'approved_by_timeout' && row.outcome !== 'none' ? 'approved by timeout' : '';
   if (row.answer === 'standing_approval') return `standing approval by ${people}`;

@@ -24,6 +24,8 @@ export type InboxSelection = {
   readonly only?: InboxFilter | undefined;
   /** Selects what has expired for the viewer since this time. */
   readonly missed?: string | undefined;
+  /** Adds automatically allowed calls to the decided requests. */
+  readonly allowed?: 'included' | undefined;
 } & { readonly [Field in 'q' | 'project' | 'agent' | (typeof DECIDED_FIELDS)[number]]?: string | undefined };
 
 /** What the menus offer. A menu without names is left out, unless it is in use. */
@@ -46,6 +48,7 @@ export function readSelection(query: Readonly<Record<string, string>>): InboxSel
   return {
     ...selection,
     ...Object.fromEntries(DECIDED_FIELDS.map((field) => [field, query[field] || undefined])),
+    allowed: query['allowed'] === 'included' ? 'included' : undefined,
     missed: Number.isNaN(Date.parse(missed)) ? undefined : new Date(missed).toISOString(),
   };
 }
@@ -99,6 +102,13 @@ export function FilterMenus({ selection, choices, clock }: MenusProps): Html {
       label: isDecided ? 'Result' : 'Urgency',
       all: 'All',
       values: choices.hasResults || selection.only !== undefined ? listFilters(selection.tab) : [],
+      show: capitalizeFirstLetter,
+    },
+    {
+      field: 'allowed',
+      label: 'Allowed calls',
+      all: 'Not included',
+      values: isDecided ? ['included'] : [],
       show: capitalizeFirstLetter,
     },
   ] as const;

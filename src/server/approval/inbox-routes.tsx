@@ -122,20 +122,21 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
         );
     const choices =
       tab === 'decided'
-        ? await listDecidedChoices(store)
+        ? await listDecidedChoices(decided, store)
         : listOpenChoices(await store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
     const isWholeList = tab !== 'decided' && (after ?? search ?? only ?? project) === undefined;
     // Only operators can answer whether something happened.
     const unknowns = isWholeList && viewer.isOperator ? viewer.counts.unknown : 0;
     const blocking = unknowns > 0 ? await loadBlockingCalls(store) : [];
     const runIds = [...rows.map(({ runId }) => runId), ...decided.map(({ state }) => state.question?.subject.run)];
+    const hasDecided = (await store.requestPages.listClosedRows(1)).length > 0;
     return context.html(
       <InboxPage
-        {...{ viewer, selection, rows, decided, choices }}
+        {...{ viewer, selection, rows, decided, choices, hasDecided }}
         items={await loadItems(store.requests, rows)}
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         otherUnknowns={agent === undefined ? Math.max(unknowns - blocking.length, 0) : 0}
-        hasDecided={(await store.requestPages.listClosedRows(1)).length > 0}
+        hasDecidedTab={hasDecided || tab === 'decided' || (await store.requestPages.hasUnasked())}
         alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
         runs={await store.runs.readNames(runIds.filter((id) => id !== undefined))}
         news={tab === 'mine' && isWholeList ? await createVisitNotice(context, store, 'inbox') : undefined}

@@ -9,6 +9,7 @@ import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BlockingCalls, UnknownOutcomesHint } from '../run/unknown-calls.tsx';
 import { AlarmList, type Alarms } from './alarms.tsx';
+import { DecidedNotes } from './decided-notes.tsx';
 import { DecidedRow } from './decided-row.tsx';
 import { FilterMenus, inboxPath, listSelected, type FilterChoices, type InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
@@ -24,6 +25,7 @@ export interface InboxProps {
   readonly otherUnknowns: number;
   /** Whether any request was ever closed. */
   readonly hasDecided: boolean;
+  readonly hasDecidedTab: boolean;
   readonly alarms: Alarms;
   readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
@@ -73,7 +75,7 @@ export function InboxPage(props: InboxProps): Html {
             Everyone’s
           </Tab>
         )}
-        {(props.hasDecided || tab === 'decided') && (
+        {props.hasDecidedTab && (
           <Tab tab="decided" now={selection}>
             Decided
           </Tab>
@@ -87,6 +89,7 @@ export function InboxPage(props: InboxProps): Html {
       )}
       <FilterMenus selection={selection} choices={choices} clock={viewer.clock} />
       <div data-live="rows">
+        {tab === 'decided' && <DecidedNotes selection={selection} decided={decided} isComplete={isComplete} />}
         <BlockingCalls calls={props.blocking} others={props.otherUnknowns} viewer={viewer} back="inbox" />
         {rows.length + decided.length + props.blocking.length === 0 ? (
           <NoRequests {...props} />
@@ -139,7 +142,7 @@ const EMPTY = {
 } as const;
 
 function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): Html {
-  const { tab, q: search = '', only, ...filters } = selection;
+  const { tab, q: search = '', only, allowed: _allowed, ...filters } = selection;
   const isFiltered = Object.values(filters).some((value) => value !== undefined);
   if (search !== '' || only !== undefined || isFiltered) {
     const what = only === undefined ? 'No requests' : `No ${only} requests`;

@@ -18,8 +18,12 @@ type KeyRow = Tables['request_keys'];
 const MAX_NAME = 300;
 
 export function toKey(kind: KeyKind, name = ''): string {
-  // PostgreSQL stores neither NUL nor half a surrogate pair.
-  return `${kind}/${truncate(name, MAX_NAME).replaceAll(/\0|\p{Surrogate}/gu, '\ufffd')}`;
+  return `${kind}/${toStorableName(truncate(name, MAX_NAME))}`;
+}
+
+/** PostgreSQL stores neither NUL nor half a surrogate pair. */
+export function toStorableName(name: string): string {
+  return name.replaceAll(/\0|\p{Surrogate}/gu, '\ufffd');
 }
 
 /** Updates the keys of a request in the transaction that changes it. */
@@ -38,11 +42,17 @@ export async function saveRequestKeys(
 export function listKeyRows(state: RequestState, grant?: RequestState): KeyRow[] {
   if (!hasRow(state)) return [];
   const row = toRequestRow(state, grant);
-  const { requestId, time, agent, tool, answer, decisions } = row;
+  const { requestId, time, answer } = row;
+  return [...listKeys(row, state)].map((key) => ({ requestId, key, time, isOpen: answer === 'open' ? 1 : 0 }));
+}
+
+/** Returns the keys of all filters that match a request. */
+export function listKeys(row: RequestRow, state: RequestState): ReadonlySet<string> {
+  const { agent, tool, decisions } = row;
   const approval = state.question?.approval;
   const missed = approval?.status === 'expired' ? eligibleApproversWithoutVote(approval) : [];
   const result = findResult(row, state);
-  const keys = new Set([
+  return new Set([
     toKey('all'),
     toKey('tool', tool),
     ...(agent === undefined ? [] : [toKey('agent', agent)]),
@@ -50,7 +60,6 @@ export function listKeyRows(state: RequestState, grant?: RequestState): KeyRow[]
     ...decisions.map(({ by }) => toKey('person', by)),
     ...missed.map((person) => toKey('missed', person)),
   ]);
-  return [...keys].map((key) => ({ requestId, key, time, isOpen: answer === 'open' ? 1 : 0 }));
 }
 
 function findResult({ answer, outcome }: RequestRow, { draft }: RequestState): RequestResult | undefined {

@@ -27,6 +27,14 @@ export function createRequestPageQueries(database: Database) {
       return rows.flatMap(({ summary }) => (summary === null ? [] : [JSON.parse(summary) as InboxRow]));
     },
 
+    /** Returns whether any action had no approvers, such as an allowed call. */
+    async hasUnasked(): Promise<boolean> {
+      const row = await database.read((db) =>
+        db.selectFrom('requests').select('id').where('summary', 'is', null).limit(1).executeTakeFirst(),
+      );
+      return row !== undefined;
+    },
+
     /** Returns the ids of open requests with a failed notification. Another channel may have reached their approvers. */
     async listUnnotifiedIds(limit: number): Promise<string[]> {
       const rows = await database.read((db) => {

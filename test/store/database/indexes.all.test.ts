@@ -63,6 +63,10 @@ describeOnSqlite('the time that a list takes', (fresh) => {
     ['request_keys_by_time', (database) => createRequestTable(database).list({ isClosed: true, limit: 1 })],
     ['request_keys_by_time', (database) => createRequestTable(database).list({ person: 'ana', tool: 'pay', limit: 1 })],
     ['request_keys_by_time', (database) => createRequestTable(database).listNames('tool', 10)],
+    [
+      'requests_unasked',
+      (database) => createRequestTable(database).list({ includeAllowed: true, until: '2020', agent: 'a', limit: 1 }),
+    ],
     ['tool_calls_by_call', (database) => createToolCalls(database).listEqual('identity', 'call-1')],
   ])('searches the index %s', async (index, work) => {
     const created = await fresh();
