@@ -10,13 +10,13 @@ import {
   listAllowedConditions,
   listKeyConditions,
   matchesAllowed,
-  type RequestFilter,
+  type RowFilter,
 } from './request-filter.ts';
 import { findGrant, readGrants } from './request-keys.ts';
 
 export type RowPosition = Pick<RequestRow, 'time' | 'requestId'>;
 
-export interface BatchQuery extends RequestFilter {
+export interface BatchQuery extends RowFilter {
   readonly includeAllowed?: boolean | undefined;
   readonly order: 'asc' | 'desc';
   readonly after?: RowPosition | undefined;

@@ -5,11 +5,11 @@ import { nameTool } from '../../policy/display-names.ts';
 import { findAllowedProject, isAllowed } from '../../policy/request-row.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Tables } from '../database/tables.ts';
-import { listKeys, toKey, toStorableName } from './request-keys.ts';
+import { listMatchingKeys, toKey, toStorableName } from './request-keys.ts';
 import { listSummaryTexts, type SummaryFilter } from './request-lists.ts';
 
 /** A request must match all filters. For requests with keys, an index serves all but `search` and `project`. */
-export interface RequestFilter extends Omit<SummaryFilter, 'agent'> {
+export interface RowFilter extends Omit<SummaryFilter, 'agent'> {
   /** Bounds of the row's `time`, in ISO 8601 and UTC. `until` is excluded. */
   readonly since?: string | undefined;
   readonly until?: string | undefined;
@@ -32,7 +32,7 @@ const MAX_PROBED = 5_000;
 export const IS_UNASKED = sql`summary is null`;
 
 /** Returns the conditions on `requests` that find the candidates for `matchesAllowed`, apart from the period. */
-export function listAllowedConditions({ agent, tool = '', ids }: RequestFilter): RawBuilder<unknown>[] {
+export function listAllowedConditions({ agent, tool = '', ids }: RowFilter): RawBuilder<unknown>[] {
   // However a tool is stored, as `shop/refund` or as `mcp__shop__refund`, its last word is in the state.
   const toolWord = tool.split(/[^a-z\d]/i).at(-1) ?? '';
   return [
@@ -47,9 +47,9 @@ export function listAllowedConditions({ agent, tool = '', ids }: RequestFilter):
 }
 
 /** Applies the filters to a request without keys. A search never sees arguments or facts, except in the title. */
-export function matchesAllowed(row: RequestRow, state: RequestState, filter: RequestFilter): boolean {
+export function matchesAllowed(row: RequestRow, state: RequestState, filter: RowFilter): boolean {
   if (!isAllowed(state)) return false;
-  const keys = listKeys(row, state);
+  const keys = listMatchingKeys(row, state);
   if (!listFilterKeys(filter).every((key) => keys.has(key))) return false;
   const project = findAllowedProject(state);
   if (filter.project !== undefined && filter.project !== project) return false;
@@ -59,7 +59,7 @@ export function matchesAllowed(row: RequestRow, state: RequestState, filter: Req
 }
 
 /** Returns the conditions on `request_keys as listed`, apart from the period. */
-export async function listKeyConditions(db: Kysely<Tables>, filter: RequestFilter): Promise<RawBuilder<unknown>[]> {
+export async function listKeyConditions(db: Kysely<Tables>, filter: RowFilter): Promise<RawBuilder<unknown>[]> {
   const { ids, isClosed, search, project } = filter;
   const [first = toKey('all'), ...others] = await sortByRarity(db, listFilterKeys(filter));
   return [
@@ -83,7 +83,7 @@ function sqlIsAmong(column: string, ids: readonly string[]): RawBuilder<unknown>
   return ids.length === 0 ? sql`1 = 0` : sql`${sql.ref(column)} in (${sql.join(ids)})`;
 }
 
-function listFilterKeys({ person, missedBy, agent, tool, result }: RequestFilter): string[] {
+function listFilterKeys({ person, missedBy, agent, tool, result }: RowFilter): string[] {
   // Approval rules and the report of a period write a tool as `tool:refund`.
   const toolName = tool === undefined ? undefined : nameTool(tool.replace(/^tool:/, ''));
   const names = [

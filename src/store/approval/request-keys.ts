@@ -43,11 +43,11 @@ export function listKeyRows(state: RequestState, grant?: RequestState): KeyRow[]
   if (!hasRow(state)) return [];
   const row = toRequestRow(state, grant);
   const { requestId, time, answer } = row;
-  return [...listKeys(row, state)].map((key) => ({ requestId, key, time, isOpen: answer === 'open' ? 1 : 0 }));
+  return [...listMatchingKeys(row, state)].map((key) => ({ requestId, key, time, isOpen: answer === 'open' ? 1 : 0 }));
 }
 
 /** Returns the keys of all filters that match a request. */
-export function listKeys(row: RequestRow, state: RequestState): ReadonlySet<string> {
+export function listMatchingKeys(row: RequestRow, state: RequestState): ReadonlySet<string> {
   const { agent, tool, decisions } = row;
   const approval = state.question?.approval;
   const missed = approval?.status === 'expired' ? eligibleApproversWithoutVote(approval) : [];

@@ -3,12 +3,12 @@ import type { RequestRow } from '../../contract/request-table.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE } from '../operations/pages.ts';
 import { listBounds, readRequestBatches, type ListedRequest, type RowPosition } from './request-batches.ts';
-import { listKeyConditions, type RequestFilter } from './request-filter.ts';
+import { listKeyConditions, type RowFilter } from './request-filter.ts';
 import { toKey } from './request-keys.ts';
 
 export type { ListedRequest };
 
-export interface RequestTableFilter extends RequestFilter {
+export interface RequestTableFilter extends RowFilter {
   /** Adds the calls and other actions that the rules allowed without an approval. */
   readonly includeAllowed?: boolean | undefined;
 }
@@ -48,7 +48,7 @@ export function createRequestTable(database: Database) {
     },
 
     /** Never counts allowed calls. */
-    count: (filter: RequestFilter): Promise<number> =>
+    count: (filter: RowFilter): Promise<number> =>
       database.read(async (db) => {
         const bounds = listBounds(sql`time`, sql`request_id`, filter);
         const where = sql.join([...(await listKeyConditions(db, filter)), ...bounds], sql` and `);
