@@ -88,6 +88,26 @@ it('a signal that a run of 0.3.0 has ignored stays without effect, and the next 
   expect(await Promise.all(runs.map((run) => run.listOpen()))).toEqual([[], []]);
 });
 
+it('a run completes although 0.4.0 has dropped parts of its signals', async () => {
+  await mandate.rest();
+  const released = await unpackBundle('0.4.0');
+  // These share one activity call only without their payloads and second arguments.
+  const notes = 'x'.repeat(100_000);
+  const run = await PlainRun.start(mandate.client, aRunRequest([aGate()]));
+  for (let sent = 0; sent < 3; sent++) await run.signal('deny', { notes });
+  for (let sent = 0; sent < 3; sent++) await run.signal('approve', 'mal', notes);
+  await mandate.work(undefined, released);
+  await run.waitForRequest();
+  await run.waitForDetails('approve from mal');
+
+  await mandate.rest();
+  await mandate.work(undefined, inject('workflowBundle'));
+  await run.signal('approve', 'ana', 'now');
+
+  expect(await run.result()).toMatchObject({ approvals: [{ decisions: [{ by: 'ana', reason: 'now' }] }] });
+  expect(await run.listOpen()).toEqual([]);
+});
+
 it('a task that waits for its review under 0.3.0 gets another round, and is pushed', async () => {
   await mandate.rest();
   await mandate.work(undefined, await unpackBundle('0.3.0'));

@@ -6,13 +6,14 @@ import { provenFields, type Order, type OrderName } from '../contract/orders.ts'
 import { provenRunOrder, type IncomingOrder } from '../contract/run/order.ts';
 import { parsePersonalToken, TOKEN_FORM, type Proven } from '../policy/approval/token.ts';
 import { MandateError } from './error.ts';
+import { omitNullFields } from '../values/omit-null-fields.ts';
 
 /**
  * Adds a proof that the owner of a personal token gives this order. The proof is valid for this run, once, for 24
  * hours. Works offline. Throws `InvalidInput` for a malformed token.
  */
 export function proveOrder(token: string, runId: string, unsignedOrder: Omit<IncomingOrder, 'proof'>): IncomingOrder {
-  const order = { ...unsignedOrder, orderId: unsignedOrder.orderId ?? newId() };
+  const order = { ...omitNullFields(unsignedOrder), orderId: unsignedOrder.orderId ?? newId() };
   return { ...order, proof: signProof(token, provenRunOrder(runId, order)) };
 }
 
@@ -22,8 +23,9 @@ export function proveSettlement(
   draftId: string,
   unsignedOutcome: Omit<Reconciliation, 'proof'>,
 ): Reconciliation {
-  const { outcome, url, reason } = unsignedOutcome;
-  return { ...unsignedOutcome, proof: signProof(token, { draftId, outcome, ...omitUndefined({ url, reason }) }) };
+  const settlement = omitNullFields(unsignedOutcome);
+  const { outcome, url, reason } = settlement;
+  return { ...settlement, proof: signProof(token, { draftId, outcome, ...omitUndefined({ url, reason }) }) };
 }
 
 type Unsigned<Name extends OrderName> = Omit<Order<Name>, 'proof' | 'by'>;
@@ -35,7 +37,7 @@ interface Signed {
 
 /** Replaces the author of an order by a proof; see {@link proveOrder}. */
 export function signOrder<Name extends OrderName>(token: string, name: Name, given: Order<Name>): Order<Name> & Signed {
-  const { by: _by, orderId = newId(), ...fields } = given;
+  const { by: _by, orderId = newId(), ...fields } = omitNullFields(given);
   const order = { ...omitUndefined(fields), orderId };
   return { ...order, proof: signProof(token, provenFields(name, order)) } as Order<Name> & Signed;
 }

@@ -5,6 +5,7 @@ import {
   approveSignal,
   decideUpdate,
   goOnSignal,
+  heldMessagesQuery,
   holdsDecisionsQuery,
   openRequestsQuery,
   reconcileUpdate,
@@ -13,7 +14,7 @@ import {
 } from './messages.ts';
 import { Request } from './request/request.ts';
 import { refuseCronRepeat } from './shared/cron.ts';
-import { handleSignals, takesAllSignals } from './shared/signals.ts';
+import { handleSignals, readArguments, takesAllSignals } from './shared/signals.ts';
 
 /**
  * Asks people to decide about one exact action, and waits until the request is approved, rejected, expired, cancelled
@@ -45,10 +46,11 @@ export async function runRequest(
     );
     setHandler(openRequestsQuery, () => request.listOpen(), OPEN_REQUESTS);
     setHandler(holdsDecisionsQuery, () => request.holdsRejections);
+    setHandler(heldMessagesQuery, () => request.heldMessages);
     // Signals of the first task were sent before its updates, so they are handled first.
-    setHandler(decideUpdate, (payload) => request.decide(payload), DECIDE);
+    setHandler(decideUpdate, (...args) => request.decide(readArguments(args)), DECIDE);
     void outside.cancelRequested.catch(() => request.receive('cancel'));
-    if (kind === 'action') setHandler(reconcileUpdate, (payload) => request.settle(payload), RECONCILE);
+    if (kind === 'action') setHandler(reconcileUpdate, (...args) => request.settle(readArguments(args)), RECONCILE);
 
     // Asks people, unless a rule or a standing approval decides.
     await request.open(kind, input);

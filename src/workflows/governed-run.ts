@@ -18,7 +18,7 @@ import { Run } from './run/run.ts';
 import { judgeRun, openRun, passDecisions } from './shared/activities.ts';
 import { refuseCronRepeat } from './shared/cron.ts';
 import { showOutcome } from './shared/search-attributes.ts';
-import { handleSignals } from './shared/signals.ts';
+import { handleSignals, readArguments } from './shared/signals.ts';
 
 // The server rejects a continue-as-new when a message arrives with it, and the worker has to replay the history. So a
 // run waits until no message has arrived for this time.
@@ -54,7 +54,7 @@ export async function governedRun(input: unknown): Promise<RunReport> {
       (signal) => run.receiveUnknown(signal),
     );
     // Signals of the first task were sent before its updates, so they are handled first.
-    setHandler(operateUpdate, (payload) => run.operate(payload), OPERATE);
+    setHandler(operateUpdate, (...args) => run.operate(readArguments(args)), OPERATE);
     setHandler(waitingSignal, (payload) => run.showRequest(payload));
     setHandler(openRequestsQuery, () => run.listOpenRequests(), OPEN_REQUESTS);
     setHandler(holdsDecisionsQuery, () => run.holdsDecisions);

@@ -1,5 +1,5 @@
 import { defineQuery, defineSignal, defineUpdate } from '@temporalio/workflow';
-import type { OpenRequest } from '../contract/approval/request-progress.ts';
+import type { OpenRequest, RequestMessage } from '../contract/approval/request-progress.ts';
 import type { DecisionAnswer } from '../contract/approval/request.ts';
 import type { ReconcileAnswer } from '../contract/dispatch/dispatch.ts';
 import type { RunOrderAnswer } from '../contract/run/order.ts';
@@ -41,6 +41,8 @@ export const waitingSignal = defineSignal<[unknown]>('waiting');
 
 /** Tells whether a run holds decisions that it has not passed on, or a request rejections that it has not judged. */
 export const holdsDecisionsQuery = defineQuery<boolean>('holdsDecisions');
+/** Lists the next messages that a request will judge, so that the other requests of its run can wait for an objection. */
+export const heldMessagesQuery = defineQuery<readonly RequestMessage[]>('heldMessages');
 
 /** Settles the unknown outcome of an `action`: `{by, outcome: 'happened' | 'did_not_happen', url?, reason?}`. */
 export const reconcileUpdate = defineUpdate<ReconcileAnswer, [unknown]>('reconcile');

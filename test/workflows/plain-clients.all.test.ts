@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import type { RunReport, RunRequest } from '../../src/contract/run/run.ts';
 import { aDispatch, startDispatch } from '../support/dispatches.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
+import { PlainRun } from '../support/plain-run.ts';
 import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { until } from '../support/until.ts';
 
@@ -71,6 +72,23 @@ it('an action is approved from a shell with a bare name, and rejected with an an
   const error = 'Rejected by ana: not from a shell';
   expect(await handles[1]?.result()).toMatchObject({ status: 'rejected', error });
   expect([approved, rejected].map(({ draftId }) => receiver.count(draftId))).toEqual([1, 0]);
+});
+
+it('uses a second --input as the reason, and reports one that it cannot use', async () => {
+  const run = await PlainRun.start(mandate.client, RUN);
+  const { workflowId } = await run.waitForRequest();
+  const signal = (name: string, second: string): Promise<unknown> =>
+    temporal('workflow', 'signal', '--workflow-id', run.id, '--name', name, '--input', '"ana"', '--input', second);
+  const args: [unknown, unknown] = [{ by: 'ana', verdict: 'approve' }, { edits: { amount: 5 } }];
+
+  const answer = await mandate.client.workflow.getHandle(workflowId).executeUpdate('decide', { args });
+  await signal('approve', '{"edits": {"amount": 5}}');
+  await run.waitForDetails('approve (Invalid): The message has 2 arguments');
+  await signal('reject', '"too expensive"');
+
+  expect(answer).toMatchObject({ outcome: 'Invalid', message: expect.stringContaining('2 arguments') });
+  const decisions = [{ by: 'ana', verdict: 'reject', reason: 'too expensive' }];
+  expect(await run.result()).toMatchObject({ status: 'rejected', approvals: [{ decisions }] });
 });
 
 it('learns the faults of a run before it starts', async () => {

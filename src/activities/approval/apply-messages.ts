@@ -61,11 +61,9 @@ export function applyMessages(
         : now;
       const judged = applyMessage(before, message, circumstances, messageChanges, nowMs);
       now = judged.state;
-      const objector = getObjector(message, judged.answer);
-      if (objector !== undefined) {
-        objectors.push(objector);
-        now = changeApproval(now, (approval) => applyObjections(approval, [objector]));
-      }
+      const objecting = listObjectors(message, judged.answer);
+      objectors.push(...objecting);
+      now = changeApproval(now, (approval) => applyObjections(approval, objecting));
       appendChanges(changes, messageChanges);
       for (const { proof, answer } of messageChanges.refusedProofs) refusedBefore.set(proof, answer);
       return judged.answer;
@@ -120,12 +118,13 @@ export function requireMinimumQuorum(state: RequestState, approvalRules: Minimum
   });
 }
 
-/** Returns the verified author of a signalled rejection that did not count, unless the request is rejected anyway. */
-function getObjector(message: PreparedMessage, answer: DecisionAnswer | null): string | undefined {
-  if (answer === null || answer.outcome === 'accepted' || answer.status === 'rejected') return undefined;
-  if (message.kind === 'unread') return message.objector;
-  if (message.kind !== 'decision' || !message.isSignal || message.wire.verdict !== 'reject') return undefined;
-  return message.verified.ok ? message.verified.by : undefined;
+/** Returns the people for whom a refused signal is an objection. It is none if the request is rejected anyway. */
+function listObjectors(message: PreparedMessage, answer: DecisionAnswer | null): readonly string[] {
+  if (answer === null || answer.outcome === 'accepted' || answer.status === 'rejected') return [];
+  if (message.kind === 'unread') return message.objectors;
+  if (message.kind !== 'decision' || !message.isSignal) return [];
+  if (!message.verified.ok) return message.objectors;
+  return message.wire.verdict === 'reject' ? [message.verified.by] : [];
 }
 
 function listRefusal(
@@ -156,7 +155,7 @@ export interface Circumstances {
   readonly entitled: Approver[][] | undefined;
   /** The facts that the request of a call shows. */
   readonly facts: Omit<ActionFacts, 'requestId'> | undefined;
-  /** Applies the rejections in the request's run that did not count. */
+  /** Applies the objections in the request's run. */
   readonly heedObjections: (approval: ApprovalState) => ApprovalState;
 }
 

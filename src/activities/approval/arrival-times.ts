@@ -1,9 +1,10 @@
 import { Context } from '@temporalio/activity';
 import type { temporal } from '@temporalio/proto';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
-import { VERDICT_OF_SIGNAL } from '../../contract/approval/signal-names.ts';
+import { toUnknownSignal, VERDICT_OF_SIGNAL } from '../../contract/approval/signal-names.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import { readPayload } from '../../lib/read-payload.ts';
+import { joinArguments } from '../../contract/message-arguments.ts';
 
 type HistoryEvent = temporal.api.history.v1.IHistoryEvent;
 
@@ -36,10 +37,10 @@ export async function replaceWithArrivalTimes(messages: readonly RequestMessage[
   const arrivals = new Map<string, number>();
   for (const event of await fetchOwnHistory()) {
     const signaled = event.workflowExecutionSignaledEventAttributes;
-    const kind = KIND_OF_SIGNAL.get(signaled?.signalName ?? '');
-    if (kind === undefined && !event.workflowExecutionCancelRequestedEventAttributes) continue;
-    const payload = await readPayload(client, signaled?.input?.payloads?.[0]).catch(() => undefined);
-    const key = kind === undefined ? CANCEL : toMessageKey(kind, payload);
+    if (!signaled && !event.workflowExecutionCancelRequestedEventAttributes) continue;
+    const reading = (signaled?.input?.payloads ?? []).map((each) => readPayload(client, each).catch(() => undefined));
+    const payload = joinArguments(await Promise.all(reading));
+    const key = signaled ? toSignalKey(signaled.signalName ?? '', payload) : CANCEL;
     if (!arrivals.has(key)) arrivals.set(key, readEventTime(event));
   }
   return messages.map((message) => {
@@ -74,6 +75,11 @@ async function fetchOwnHistory(): Promise<HistoryEvent[]> {
 
 function readEventTime({ eventTime }: HistoryEvent): number {
   return Number(eventTime?.seconds ?? Infinity) * 1_000 + Math.floor((eventTime?.nanos ?? 0) / 1e6);
+}
+
+function toSignalKey(name: string, payload: unknown): string {
+  const kind = KIND_OF_SIGNAL.get(name);
+  return kind === undefined ? toMessageKey('unknown', toUnknownSignal(name, payload)) : toMessageKey(kind, payload);
 }
 
 /** Returns the same key for equal messages. An unreadable payload cannot be a decision, so it is left out. */

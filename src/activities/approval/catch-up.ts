@@ -1,10 +1,11 @@
 import { Context } from '@temporalio/activity';
-import { QueryNotRegisteredError, WorkflowNotFoundError } from '@temporalio/client';
+import { QueryNotRegisteredError, WorkflowNotFoundError, type WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import { describeWorkflow } from '../../lib/read-workflows.ts';
 import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import { advanceRequest } from '../../policy/approval/deadline.ts';
+import { mayObject } from '../../policy/approval/objecting-signal.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import type { Store } from '../../store/open.ts';
@@ -42,7 +43,7 @@ export async function requireRunCaughtUp(
   if (!isEnded(due) && !messages.some(mayApprove)) return undefined;
   const workflowId = await store.requests.findRunWorkflowId(requestId);
   if (workflowId === undefined) return undefined;
-  const backlog = await readBacklog(workflowId);
+  const backlog = await readBacklog(workflowId, holdsDecisions);
   if (backlog === 'stuck') return backlog;
   const mustWait =
     backlog !== 'none' || (due.default === 'approve' && (await waitsForOthers(requestId, run, messages, store)));
@@ -56,7 +57,7 @@ function mayApprove({ kind, payload }: RequestMessage): boolean {
   return kind === 'approve' || (kind === 'decide' && (payload as { verdict?: unknown } | null)?.verdict === 'approve');
 }
 
-/** Returns whether other requests of the run hold rejections, which may be refused and so become objections. */
+/** Returns whether other requests of the run hold signals that may become objections. */
 async function waitsForOthers(
   requestId: string,
   run: string,
@@ -65,21 +66,30 @@ async function waitsForOthers(
 ): Promise<boolean> {
   const hasPassedRejection = async (id: string): Promise<boolean> =>
     (await store.passedDecisions.list(id)).some(({ message }) => message.kind === 'reject');
-  // The others may be waiting for the rejections of this request.
-  const hasRejection = messages.some(({ kind }) => kind === 'reject' || kind === 'unknown');
-  if (hasRejection || Context.current().info.attempt > MAX_ATTEMPTS_FOR_REQUESTS) return false;
+  // The others may be waiting for the objections of this request.
+  if (messages.some(mayObject) || Context.current().info.attempt > MAX_ATTEMPTS_FOR_REQUESTS) return false;
   if (await hasPassedRejection(requestId)) return false;
   const open = await store.requests.listStates({ run, openStatus: 'pending', limit: MAX_OTHER_REQUESTS + 1 });
   const holding = open
     .filter((other) => other.requestId !== requestId)
     .map(
       async (other) =>
-        (await hasPassedRejection(other.requestId)) || (await readBacklog(other.workflowId)) === 'holds decisions',
+        (await hasPassedRejection(other.requestId)) ||
+        (await readBacklog(other.workflowId, holdsObjections)) === 'holds decisions',
     );
   return (await Promise.all(holding)).includes(true);
 }
 
-async function readBacklog(workflowId: string): Promise<Backlog> {
+function holdsDecisions(handle: WorkflowHandle): Promise<boolean> {
+  return handle.query<boolean>('holdsDecisions');
+}
+
+async function holdsObjections(request: WorkflowHandle): Promise<boolean> {
+  if (await holdsDecisions(request)) return true;
+  return (await request.query<RequestMessage[]>('heldMessages')).some(mayObject);
+}
+
+async function readBacklog(workflowId: string, holds: (handle: WorkflowHandle) => Promise<boolean>): Promise<Backlog> {
   const { client } = Context.current();
   try {
     return await client.withDeadline(Date.now() + ANSWER_WITHIN_MS, async () => {
@@ -87,9 +97,7 @@ async function readBacklog(workflowId: string): Promise<Backlog> {
       // An idle workflow has handled all its signals. The query would make a worker replay its history.
       if (workflow === undefined || !isWorkflowOpen(workflow.status.name) || workflow.isIdle) return 'none';
       if (workflow.taskAttempt > MAX_TASK_ATTEMPTS) return 'stuck';
-      return (await client.workflow.getHandle(workflowId).query<boolean>('holdsDecisions'))
-        ? 'holds decisions'
-        : 'none';
+      return (await holds(client.workflow.getHandle(workflowId))) ? 'holds decisions' : 'none';
     });
   } catch (error) {
     // A worker of an earlier version lacks the query, and takes no decisions for a run either.

@@ -1,31 +1,16 @@
-import { MAIL_PROOF_PREFIX, salvageRejection } from '../../contract/approval/decision.ts';
-import {
-  ANY_APPROVER,
-  applyObjections,
-  approvesOnTimeout,
-  preventApprovalOnTimeout,
-} from '../../policy/approval/objection.ts';
+import { applyObjections, approvesOnTimeout, preventApprovalOnTimeout } from '../../policy/approval/objection.ts';
 import type { ApprovalState } from '../../policy/approval/state.ts';
 import type { Store } from '../../store/open.ts';
 import { signalToContinue } from '../run/continue-run.ts';
-import { verifyOneDecision, type VerifyDeps } from './verify-decision.ts';
 
 // Further requests learn of an objection at their deadline.
 const MAX_UPDATED = 200;
 
-/** Returns the verified author of a rejection that cannot count, or undefined. `requestId` is what its proof covers. */
-export async function findObjector(
-  payload: unknown,
-  { requestId, arrivedAtMs }: { readonly requestId: string; readonly arrivedAtMs: number },
-  deps: VerifyDeps,
-): Promise<string | undefined> {
-  const { wire: decision, requestId: named = requestId } = salvageRejection(payload);
-  if (decision.by === undefined && decision.proof === undefined) return deps.trustNamespace ? ANY_APPROVER : undefined;
-  // Only Mandate sends decisions by e-mail, and it reads the answer.
-  if (decision.proof?.startsWith(MAIL_PROOF_PREFIX) === true) return undefined;
-  const times = { createdAt: new Date(0).toISOString(), arrivedAt: new Date(arrivedAtMs).toISOString() };
-  const author = await verifyOneDecision({ requestId: named, ...times, decision }, deps);
-  return author.ok ? author.by : undefined;
+/** Saves the objections that a run's own workflow has received. Safe to repeat. */
+export async function saveRunObjections(run: string, objectors: readonly string[], store: Store): Promise<void> {
+  if (objectors.length === 0) return;
+  await store.rejections.addObjectors(run, objectors);
+  await showObjections(run, objectors, store);
 }
 
 /** Has the open requests of a run show that their timeout no longer approves. */

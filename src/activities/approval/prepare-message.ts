@@ -2,18 +2,19 @@ import { parseDecision, type IncomingDecision } from '../../contract/approval/de
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';
-import { resemblesRejection, type UnknownSignal } from '../../contract/approval/signal-names.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { toSentSignal } from '../../policy/approval/objecting-signal.ts';
 import { isRequester } from '../../policy/approval/quorum.ts';
 import { explainUnknownSignal } from '../../policy/approval/refused-signal.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { didRejectActionOf } from './earlier-rejections.ts';
-import { findObjector } from './objections.ts';
+import { findObjectors } from './find-objectors.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { listAuthors } from './requester.ts';
 import { verifyOneDecision } from './verify-decision.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 /** A message with everything that judging it needs, so that the transaction makes no further calls. */
 export type PreparedMessage =
@@ -24,13 +25,15 @@ export type PreparedMessage =
       readonly atMs: number;
       /** The sender of a signal gets no answer. */
       readonly isSignal: boolean;
+      /** The signer of a proof that was sent under the wrong verdict. */
+      readonly objectors: readonly string[];
     }
-  /** `objector` is the verified author of a malformed rejection. */
   | {
       readonly kind: 'unread';
       readonly message: string;
       readonly name?: string;
-      readonly objector?: string | undefined;
+      /** The people for whom the signal may be an objection. */
+      readonly objectors: readonly string[];
     }
   | { readonly kind: 'supersede'; readonly by: Supersession; readonly atMs: number }
   /**
@@ -52,14 +55,16 @@ export async function prepareMessage(
   const { kind, payload } = message;
   const atMs = Math.min(message.atMs, call.nowMs);
   const requestId = existing?.state.requestId ?? call.workflowId;
-  const findAuthor = (rejection: unknown): Promise<string | undefined> =>
-    findObjector(rejection, { requestId, arrivedAtMs: atMs }, deps);
+  const { subject, approval } = existing?.state.question ?? {};
+  const receipt = { arrivedAtMs: atMs, requestIds: [requestId], run: subject?.run, terms: approval?.terms };
+  const refuse = async (problem: string, name?: string): Promise<PreparedMessage> => {
+    // The sender of an update reads the refusal in its answer.
+    const objectors = kind === 'decide' ? [] : await findObjectors(toSentSignal(message), receipt, deps);
+    return { kind: 'unread', message: problem, ...omitUndefined({ name }), objectors };
+  };
   switch (kind) {
-    case 'unknown': {
-      const { name = '', payload: given } = payload as Partial<UnknownSignal>;
-      const objector = resemblesRejection(name) ? await findAuthor(given) : undefined;
-      return { kind: 'unread', message: explainUnknownSignal(name, ['approve', 'reject', 'supersede']), objector };
-    }
+    case 'unknown':
+      return refuse(explainUnknownSignal(toSentSignal(message).name, ['approve', 'reject', 'supersede']));
     case 'cancel':
       return { kind, atMs };
     case 'changed':
@@ -67,9 +72,8 @@ export async function prepareMessage(
     case 'lost':
       return { kind, error: String(payload) };
     case 'supersede': {
-      const read = Supersession.safeParse(payload);
-      if (!read.success)
-        return { kind: 'unread', message: 'The signal "supersede" needs the fields "by" and "requestId".' };
+      const read = Supersession.safeParse(omitNullFields(payload));
+      if (!read.success) return refuse('The signal "supersede" needs one object with the fields "by" and "requestId".');
       const other = await deps.store.requests.get(read.data.requestId);
       const isAlike = other !== undefined && existing !== undefined && didRejectActionOf(other.state, existing.state);
       return isAlike ? { kind: 'rejected alike' } : { kind, by: read.data, atMs };
@@ -78,16 +82,18 @@ export async function prepareMessage(
     case 'reject':
     case 'decide': {
       const read = parseDecision(payload, kind === 'decide' ? undefined : kind);
-      if (!read.ok || (read.requestId ?? requestId) !== requestId) {
-        const problem = read.ok ? explainOtherRequest(read.requestId, requestId) : read.message;
-        const objector = kind === 'reject' ? await findAuthor(payload) : undefined;
-        return { kind: 'unread', message: problem, name: kind, objector };
-      }
+      if (!read.ok) return refuse(read.message, kind);
+      if ((read.requestId ?? requestId) !== requestId)
+        return refuse(explainOtherRequest(read.requestId, requestId), kind);
       const createdAt = new Date(existing?.state.createdAtMs ?? atMs).toISOString();
       const arrivedAt = new Date(atMs).toISOString();
       const verified = await verifyOneDecision({ requestId, createdAt, arrivedAt, decision: read.wire }, deps);
       const permitted = await refuseNewAuthor(verified, existing, deps);
-      return { kind: 'decision', wire: read.wire, verified: permitted, atMs, isSignal: kind !== 'decide' };
+      const isSignal = kind !== 'decide';
+      // A proof that doesn't match may have been made for the other verdict.
+      const isMismatch = isSignal && !verified.ok && verified.genuine === undefined && read.wire.proof !== undefined;
+      const objectors = isMismatch ? await findObjectors(toSentSignal(message), receipt, deps) : [];
+      return { kind: 'decision', wire: read.wire, verified: permitted, atMs, isSignal, objectors };
     }
   }
 }

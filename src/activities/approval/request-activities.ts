@@ -17,6 +17,8 @@ import { openActionRequest, openApprovalRequest, openCallRequest, type Opening }
 import type { RequestDeps } from './request-deps.ts';
 import { confirmHeldDraft } from '../dispatch/held-draft.ts';
 import { showOnRun } from './show-on-run.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
+import { explainExtraArguments } from '../../contract/message-arguments.ts';
 
 export interface OpenInput {
   readonly kind: 'approval' | 'action';
@@ -91,9 +93,11 @@ async function reconcileAction(
   const { version, state } = existing;
   const { status, restoredFrom } = existing.state.draft;
   let nextStep = buildRequestUpdate(state, undefined, call.nowMs).createCallerAnswer(version);
-  const parsed = Reconciliation.safeParse(payload);
+  const given = omitNullFields(payload);
+  const parsed = Reconciliation.safeParse(given);
   if (!parsed.success) {
-    return { ...nextStep, answer: { outcome: 'Invalid', status, message: summarizeIssues(parsed.error, payload) } };
+    const message = explainExtraArguments(given) ?? summarizeIssues(parsed.error, given);
+    return { ...nextStep, answer: { outcome: 'Invalid', status, message } };
   }
   const { outcome, url, reason } = parsed.data;
   const proven = { draftId: id, outcome, ...omitUndefined({ url, reason }) };

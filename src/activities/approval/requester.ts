@@ -7,6 +7,7 @@ import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-lo
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
 import { authenticateAuthor, type AuthenticationResult, type AuthorDeps } from './author.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 type RequesterDeps = AuthorDeps & { readonly store: Pick<Store, 'requesters' | 'runs'> };
 
@@ -34,18 +35,23 @@ export async function setRequesterFromOptionalProof(
 ): Promise<ResolvedRequest> {
   if (typeof input !== 'object' || input === null || input instanceof Uint8Array)
     return { given: input, isProven: false };
-  const { requesterProof: proof, ...given } = input as { readonly requesterProof?: unknown };
+  const { requesterProof: proof, ...sent } = input as { readonly requesterProof?: unknown };
+  const given = omitNullFields(sent);
   const { trustNamespace } = deps;
   if (trustNamespace && typeof proof !== 'string') return { given, isProven: true };
   // Input without a digest is refused when it is parsed.
-  if (!canCanonicalize(given)) return { given, isProven: trustNamespace };
+  if (!canCanonicalize(sent)) return { given, isProven: trustNamespace };
   // An id that ends with a time may be that of a schedule, or the client's own.
   const ids = [...new Set([workflowId.replace(SCHEDULED_AT, ''), workflowId])];
   if (typeof proof !== 'string') {
     const answers = await Promise.all(ids.map((id) => isFromSignedInRequester(id, given, deps)));
     return { given, isProven: answers.includes(true) };
   }
-  const authors = await Promise.all(ids.map((id) => authenticateSigner(proof, id, given, nowMs, deps)));
+  // The signer may have left the null fields in or out, since both mean the same.
+  const digests = [...new Set([digestOf(given), digestOf(sent)])];
+  const authors = await Promise.all(
+    ids.flatMap((id) => digests.map((digest) => authenticateSigner(proof, id, digest, nowMs, deps))),
+  );
   const signer = authors.find((author) => author.ok)?.by;
   if (signer !== undefined) {
     const signed = trustNamespace ? { requester: signer, ...given } : { ...given, requester: signer };
@@ -60,14 +66,14 @@ export async function setRequesterFromOptionalProof(
 function authenticateSigner(
   proof: string,
   workflowId: string,
-  request: object,
+  digest: string,
   nowMs: number,
   deps: RequesterDeps,
 ): Promise<AuthenticationResult> {
   // The proof covers this id and content, so its age does not matter: workers may be away for days, and schedules run
   // for years.
   const arrivedAtMs = Math.min(parseTokenProof(proof)?.timeMs ?? nowMs, nowMs);
-  const proven = { order: 'request', workflowId, digest: digestOf(request) } as const;
+  const proven = { order: 'request', workflowId, digest } as const;
   return authenticateAuthor({ proof, proven, messageType: 'request' }, { createdAtMs: 0, arrivedAtMs }, deps);
 }
 

@@ -5,6 +5,7 @@ import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator, type OperatorDeps, type OrderRefusal } from '../run/verify-order.ts';
 import type { Verified } from './handler.ts';
 import { HANDLERS } from './handlers.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 export interface OrderDeps extends OperatorDeps {
   readonly store: Store;
@@ -21,10 +22,11 @@ interface Arrival {
 /** Applies an order if its author has the permission. Its proof is used up in any case. */
 export async function applyOrder<Name extends OrderName>(
   name: Name,
-  given: unknown,
+  sent: unknown,
   deps: OrderDeps,
   { arrivedAtMs, localMs = arrivedAtMs }: Arrival = { arrivedAtMs: Date.now() },
 ): Promise<OrderAnswer<Name>> {
+  const given = omitNullFields(sent);
   const { data, error } = orderSchema(name).safeParse(given);
   if (error !== undefined) return unappliedAnswer(name, 'Invalid', summarizeIssues(error, given));
   const { store } = deps;

@@ -2,6 +2,7 @@ import type { WorkflowClient } from '@temporalio/client';
 import type { Payload } from '@temporalio/common';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { readPayload } from '../../lib/read-payload.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 /**
  * Data from the first activity in a workflow's history. It identifies the database, since several may share a
@@ -29,7 +30,11 @@ export async function readWorkflowStart(
   runId: string,
 ): Promise<WorkflowBeginning> {
   const { input, result, ...start } = await readOpeningPayloads(workflows, workflowId, runId);
-  return { ...start, input: await readPayload(workflows, input), ...(await decodeRecordedBy(workflows, result)) };
+  return {
+    ...start,
+    input: omitNullFields(await readPayload(workflows, input)),
+    ...(await decodeRecordedBy(workflows, result)),
+  };
 }
 
 /** Reads only what a worker wrote, because a client may have sent the input in any encoding. */

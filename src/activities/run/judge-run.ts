@@ -39,6 +39,7 @@ import type { RequestDeps } from '../approval/request-deps.ts';
 import type { Handlers } from '../../agent-runtime/enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
 import { verifyOperatorOfRunOrder, type OperatorDeps, type OrderVerification } from './verify-order.ts';
+import { saveOrderObjections } from './order-objections.ts';
 
 export interface RunDeps extends OperatorDeps, Pick<RequestDeps, 'channels' | 'approvalRules'> {
   readonly store: Store;
@@ -61,6 +62,7 @@ export async function tryAdvanceRun(
   const { store } = deps;
   const existing = await requireOwnRun(runId, call, store);
   const ready = await Promise.all(messages.map((message) => prepareRunMessage(message, existing, deps)));
+  await saveOrderObjections(messages, runId, deps);
   const keys = ready.flatMap((each) => (each.kind === 'order' ? (identifyOrder(runId, each) ?? []) : []));
   // The keys of orders never equal the proofs of decisions, which share their table.
   const usedBefore = (await store.proofs.findAnswers(keys)) as ReadonlyMap<string, unknown> as Map<

@@ -1,24 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
-import { parseDecision, salvageRejection, type IncomingDecision } from '../../contract/approval/decision.ts';
-import { resemblesRejection, type UnknownSignal } from '../../contract/approval/signal-names.ts';
+import { parseDecision, type IncomingDecision } from '../../contract/approval/decision.ts';
 import { MAX_APPROVERS } from '../../contract/approval/terms.ts';
-import { canCanonicalize } from '../../contract/canonical.ts';
 import { RunOrder } from '../../contract/run/order.ts';
 import type { PassInput, PassResult, RunSignal } from '../../contract/run/run-progress.ts';
 import { newId } from '../../lib/new-id.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
+import { toSentSignal } from '../../policy/approval/objecting-signal.ts';
 import { describeRefusals, explainUnknownSignal, type RefusedMessage } from '../../policy/approval/refused-signal.ts';
 import { createClosedRequestAnswer, type RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
-import { parseTokenProof, toSignableDecision } from '../../policy/approval/token.ts';
 import { placeDecision, type OpenedRequest } from '../../policy/run/place-decision.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import type { PassedDecision } from '../../store/approval/passed-decisions.ts';
 import type { Store } from '../../store/open.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { listDecisionArrivals } from '../approval/arrival-times.ts';
-import { isValidProof } from '../approval/decision-proof.ts';
-import { findObjector, showObjections } from '../approval/objections.ts';
+import { findObjectors } from '../approval/find-objectors.ts';
+import { saveRunObjections } from '../approval/objections.ts';
+import { findSignedRequest } from '../approval/signed-request.ts';
 import { signalToContinue } from './continue-run.ts';
 import { requireOwnRun, type RunDeps } from './judge-run.ts';
 
@@ -73,10 +72,13 @@ export async function passDecisions(
   }
   if (refusals.length === 0) return { refusals: [] };
 
-  const authors = await Promise.all(refusals.map((refusal) => findAuthorOfRejection(refusal, requests, deps)));
-  const objectors = authors.filter((author) => author !== undefined);
-  await store.rejections.addObjectors(runId, objectors);
-  await showObjections(runId, objectors, store);
+  const requestIds = listTriedRequests(requests);
+  const finding = refusals
+    .filter(({ isRejected }) => isRejected !== true)
+    .map(({ signal }) =>
+      findObjectors(toSentSignal(signal), { arrivedAtMs: signal.atMs, requestIds, run: runId }, deps),
+    );
+  await saveRunObjections(runId, (await Promise.all(finding)).flat(), store);
   await store.runs.upsert({ id: runId, seen: Infinity, call: call.call, nowMs: call.nowMs }, (current = run) => {
     const changing = new RunLifecycle(current, call.nowMs, newId);
     for (const refusal of refusals) changing.refuseDecision(refusal);
@@ -102,38 +104,23 @@ async function placeSignal(
 ): Promise<Placed | Refusal> {
   const { kind, payload } = signal;
   const invalid = { signal, outcome: 'Invalid' };
-  if (kind === 'unknown') return { ...invalid, message: explainUnknownSignal(readSignal(signal).name, KNOWN_SIGNALS) };
+  if (kind === 'unknown')
+    return { ...invalid, message: explainUnknownSignal(toSentSignal(signal).name, KNOWN_SIGNALS) };
   const read = parseDecision(payload, kind);
   if (!read.ok) return { ...invalid, name: kind, message: read.message };
   const { wire } = read;
-  const requestId = read.requestId ?? (await findSignedRequest(wire, requests, store));
+  const requestId = read.requestId ?? (await findSignedRequest(wire, listTriedRequests(requests), store));
   const arrivedAtMs = signal.isRepeatedByReset ? undefined : signal.atMs;
   const placement = placeDecision({ verdict: kind, requestId, arrivedAtMs, listed: signal.listed }, requests);
   if ('refusal' in placement) return { ...invalid, name: kind, by: wire.by, message: placement.refusal };
   return { signal, wire, requestId: placement.requestId };
 }
 
-/** Returns the name and the payload with which a signal was sent. A payload that is too large has lost the name. */
-function readSignal({ kind, payload }: RunSignal): UnknownSignal {
-  return kind === 'unknown' ? { name: '', ...(payload as Partial<UnknownSignal>) } : { name: kind, payload };
-}
-
-/** Returns the request for which a decision was signed. A proof names it, so the signal need not. */
-async function findSignedRequest(
-  wire: IncomingDecision,
-  requests: readonly OpenedRequest[],
-  { tokens }: Store,
-): Promise<string | undefined> {
-  const proof = parseTokenProof(wire.proof ?? '');
-  const token = proof && (await tokens.get(proof.token));
-  if (proof === undefined || token === undefined || !canCanonicalize(wire)) return undefined;
+/** Returns the requests against which a proof is tried. */
+function listTriedRequests(requests: readonly OpenedRequest[]): string[] {
   const open = requests.filter(({ endedAtMs }) => endedAtMs === undefined);
   const ended = requests.filter(({ endedAtMs }) => endedAtMs !== undefined).slice(0, MAX_ENDED_TRIED);
-  const signed = [...open, ...ended].find(({ requestId }) => {
-    const proven = toSignableDecision(requestId, wire);
-    return proven !== undefined && isValidProof(proof, proven, token.publicKey);
-  });
-  return signed?.requestId;
+  return [...open, ...ended].map(({ requestId }) => requestId);
 }
 
 /** Saves decisions for their request, and has its workflow judge them. Returns those that it cannot take. */
@@ -194,15 +181,4 @@ function hasCounted({ accepted }: ApprovalState, wire: IncomingDecision): boolea
     const isSame = wire.decisionId === undefined ? by === wire.by : decisionId === wire.decisionId;
     return isSame && verdict === wire.verdict && isDeepStrictEqual(edits, wire.edits);
   });
-}
-
-async function findAuthorOfRejection(
-  { signal, isRejected }: Refusal,
-  requests: readonly OpenedRequest[],
-  deps: RunDeps,
-): Promise<string | undefined> {
-  const { name, payload } = readSignal(signal);
-  if (isRejected === true || !resemblesRejection(name)) return undefined;
-  const requestId = (await findSignedRequest(salvageRejection(payload).wire, requests, deps.store)) ?? '';
-  return findObjector(payload, { requestId, arrivedAtMs: signal.atMs }, deps);
 }

@@ -9,6 +9,7 @@ import { parseYaml, type ParsedYaml } from '../../files/yaml.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { validateRunWorkflowId } from '../../policy/run/run-id.ts';
 import { invalidInput } from '../errors.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 const EXAMPLE = 'The input of a run has the form: { "pipeline": { ... }, "inputs": { ... }, "requester": "ana" }';
 
@@ -29,7 +30,7 @@ export async function readRunInput(workflowId: string, file: string): Promise<ob
       field: 'file',
       hint: EXAMPLE,
     });
-  const { requesterProof: _earlier, ...input } = value as { readonly requesterProof?: unknown };
+  const { requesterProof: _earlier, ...input } = omitNullFields(value) as { readonly requesterProof?: unknown };
   // Workers fill in the token's owner, whom only their database knows.
   const faults = listInputFaults({ requester: 'run.requester', ...input }, runIdOf(workflowId));
   if (faults.length === 0) return input;

@@ -5,6 +5,7 @@ import { Decision } from '../../contract/approval/terms.ts';
 import { summarizeIssues, listFaults } from '../../contract/issues.ts';
 import { toSignableDecision, parsePersonalToken, TOKEN_FORM } from '../../policy/approval/token.ts';
 import { MandateError } from '../error.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
 
 /** A decision with the digest of the action that the person saw. Default `decisionId`: a new one. */
 export type DecisionToProve = Omit<IncomingDecision, 'proof'>;
@@ -20,7 +21,7 @@ export function proveDecision(token: string, requestId: string, decision: Decisi
   const owned = parsePersonalToken(token);
   if (owned === undefined) throw new MandateError('InvalidInput', `The token ${TOKEN_FORM}.`);
   if (requestId.trim() === '') throw new MandateError('InvalidInput', 'The request id must not be blank.');
-  const wire = { ...decision, decisionId: decision.decisionId ?? newId() };
+  const wire = { ...omitNullFields(decision), decisionId: decision.decisionId ?? newId() };
   // Only the database knows the owner's id, and any id makes the form valid.
   requireValidDecision(IncomingDecision, { ...wire, by: wire.by ?? owned.id });
   requireValidDecision(Decision, { ...wire, by: wire.by ?? owned.id });

@@ -4,6 +4,8 @@ import { summarizeIssues } from '../issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Text } from '../text.ts';
 import { Edits, Verdict } from './terms.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
+import { explainExtraArguments } from '../message-arguments.ts';
 
 // The same limit as for an action. Temporal fails workflow tasks above 2 MiB.
 const MAX_BYTES = 256 * 1024;
@@ -55,7 +57,10 @@ export type ReadDecision =
  * of `by`. Never throws.
  */
 export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): ReadDecision {
-  const given = verdictFromSignal !== undefined && typeof payload === 'string' ? { by: payload } : payload;
+  const given =
+    verdictFromSignal !== undefined && typeof payload === 'string' ? { by: payload } : omitNullFields(payload);
+  const extra = explainExtraArguments(given);
+  if (extra !== undefined) return { ok: false, message: extra };
   // The workflow passes on payloads that it could not decode in this form.
   const unread = Undecoded.safeParse(given);
   if (unread.success) return { ok: false, message: unread.data.undecodable };
@@ -85,16 +90,14 @@ export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): Re
 const NO_PAYLOAD =
   'The input of the signal is missing. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
 
-/** Returns the valid fields of a rejection that may be malformed, so that its author can still be verified. */
-export function salvageRejection(payload: unknown): Extract<ReadDecision, { ok: true }> {
+/** Returns the valid fields of a signal that may be malformed, so that its author can still be verified. */
+export function salvageFields(payload: unknown): z.infer<typeof SignalledDecision> {
   const given: Record<string, unknown> = typeof payload === 'string' ? { by: payload } : { ...(payload as object) };
-  const { edits: _edits, ...fields } = SignalledDecision.shape;
-  const valid = Object.entries(fields).flatMap(([name, schema]) => {
+  const valid = Object.entries(SignalledDecision.shape).flatMap(([name, schema]) => {
     const { data } = schema.safeParse(given[name]);
     return data === undefined ? [] : [[name, data]];
   });
-  const { requestId, ...wire } = Object.fromEntries(valid) as z.infer<typeof SignalledDecision>;
-  return { ok: true, wire: { ...wire, verdict: 'reject' }, ...omitUndefined({ requestId }) };
+  return Object.fromEntries(valid) as z.infer<typeof SignalledDecision>;
 }
 
 /** Returns the size as JSON in bytes, or undefined if the value is nested too deeply to serialize. */

@@ -90,6 +90,6 @@ export interface JudgedMessages extends RequestProgress {
   readonly answers?: readonly (DecisionAnswer | null)[];
   /** The latest decisions that this call has refused, one line each. */
   readonly refusals?: readonly string[];
-  /** The authors of the signalled rejections that this call has refused. */
+  /** The people whose objections this call has found. */
   readonly objectors?: readonly string[];
 }

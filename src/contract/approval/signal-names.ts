@@ -11,8 +11,13 @@ export const VERDICT_OF_SIGNAL: ReadonlyMap<string, Verdict> = new Map([
 /** A signal that its workflow does not know. */
 export interface UnknownSignal {
   readonly name: string;
-  /** Kept only if the signal may be a rejection. */
   readonly payload?: unknown;
+}
+
+const MAX_NAME = 100;
+
+export function toUnknownSignal(name: string, payload: unknown): UnknownSignal {
+  return { name: name.slice(0, MAX_NAME), payload };
 }
 
 /** Returns whether a name such as `Reject` or `rejected` was probably meant as a rejection. */

@@ -6,6 +6,8 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Text, Title } from '../text.ts';
 import { RunStatus } from './run.ts';
 import { explainUndecodable } from '../undecodable.ts';
+import { omitNullFields } from '../../values/omit-null-fields.ts';
+import { explainExtraArguments } from '../message-arguments.ts';
 
 /** What operators can order for a run. */
 export const RunOrder = z.enum(['pause', 'resume', 'revoke', 'cancel', 'redirect']).meta({ id: 'Order' });
@@ -100,9 +102,9 @@ type ReadOrder = { readonly ok: true; readonly wire: IncomingOrder } | { readonl
  * text of `by`.
  */
 export function parseOrder(payload: unknown, orderFromSignal?: RunOrder): ReadOrder {
-  const unread = explainUndecodable(payload);
+  const unread = explainUndecodable(payload) ?? explainExtraArguments(payload);
   if (unread !== undefined) return { ok: false, message: unread };
-  const given = typeof payload === 'string' ? { by: payload } : payload;
+  const given = typeof payload === 'string' ? { by: payload } : omitNullFields(payload);
   const whole =
     orderFromSignal === undefined || typeof given !== 'object' ? given : { ...given, order: orderFromSignal };
   const { data, error } = IncomingOrder.safeParse(whole);

@@ -2,8 +2,8 @@ import { isBarredFromDeciding } from './quorum.ts';
 import { listLevels } from './rights.ts';
 import { isEnded, type ApprovalState } from './state.ts';
 
-// An objection is a signalled rejection that did not count. Its sender gets no answer and believes that she has stopped
-// something, so no timeout of the same run may approve a request for which she is asked.
+// An objection is a refused signal that may have been meant to stop something: a rejection, or any unknown or malformed
+// signal. Its sender gets no answer, so no timeout of the same run may approve a request for which they are asked.
 
 /** Stands for an unknown author in a trusted namespace, who may be any approver. No person has this id. */
 export const ANY_APPROVER = '';
@@ -20,7 +20,7 @@ export function applyObjections(state: ApprovalState, objectors: readonly string
   const objector = objectors.find((id) => id === ANY_APPROVER || (asked.has(id) && !isBarredFromDeciding(terms, id)));
   if (objector === undefined) return state;
   const from = objector === ANY_APPROVER ? 'without an author' : `from ${objector}`;
-  return preventApprovalOnTimeout(state, `a rejection ${from} did not count`);
+  return preventApprovalOnTimeout(state, `a signal ${from} was refused`);
 }
 
 export function preventApprovalOnTimeout(state: ApprovalState, cause: string): ApprovalState {

@@ -28,5 +28,7 @@ export function describeRefusals(refusals: readonly RefusedMessage[]): string[] 
 }
 
 export function explainUnknownSignal(name: string, known: readonly string[]): string {
-  return `The signal ${JSON.stringify(name)} is unknown; allowed: ${known.join(', ')}.`;
+  // The name is lost together with a payload that is too large.
+  const signal = name === '' ? 'The signal' : `The signal ${JSON.stringify(name)}`;
+  return `${signal} is unknown; allowed: ${known.join(', ')}.`;
 }

@@ -37,6 +37,11 @@ export class Request {
     return this.messages.has((kind) => kind === 'reject' || kind === 'unknown');
   }
 
+  /** The next messages to judge. Only an activity can tell whether they are malformed. */
+  get heldMessages(): readonly RequestMessage[] {
+    return this.messages.peekBatch();
+  }
+
   /** Whether the workflow may end or continue as new. Updates complete after their answer, so it waits for them. */
   get canClose(): boolean {
     const shouldContinue = this.attempt === undefined && workflowInfo().continueAsNewSuggested;

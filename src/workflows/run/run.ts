@@ -23,6 +23,8 @@ import { startStage, type StageHandle } from './start-stage.ts';
 
 type Kind = RunMessage['kind'] | RunSignal['kind'];
 
+const ORDER_SIGNALS: readonly Kind[] = ['pause', 'resume', 'revoke', 'cancel', 'redirect'];
+
 /**
  * What the workflow of a run knows between its steps.
  *
@@ -57,7 +59,8 @@ export class Run {
   }
 
   get holdsDecisions(): boolean {
-    return this.messages.has(isForRequests);
+    // A malformed order can be an objection too.
+    return this.messages.has((kind) => isForRequests(kind) || ORDER_SIGNALS.includes(kind));
   }
 
   /** Updates complete after their answer, so the workflow waits for them before it ends or continues as new. */

@@ -1,7 +1,11 @@
 import { condition, defineSignal, patched, setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
-import { resemblesRejection, type UnknownSignal } from '../../contract/approval/signal-names.ts';
+import { resemblesRejection, toUnknownSignal, type UnknownSignal } from '../../contract/approval/signal-names.ts';
+import { joinArguments } from '../../contract/message-arguments.ts';
 
-const MAX_NAME = 100;
+interface BufferedSignal {
+  readonly name: string;
+  readonly args: readonly unknown[];
+}
 
 /**
  * Handles several signals in the order in which they were sent. Temporal delivers signals that arrive before their
@@ -15,18 +19,35 @@ export function handleSignals(
   onUnknown: (signal: UnknownSignal) => void,
 ): void {
   const deliverBuffered = (): void => {
-    for (const { name, payload } of takeBufferedSignals()) {
+    for (const { name, args } of takeBufferedSignals()) {
+      const payload = readArguments(args);
       if (Object.hasOwn(handlers, name)) handlers[name]?.(payload);
-      else onUnknown({ name: name.slice(0, MAX_NAME), ...(resemblesRejection(name) && { payload }) });
+      else onUnknown(toUnknownSignal(name, keepsPayload(name, payload) ? payload : undefined));
     }
   };
   deliverBuffered();
-  for (const [name, handler] of Object.entries(handlers)) setHandler(defineSignal<[unknown]>(name), handler);
+  for (const [name, handler] of Object.entries(handlers))
+    setHandler(defineSignal<unknown[]>(name), (...args) => handler(readArguments(args)));
   // Temporal evaluates conditions after each event, so this one finds every later signal without a handler.
   void condition(() => {
     deliverBuffered();
     return false;
   });
+}
+
+/** Returns the payload of a signal or an update. Earlier versions read only its first argument. */
+export function readArguments(args: readonly unknown[]): unknown {
+  return args.length > 1 && readsWholeMessages() ? joinArguments(args) : args[0];
+}
+
+/** An unknown signal may name an approver who objects. Earlier versions kept only payloads of misspelt rejections. */
+function keepsPayload(name: string, payload: unknown): boolean {
+  return payload === undefined || resemblesRejection(name) || readsWholeMessages();
+}
+
+/** The size of a payload decides which messages share an activity call, so a replay must drop the same parts. */
+function readsWholeMessages(): boolean {
+  return patched('reads whole messages');
 }
 
 /** Returns false for a signal that an earlier version has received and ignored. It must stay without effect. */
@@ -35,12 +56,12 @@ export function takesAllSignals(): boolean {
 }
 
 /** The default handler must not stay: it would fail the workflow task for a signal with a reserved name. */
-function takeBufferedSignals(): UnknownSignal[] {
-  const buffered: UnknownSignal[] = [];
+function takeBufferedSignals(): BufferedSignal[] {
+  const buffered: BufferedSignal[] = [];
   // A signal with a reserved name throws and is dropped. Continue with the others.
   for (let drained = false; !drained;) {
     try {
-      setDefaultSignalHandler((name, payload) => void buffered.push({ name, payload }));
+      setDefaultSignalHandler((name, ...args) => void buffered.push({ name, args }));
       drained = true;
     } catch {
       setDefaultSignalHandler(undefined);

@@ -372,7 +372,7 @@ describe('a message that is no decision', () => {
     { by: 'ana', reason: 'x'.repeat(100_000) },
     { by: 'ana', reason: '\udc00' },
     { by: 'ana', digest: 'sha256:zz' },
-    { by: 'ana', digest: null },
+    { by: 'ana', digest: false },
     { by: 'ana', decisionId: 'auto/mine' },
     { by: 'ana', group: 'nobody' },
     { by: 'ana', edits: [] },

@@ -31,7 +31,7 @@ test.each([
   ['a reason beyond its bound', { by: 'ana', reason: 'a'.repeat(10_001) }, 'reason: the text must have at most 10000'],
   ['an ill-formed digest', { by: 'ana', digest: 'a'.repeat(64) }, 'digest: a digest must be sha256:'],
   ['a reserved id', { by: 'ana', decisionId: 'auto/1' }, 'decisionId: a decision id must not start with auto/'],
-  ['a null for nothing', { by: 'ana', group: null }, 'group'],
+  ['a null for the name', { by: null }, 'by: is missing'],
   ['a list of edits', { by: 'ana', edits: [] }, 'edits'],
   ['a lone surrogate', { by: 'ana\ud83d' }, 'by: the text must not contain lone surrogates'],
   [

@@ -37,6 +37,10 @@ export const APPROVALS: Record<string, Path> = {
     await signalRaw(client, handle.workflowId, 'reject', [{ data: new TextEncoder().encode('?') }]);
     await handle.signal('approve', 'ana');
   }),
+  'approval-of-whole-messages': path({}, async (handle) => {
+    await handle.signal('deny', { by: 'ben' });
+    await handle.signal('reject', 'ana', 'too expensive');
+  }),
   'approval-decided-early': async ({ mandate }) => {
     await mandate.rest(['worker']);
     const handle = await ask(mandate.client);

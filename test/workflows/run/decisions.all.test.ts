@@ -250,7 +250,7 @@ describe('in a trusted namespace', () => {
     ])('keeps a later timeout from approving, if it %s', async (_title, name, payload, author) => {
       const run = await start([gate('ask', SOON_APPROVED)], [name, payload]);
 
-      const error = expect.stringContaining(`a rejection ${author} did not count`);
+      const error = expect.stringContaining(`a signal ${author} was refused`);
       expect(await run.result()).toMatchObject({ status: 'rejected', stages: [{ error }] });
     });
 
