@@ -78,7 +78,7 @@ describe.concurrent("with Temporal's cron option", () => {
 
     await reset(mandate, first, first.runId, point);
 
-    await expectApprovable(run);
+    expect(await approveGate(run)).toBe('completed');
   });
 
   it('the first execution can be retried', async () => {
@@ -87,7 +87,7 @@ describe.concurrent("with Temporal's cron option", () => {
 
     await waitForNextExecution(mandate.client, first);
 
-    await expectApprovable(new PlainRun(mandate.client.workflow.getHandle(first.workflowId)));
+    expect(await approveGate(new PlainRun(mandate.client.workflow.getHandle(first.workflowId)))).toBe('completed');
   });
 
   it('the first execution can continue as new', async () => {
@@ -98,7 +98,7 @@ describe.concurrent("with Temporal's cron option", () => {
     await Promise.all(Array.from({ length: CONTINUES_AT }, () => run.signal('goOn')));
     await waitForNextExecution(mandate.client, first);
 
-    await expectApprovable(run);
+    expect(await approveGate(run)).toBe('completed');
   });
 });
 
@@ -117,13 +117,14 @@ function waitForGate(run: string): Promise<string> {
   return until('the gate', async () => (await mandate.store.requests.listStates({ run, limit: 1 }))[0]?.requestId);
 }
 
-async function expectApprovable(run: PlainRun): Promise<void> {
+/** Returns the status with which the run ends. */
+async function approveGate(run: PlainRun): Promise<string> {
   await run.signal('approve', { by: 'ana', requestId: await waitForGate(run.id) });
   const ended = await until('the end of the run', async () => {
     const record = await mandate.store.runs.getState(run.id);
     return record?.status !== 'running' && record;
   });
-  expect(ended.status).toBe('completed');
   // A workflow that has continued as new has lost its cron schedule, and has ended.
   await run.handle.terminate().catch(() => undefined);
+  return ended.status;
 }

@@ -48,11 +48,7 @@ describe.concurrent('null means absent', () => {
     const request = await start('approval', workflowId, withNulls(aRequest({ editable: ['text'] }), 'risk', 'rule'));
     const { requestId, digest = '' } = await until('the request', async () => (await request.listOpen())[0]);
     const decision = { verdict: 'approve', digest, edits: { text: null } } as const;
-    const { verdict: _verdict, ...signed } = proveDecision(
-      tokens.ana,
-      requestId,
-      withNulls(decision, 'reason') as never,
-    );
+    const { verdict: _verdict, ...signed } = proveDecision(tokens.ana, requestId, withNulls(decision, 'reason'));
 
     await request.signal('approve', withNulls(signed, 'by', 'reason', 'group', 'requestId'));
 

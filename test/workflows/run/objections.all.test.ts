@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { proveDecision } from '../../../src/client.ts';
 import { signProof } from '../../../src/client/prove-order.ts';
+import { requestIdOf } from '../../../src/contract/ids.ts';
 import { requestStatusText } from '../../../src/policy/approval/request-state.ts';
 import type { OpenRequest } from '../../../src/workflows/messages.ts';
 import { ask } from '../../support/ask.ts';
@@ -95,9 +96,9 @@ describe('in a trusted namespace', () => {
 
     await request.signal('deny', { approver: 'ana' });
 
-    await until('the changed timeout', async () =>
-      (await new PlainRun(request).listOpen())[0]?.text.includes('expires'),
-    );
+    await new PlainRun(request).waitForDetails('Refused:');
+    const stored = await mandate.store.requests.get(requestIdOf(request.workflowId));
+    expect(stored?.state.question?.approval.terms.onTimeout).toBe('reject');
   });
 
   it.concurrent('a repeated or late approval lets the next gate pass on timeout', async () => {
