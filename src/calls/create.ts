@@ -60,7 +60,7 @@ function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Pr
   );
   const approvedIn = request.question?.approvedIn;
   const update = buildCallUpdate(request, (changing) => {
-    changing.recordCreation(ruling.verdict !== 'allow', approvedIn);
+    changing.recordCreation(nowMs, ruling.verdict !== 'allow', approvedIn);
     if (ruling.verdict === 'allow' && approvedIn === undefined) changing.approveWithoutAsking();
   });
   update.changes.judged.push(...listCreationRecords(id, call, ruling));

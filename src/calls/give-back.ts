@@ -5,6 +5,7 @@ import type { CallState } from '../policy/call/call-state.ts';
 import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
 import { planRetry } from '../policy/call/retry.ts';
 import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
+import { UNSTARTED } from '../policy/call/unstarted.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { RequestUpdate } from '../store/approval/requests.ts';
 import { addLaterCall, type NewLaterCall } from '../store/call/later-calls.ts';
@@ -18,8 +19,6 @@ import { signalWorkflow } from './workflow.ts';
 // A caller that disconnects before it reads `run` never starts its tool. Its claim is given back. An action never has a
 // second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval. The same
 // happens after a temporary failure.
-
-export const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
 
 // Format 4 stores a lost claim only as this error. It is stored data, so it must never be reworded.
 const LOST_CLAIM_IN_FORMAT_4 = 'The database was restored to a time before an earlier execution of this call.';

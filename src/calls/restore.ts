@@ -2,6 +2,7 @@ import { ActivityNotFoundError, type WorkflowClient } from '@temporalio/client';
 import { toClient } from '../activities/recovery/lost-calls.ts';
 import { isCall, type CallDraft } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
+import { UNSTARTED } from '../policy/call/unstarted.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
@@ -10,7 +11,7 @@ import type { Store } from '../store/open.ts';
 import { buildCallUpdate } from './change.ts';
 import { toClaimRequest } from './claim.ts';
 import { readCopy, type ClaimCopyInput } from './copy.ts';
-import { isGivenBack, UNSTARTED } from './give-back.ts';
+import { isGivenBack } from './give-back.ts';
 import { wakeWorkflow } from './workflow.ts';
 
 // Temporal has neither results nor errors.
@@ -44,7 +45,7 @@ export async function restoreCall(activityId: string, { workflows, store, limits
   const ended = wasRunning ? outcome && RESTORED[outcome] : { error: UNSTARTED };
   const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
   const update = buildCallUpdate(state, (changing) => {
-    if (existing === undefined) changing.recordCreation();
+    if (existing === undefined) changing.recordCreation(state.createdAtMs);
     if (!wasRunning) return;
     if (ended === undefined) changing.markUnknown(UNKNOWN, caller.nowMs);
     else changing.recordOutcome(ended, { source: 'witness', by: 'temporal' });

@@ -178,7 +178,7 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
       : await findApprovalPath(request, deps, nowMs, { mayUseStandingApproval, isProven });
   return openRequestOnce(made, digestOf({ ...request }), call, deps, (changes) => {
     const draft = new DraftLifecycle(created, changes);
-    draft.recordCreation();
+    draft.recordCreation(nowMs);
     return applyApprovalPath(made, draft, approvalPath, changes);
   });
 }

@@ -81,7 +81,7 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
       if (state.draft === undefined || (existing !== undefined && isRequestClosed(state))) return NO_ANSWER;
       const changes = createEmptyChanges();
       const draft = new DraftLifecycle(state.draft, changes);
-      if (existing === undefined) draft.recordCreation();
+      if (existing === undefined) draft.recordCreation(startedMs);
       const question = closeQuestion(state, outcome, changes, endedMs);
       draft.restoreEnd(outcome);
       return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes };

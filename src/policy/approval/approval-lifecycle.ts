@@ -68,6 +68,7 @@ export class ApprovalLifecycle {
       action,
       digest,
       requester,
+      createdAt: toTime(this.asker.createdAtMs),
       approvers: approvers.map(({ id, groups }) => ({ id, groups: [...groups] })),
       rule,
       timeoutSeconds,
@@ -256,7 +257,7 @@ export class ApprovalLifecycle {
     // An approval that the backup has may have been taken back since.
     if (this.approval.status === 'approved' && status === 'rejected')
       this.question = { ...this.question, approval: { ...this.approval, status: 'pending' } };
-    this.transition({
+    const restored: ApprovalState = {
       ...this.approval,
       ...omitUndefined({ default: applied as ApprovalState['default'] }),
       status,
@@ -266,7 +267,8 @@ export class ApprovalLifecycle {
       approvals: listVotes('approve'),
       rejections: listVotes('reject'),
       endedAtMs: Date.parse(endedAt),
-    });
+    };
+    this.transition(restored, 'workflow');
   }
 
   /** Applies everything that is due: escalations, the deadline, reminders. */
@@ -301,12 +303,18 @@ export class ApprovalLifecycle {
     const vote = (verdict === 'approve' ? after.approvals : after.rejections).at(-1);
     if (vote === undefined) return;
     const { by, decisionId, reason, group } = vote;
-    const { title } = this.question.subject;
+    const { title, context } = this.question.subject;
     const edited = after.digest !== before.digest;
     if (edited) {
       this.question = { ...this.question, nonDelegable: admitted?.ok === true ? admitted.nonDelegable : [] };
       const changed = { from: before.digest, to: after.digest, edits: edits ?? {}, action: after.action };
-      this.addFact('approval.edited', { by, title, ...changed });
+      const { summary } = context;
+      this.addFact('approval.edited', {
+        by,
+        title,
+        ...changed,
+        ...(summary !== undefined && { context: { summary } }),
+      });
     }
     this.addFact('approval.decision', {
       by,
@@ -314,6 +322,7 @@ export class ApprovalLifecycle {
       title,
       digest: after.digest,
       decisionId,
+      at: toTime(vote.atMs),
       provenBy: { ...provenBy },
       // Contains everything that is needed to verify the signature without the database.
       ...(provenBy.kind === 'token' && { proof, proven: { ...toSignableDecision(this.asker.requestId, wire) } }),
@@ -325,7 +334,8 @@ export class ApprovalLifecycle {
     this.addNotification('approval_edited', eligibleApproversWithoutVote(after), message, after);
   }
 
-  private transition(next: ApprovalState): void {
+  /** `source` tells the ledger that a restore copied the end from Temporal, so its decisions have no entries. */
+  private transition(next: ApprovalState, source?: 'workflow'): void {
     const before = this.approval;
     if (isEnded(before)) return;
     this.question = { ...this.question, approval: next };
@@ -359,7 +369,8 @@ export class ApprovalLifecycle {
         title,
         status: next.status,
         digest: next.digest,
-        ...omitUndefined({ default: next.default, rejectedIn: this.question.rejectedIn }),
+        endedAt: toTime(next.endedAtMs ?? next.clockMs),
+        ...omitUndefined({ default: next.default, rejectedIn: this.question.rejectedIn, source }),
         ...(next.status === 'expired' && omitUndefined({ objection: next.objection })),
         ...(refused > MAX_RECORDED_REFUSALS ? { refusedMessages: refused } : {}),
       });
@@ -375,7 +386,7 @@ export class ApprovalLifecycle {
     if (standingApproval === undefined) return;
     const { requestId } = this.asker;
     const people = approvals.map(({ by }) => by);
-    const grantedAt = new Date(endedAtMs).toISOString();
+    const grantedAt = toTime(endedAtMs);
     this.changes.standingApprovals.push({ ...standingApproval, requestId, grantedBy: people, grantedAt });
     const { id, ...approvalDetails } = standingApproval;
     this.addFact('mandate.granted', { mandate: id, ...approvalDetails, requester: terms.requester, grantedBy: people });
@@ -386,7 +397,7 @@ export class ApprovalLifecycle {
     const promotion = status === 'approved' ? parsePromotion(action) : undefined;
     if (promotion === undefined) return;
     const by = approvals.map((vote) => vote.by);
-    this.changes.promotions.push({ ...promotion, since: new Date(endedAtMs).toISOString(), by });
+    this.changes.promotions.push({ ...promotion, since: toTime(endedAtMs), by });
     this.addFact('agent.promoted', { ...omitUndefined(promotion), requester: terms.requester, by });
   }
 
@@ -399,7 +410,7 @@ export class ApprovalLifecycle {
   }
 
   private formatDeadline(): string {
-    return new Date(this.approval.deadlineMs).toISOString();
+    return toTime(this.approval.deadlineMs);
   }
 
   private get run(): string {
@@ -455,4 +466,8 @@ export class ApprovalLifecycle {
       channels,
     });
   }
+}
+
+function toTime(ms: number): string {
+  return new Date(ms).toISOString();
 }

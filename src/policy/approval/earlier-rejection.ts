@@ -33,5 +33,9 @@ export function listRejecters({ question }: RequestState): string[] {
 
 function addRequestToRejectionReasons({ question, requestId }: RequestState): Vote[] {
   const votes = question?.approval.rejections ?? [];
-  return votes.map((vote) => ({ ...vote, reason: `${vote.reason ?? 'no reason given'} (in request ${requestId})` }));
+  return votes.map((vote) => ({ ...vote, reason: citeRejection(vote.reason, requestId) }));
+}
+
+export function citeRejection(reason: string | undefined, requestId: string): string {
+  return `${reason ?? 'no reason given'} (in request ${requestId})`;
 }

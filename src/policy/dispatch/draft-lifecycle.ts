@@ -54,15 +54,20 @@ export class DraftLifecycle {
   }
 
   /** `approvedIn` is the earlier request whose approval the draft has inherited. */
-  recordCreation(needsApproval = this.draft.request.approval !== 'none', approvedIn?: string): void {
-    const { action, requester, stage, declared } = this.draft.request;
+  recordCreation(
+    createdAtMs: number,
+    needsApproval = this.draft.request.approval !== 'none',
+    approvedIn?: string,
+  ): void {
+    const { action, requester, title, stage, declared } = this.draft.request;
     this.addFact('draft.created', {
       action,
       digest: currentDigest(this.draft),
       requester,
       needsApproval,
+      createdAt: new Date(createdAtMs).toISOString(),
       expiresAt: new Date(this.draft.expiresAtMs).toISOString(),
-      ...omitUndefined({ stage, approvedIn }),
+      ...omitUndefined({ title, stage, approvedIn }),
       ...(declared.length === 0 ? {} : { declared }),
     });
   }

@@ -43,8 +43,12 @@ export function warnApprovers(question: ApprovalQuestion, cause: string): Approv
   const { concern: other } = context;
   const subject = {
     ...question.subject,
-    title: title.startsWith(WARNING) ? title : toValidTitle(WARNING + title),
+    title: addGapWarning(title),
     context: { ...context, concern: typeof other === 'string' ? `${cause} ${other}` : cause },
   };
   return { ...question, subject };
+}
+
+export function addGapWarning(title: string): string {
+  return title.startsWith(WARNING) ? title : toValidTitle(WARNING + title);
 }
