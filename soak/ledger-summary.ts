@@ -1,26 +1,22 @@
-import { verifyLedger, type Verification } from '../src/policy/verify-ledger.ts';
+import { auditDatabase, type Audit } from '../src/server/record/audit.ts';
 import type { Store } from '../src/store/open.ts';
 
 /** What the ledger tells of a soak. */
 export interface LedgerSummary {
-  readonly verification: Verification;
+  readonly verification: Audit;
   /** How many entries there are of each type. */
   readonly types: ReadonlyMap<string, number>;
   /** The drafts whose outcome was unknown at some time. */
   readonly unknown: ReadonlySet<string>;
 }
 
-export async function summarizeLedger({ ledger }: Store): Promise<LedgerSummary> {
+export async function summarizeLedger(store: Store): Promise<LedgerSummary> {
   const types = new Map<string, number>();
   const unknown = new Set<string>();
-  async function* counted(): AsyncIterable<unknown> {
-    for await (const entry of ledger.streamEntries()) {
-      types.set(entry.type, (types.get(entry.type) ?? 0) + 1);
-      const { draftId } = entry.body;
-      if (entry.type === 'effect.unknown' && typeof draftId === 'string') unknown.add(draftId);
-      yield entry;
-    }
+  for await (const { type, body } of store.ledger.streamEntries()) {
+    types.set(type, (types.get(type) ?? 0) + 1);
+    const { draftId } = body;
+    if (type === 'effect.unknown' && typeof draftId === 'string') unknown.add(draftId);
   }
-  const verification = await verifyLedger(counted());
-  return { verification, types, unknown };
+  return { verification: await auditDatabase(store), types, unknown };
 }

@@ -1,6 +1,6 @@
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { verifyLedger } from '../src/policy/verify-ledger.ts';
+import { auditDatabase } from '../src/server/record/audit.ts';
 import { createAgents, keepBusy } from './agents.ts';
 import { createApprover, listPayments } from './approver.ts';
 import { disturb } from './chaos.ts';
@@ -122,7 +122,7 @@ async function soak(environment: Environment, given: SoakOptions): Promise<Repor
     drafts,
     received,
     record,
-    ledger: await verifyLedger(environment.store.ledger.streamEntries()),
+    ledger: await auditDatabase(environment.store),
     payments,
     chats,
     answers: agents.answers,

@@ -46,6 +46,8 @@ export function formatReport(report: Report): string {
   row('double effects', report.doubleEffects);
   row('lost', report.lost);
   row('ledger', ledger.ok ? `sound, ${ledger.entries} entries` : `BROKEN: ${ledger.broken.reason}`);
+  if (ledger.report !== undefined)
+    row('  report rows compared with it', ledger.report.rows + ledger.report.allowedRows);
   const faults = report.faults.map(({ book, id, why }) => `${book}: ${id}: ${why}`);
   return [formatTwoColumns(rows), ...faults, report.ok ? 'Every book balances.' : 'NOT BALANCED.'].join('\n');
 }

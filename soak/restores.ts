@@ -2,7 +2,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate } from '../src/client.ts';
 import { actionWorkflowId } from '../src/contract/ids.ts';
-import { verifyLedger } from '../src/policy/verify-ledger.ts';
+import { auditDatabase } from '../src/server/record/audit.ts';
 import type { Agents } from './agents.ts';
 import type { Approver } from './approver.ts';
 import type { Environment } from './environment.ts';
@@ -58,7 +58,7 @@ export async function loseAndRestore(
   await sleep(random.int(500, 2_000));
   await Promise.all([workers.stop(), servers.stop(), approver.stop()]);
   const lostAtMs = Date.now();
-  const ledger = await verifyLedger(environment.store.ledger.streamEntries());
+  const ledger = await auditDatabase(environment.store);
   const remembered = temporalData === 'current' ? await listCompleted(environment, approver, backupAtMs) : [];
   if (temporalData !== 'current') await temporal.replaceData(temporalData === 'old' ? temporalCopy : undefined);
   await environment.restore(backup);

@@ -65,6 +65,11 @@ export function isErasable({ body }: LedgerEntry): boolean {
   return body['erasable'] !== undefined;
 }
 
+/** Returns whether an entry had erasable content that is gone. Accepts both forms. */
+export function isContentErased({ body, hashedBody = body, content }: LedgerEntry): boolean {
+  return hashedBody['erasable'] !== undefined && content === undefined;
+}
+
 /** Converts the form of exports to that of readers, whose body includes the content. */
 export function toShownEntry(entry: LedgerEntry): LedgerEntry {
   const { erasable, ...kept } = entry.body;

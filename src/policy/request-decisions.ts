@@ -1,5 +1,5 @@
 import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
-import type { Edits } from '../contract/approval/terms.ts';
+import type { Edits, Verdict } from '../contract/approval/terms.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
@@ -37,11 +37,14 @@ export function listDecisions(state: RequestState | undefined): RowDecision[] {
 
   // These votes come from an earlier rejection, or from Temporal after a restore.
   const copied = [...unlisted].map(({ by, verdict, reason, atMs }): RowDecision => {
-    const isTakenBack = verdict === 'reject' && reason?.startsWith(TAKEN_BACK) === true;
-    const said = isTakenBack ? describeTakeBack(reason) : describeVerdict(verdict, reason);
-    return { by, ...said, at: new Date(atMs).toISOString(), counts: true };
+    return { by, ...describeCopiedVote(verdict, reason), at: new Date(atMs).toISOString(), counts: true };
   });
   return [...accepted, ...copied].sort((one, other) => Date.parse(one.at) - Date.parse(other.at));
+}
+
+export function describeCopiedVote(verdict: Verdict, reason?: string): Pick<RowDecision, 'verdict' | 'reason'> {
+  const isTakenBack = verdict === 'reject' && reason?.startsWith(TAKEN_BACK) === true;
+  return isTakenBack ? describeTakeBack(reason) : describeVerdict(verdict, reason);
 }
 
 /** Each decision names the digest that its author saw, so the next one shows whether she changed the action. */

@@ -78,7 +78,7 @@ function findAgent({ question, draft }: RequestState): string | undefined {
   return actingAgent ?? parsePromotion(action)?.agent ?? asText(question.subject.context['agent']);
 }
 
-function nameAction(action: Action | undefined): string {
+export function nameAction(action: Action | undefined): string {
   const isCall = action?.kind === TOOL_CALL || action?.kind === AGENT_CALL_KIND;
   const tool = isCall ? asText(action.target['tool']) : undefined;
   return tool === undefined ? (action?.kind ?? '') : nameTool(tool);

@@ -3,13 +3,23 @@ import { LEDGER_START, LedgerEntry, computeLedgerHash } from '../contract/ledger
 import { InvalidJson, parseJsonWithUniqueNames } from '../contract/strict-json.ts';
 import { validateContent } from './ledger-content.ts';
 
+/** The part of a `Map` that verification needs, so that a large one can live on disk. */
+export interface Lookup<Value> {
+  get(key: string): Value | undefined;
+  set(key: string, value: Value): void;
+}
+
+export type RunHead = Pick<LedgerEntry, 'sequence' | 'hash'>;
+
 export interface VerifyOptions {
   /** A hash noted earlier. If no entry has it, the end of the ledger was removed. */
   readonly expectHead?: string | undefined;
-  /** True (the default) for the whole ledger, false for the entries of one run. */
-  readonly whole?: boolean | undefined;
+  /** True (the default) for the whole ledger, false for the entries of one run. `either` suits a file. */
+  readonly whole?: boolean | 'either' | undefined;
   /** Returns an error for an entry whose hashes are valid, for example an invalid signature. */
   readonly check?: ((entry: LedgerEntry) => string | undefined) | undefined;
+  /** Remembers the last entry of each run. Default: a map in memory. */
+  readonly runHeads?: Lookup<RunHead> | undefined;
 }
 
 export type Verification =
@@ -26,52 +36,69 @@ interface BrokenEntry {
   readonly reason: string;
 }
 
-/**
- * Verifies the hash chains of a ledger, or of one run. Memory grows with the number of runs, not of entries. Reports
- * malformed entries as broken instead of throwing.
- */
+type Head = Pick<LedgerEntry, 'run' | 'position' | 'hash'>;
+
+// Skipped, but counted, so that a broken entry is reported with its real line number.
+const BLANK_LINE = Symbol('blank line');
+
+/** Verifies the hash chains of a ledger, or of one run. Reports malformed entries as broken instead of throwing. */
 export async function verifyLedger(
   entries: AsyncIterable<unknown> | Iterable<unknown>,
-  { expectHead, whole = true, check = () => undefined }: VerifyOptions = {},
+  { expectHead, whole = true, check = () => undefined, runHeads = new Map() }: VerifyOptions = {},
 ): Promise<Verification> {
-  const heads = new Map<string, Pick<LedgerEntry, 'sequence' | 'hash'>>();
-  let head: Pick<LedgerEntry, 'run' | 'position' | 'hash'> | undefined;
-  let valid = 0;
+  let head: Head | undefined;
+  let [line, valid, runs] = [0, 0, 0];
   let anchored = expectHead === undefined || expectHead === LEDGER_START;
+  // One run's entries have gaps between them. The first gap becomes an error as soon as a second run appears.
+  let firstGap: Verification | undefined;
+  const failAt = (given: unknown, reason: string): Verification => ({
+    ok: false,
+    entries: valid,
+    broken: { ...readEntryIdentity(given), line, reason },
+  });
+
   for await (const given of entries) {
+    line += 1;
+    if (given === BLANK_LINE) continue;
+    if (given instanceof InvalidJson) return failAt(given, `not JSON: ${given.message}`);
     const { data: entry, error } = LedgerEntry.safeParse(given);
-    const reason =
-      given instanceof InvalidJson
-        ? `not JSON: ${given.message}`
-        : entry === undefined
-          ? `not a ledger entry: ${summarizeIssues(error, given)}`
-          : (findReasonEntryIsInvalid(entry, heads.get(entry.run), head, whole) ??
-            validateContent(entry) ??
-            check(entry));
-    if (entry === undefined || reason !== undefined)
-      return {
-        ok: false,
-        entries: valid,
-        broken: { ...readEntryIdentity(given), line: valid + 1, reason: reason ?? '' },
-      };
-    valid += 1;
+    if (entry === undefined) return failAt(given, `not a ledger entry: ${summarizeIssues(error, given)}`);
+    const changed = validateHash(entry);
+    if (changed !== undefined) return failAt(entry, changed);
+
     const { run, position, sequence, hash } = entry;
+    const isOtherRun = head !== undefined && head.run !== run;
+    if (isOtherRun && whole === false)
+      return failAt(entry, `the entry belongs to run ${run}, but the previous entry belongs to run ${head?.run}`);
+    if (isOtherRun && firstGap !== undefined) return firstGap;
+    const gap = whole === false ? undefined : validateLedgerLink(entry, head);
+    if (gap !== undefined) {
+      const mayBeOneRun = whole === 'either' && runs <= 1 && !isOtherRun && position > (head?.position ?? 0) + 1;
+      if (!mayBeOneRun) return failAt(entry, gap);
+      firstGap ??= failAt(entry, gap);
+    }
+    const reason = validateRunLink(entry, runHeads.get(run)) ?? validateContent(entry) ?? check(entry);
+    if (reason !== undefined) return failAt(entry, reason);
+
+    valid += 1;
+    if (sequence === 1) runs += 1;
     head = { run, position, hash };
-    heads.set(run, { sequence, hash });
+    runHeads.set(run, { sequence, hash });
     anchored ||= hash === expectHead;
   }
   if (!anchored) {
     const reason = `the end of the ledger is missing: no entry has the expected hash ${expectHead}`;
     return { ok: false, entries: valid, broken: { line: valid + 1, reason } };
   }
-  return { ok: true, entries: valid, runs: heads.size, head: head?.hash ?? null };
+  return { ok: true, entries: valid, runs, head: head?.hash ?? null };
 }
 
-/** Yields the entries of an export in JSON Lines, and an {@link InvalidJson} for each invalid line. */
+/** Yields the entries of an export in JSON Lines for {@link verifyLedger}, which also reports the invalid lines. */
 export async function* parseLedgerLines(chunks: AsyncIterable<string> | Iterable<string>): AsyncIterable<unknown> {
   let rest = '';
   for await (const chunk of chunks) {
-    const lines = (rest + chunk).split('\n');
+    // A CR at the end of a chunk may be the first half of a CRLF.
+    const lines = (rest + chunk).split(/\r\n|\r(?!$)|\n/);
     rest = lines.pop() ?? '';
     for (const line of lines) yield parseLedgerLine(line);
   }
@@ -79,6 +106,7 @@ export async function* parseLedgerLines(chunks: AsyncIterable<string> | Iterable
 }
 
 function parseLedgerLine(line: string): unknown {
+  if (line.trim() === '') return BLANK_LINE;
   try {
     return parseJsonWithUniqueNames(line);
   } catch (error) {
@@ -87,24 +115,23 @@ function parseLedgerLine(line: string): unknown {
   }
 }
 
-/** Returns why an entry does not follow the one before it in the ledger and in its run. */
-function findReasonEntryIsInvalid(
-  { hash, ...content }: LedgerEntry,
-  ofRun: Pick<LedgerEntry, 'sequence' | 'hash'> | undefined,
-  before: Pick<LedgerEntry, 'run' | 'position' | 'hash'> | undefined,
-  whole: boolean,
-): string | undefined {
+function validateHash({ hash, ...content }: LedgerEntry): string | undefined {
   const computed = computeLedgerHash(content);
-  if (hash !== computed)
-    return `the entry was changed: its content has the hash ${computed}, but the entry says ${hash}`;
-  const { run, position, previous, sequence, runPrevious } = content;
-  if (!whole && before !== undefined && before.run !== run)
-    return `the entry belongs to run ${run}, but the previous entry belongs to run ${before.run}`;
+  if (hash === computed) return undefined;
+  return `the entry was changed: its content has the hash ${computed}, but the entry says ${hash}`;
+}
+
+function validateLedgerLink({ position, previous }: LedgerEntry, before: Head | undefined): string | undefined {
   return (
-    (whole ? validateEntryNumber('position', position, before?.position) : undefined) ??
-    (whole ? validatePreviousHash('previous', previous, before?.hash) : undefined) ??
-    validateEntryNumber('sequence', sequence, ofRun?.sequence) ??
-    validatePreviousHash('runPrevious', runPrevious, ofRun?.hash)
+    validateEntryNumber('position', position, before?.position) ??
+    validatePreviousHash('previous', previous, before?.hash)
+  );
+}
+
+function validateRunLink({ sequence, runPrevious }: LedgerEntry, before: RunHead | undefined): string | undefined {
+  return (
+    validateEntryNumber('sequence', sequence, before?.sequence) ??
+    validatePreviousHash('runPrevious', runPrevious, before?.hash)
   );
 }
 

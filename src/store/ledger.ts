@@ -91,8 +91,8 @@ export function createLedger(database: Database) {
      */
     listEntries,
     /** Returns all entries in order, of one run or of all, and reads them page by page. */
-    async *streamEntries(run?: string): AsyncIterable<LedgerEntry> {
-      for (let page = await listEntries({ run, limit: PAGE }); page.length > 0;) {
+    async *streamEntries(run?: string, afterPosition?: number): AsyncIterable<LedgerEntry> {
+      for (let page = await listEntries({ run, limit: PAGE, afterPosition }); page.length > 0;) {
         yield* page;
         page = await listEntries({ run, limit: PAGE, afterPosition: page.at(-1)?.position });
       }

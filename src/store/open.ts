@@ -33,6 +33,7 @@ import { createPassedDecisions } from './approval/passed-decisions.ts';
 import { createRejectionStore } from './approval/rejections.ts';
 import { createSignedInRequesters } from './approval/requesters.ts';
 import { createRequestPageQueries } from './approval/request-pages.ts';
+import { createRequestEvidence } from './approval/request-evidence.ts';
 import { createRequestTable } from './approval/request-table.ts';
 import { createRequests } from './approval/requests.ts';
 import { createNotificationRoutes } from './notification/routes.ts';
@@ -129,6 +130,7 @@ function createStore(
     requests: createRequests(database, notifications),
     requestPages: createRequestPageQueries(database),
     requestTable: createRequestTable(database),
+    requestEvidence: createRequestEvidence(database),
     notifications,
     routes: createNotificationRoutes(database),
     rules: createRules(database),

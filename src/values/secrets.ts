@@ -48,11 +48,18 @@ const TOKEN_ID = /^[0-9a-f]{16}$/;
 // A shortcut for words, digests and times, which are most of the input and match no pattern.
 const PLAIN = /^(?:[A-Za-z]{0,15}|sha256:[0-9a-f]{64}|[\d-]{10}T[\d:.]{12}Z)$/;
 
+export const REDACTED = '[removed]';
+
+/** Returns whether a credential has been redacted anywhere in some data. */
+export function isRedacted(data: unknown): boolean {
+  return data !== undefined && JSON.stringify(data).includes(REDACTED);
+}
+
 /** Replaces credentials in a text by `[removed]`. */
 export function redactSecrets(text: string): string {
   if (PLAIN.test(text)) return text;
   const replaceSecret = (_found: string, before: unknown): string =>
-    `${typeof before === 'string' ? before : ''}[removed]`;
+    `${typeof before === 'string' ? before : ''}${REDACTED}`;
   return Object.values(SECRETS).reduce((kept, pattern) => kept.replaceAll(pattern, replaceSecret), text);
 }
 
@@ -75,7 +82,7 @@ function redactValue(data: unknown, isUnderSecretName: boolean): unknown {
       members.map(([name, value]) => [redactSecrets(name), redactValue(value, isUnderSecretName || NAMED.test(name))]),
     );
   }
-  if (typeof data !== 'string') return isUnderSecretName && typeof data === 'number' ? '[removed]' : data;
-  if (isUnderSecretName) return TOKEN_ID.test(data) ? data : '[removed]';
+  if (typeof data !== 'string') return isUnderSecretName && typeof data === 'number' ? REDACTED : data;
+  if (isUnderSecretName) return TOKEN_ID.test(data) ? data : REDACTED;
   return ID.test(data) ? data : redactSecrets(data);
 }

@@ -1,11 +1,14 @@
-import { writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import Database from 'libsql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import { factsOf } from '../store/facts.ts';
 import { ALLOW_TAMPERING } from '../support/databases.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
+
+const RECORDED = new URL('../store/database/format-6.db.gz', import.meta.url);
 
 let cli: Cli;
 let head: string;
@@ -29,9 +32,84 @@ describe('mandate ledger', () => {
       cli.run(['ledger', 'verify', '-', '--head', head], { input: lines.join('\n') }),
     ]);
 
-    expect(whole).toEqual({ ok: true, entries: lines.length, runs: 2, head });
-    expect(run).toMatchObject({ ok: true, runs: 1 });
-    expect(exported).toMatchObject({ exitCode: 0, stdout: `intact: ${lines.length} entries of 2 runs, head ${head}` });
+    expect(whole).toMatchObject({ ok: true, entries: lines.length, runs: 2, head, pinned: 0, report: { rows: 0 } });
+    expect(run).toMatchObject({ ok: true, runs: 1, run: 'one' });
+    expect(run).not.toHaveProperty('report');
+    expect(exported.exitCode).toBe(0);
+    expect(exported.stdout.split('\n')).toEqual([
+      `intact: ${lines.length} entries of 2 runs, head ${head}`,
+      'Signatures:  No decisions.',
+      'Erased:      None.',
+      'Report:      Not checked. That needs direct access to the database.',
+      'End:         Pinned by --head at the last entry.',
+    ]);
+  });
+
+  it('verifies the file of one run without being told, and says that it has only that run', async () => {
+    const input = (await cli.run(['ledger', 'export', '--run', 'two'])).stdout;
+
+    const { exitCode, stdout } = await cli.run(['ledger', 'verify', '-'], { input });
+
+    expect(exitCode).toBe(0);
+    expect(stdout).toMatch(/^intact: 6 entries of only one run, two, /);
+  });
+
+  it('fails for the file of another run than the one that it was asked about', async () => {
+    const input = lines.slice(0, 6).join('\n');
+
+    expect(await cli.run(['ledger', 'verify', '-', '--run', 'two'], { input })).toMatchObject({
+      exitCode: 1,
+      stdout: '',
+    });
+  });
+
+  it.each([
+    ['a byte order mark', (text: string) => Buffer.from(`\ufeff${text}\n`)],
+    ['blank lines at its end', (text: string) => Buffer.from(`${text}\n\n\n`)],
+    ["PowerShell's UTF-16", (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}\r\n`, 'utf16le')],
+    ['big-endian UTF-16', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
+  ])('verifies an export with %s', async (_name, encode) => {
+    const file = join(cli.folder, 'saved.jsonl');
+    await writeFile(file, encode(lines.join('\n')));
+
+    expect(await cli.json(['ledger', 'verify', file])).toMatchObject({ ok: true, entries: lines.length, head });
+  });
+
+  it('names the encoding of an export that it cannot decode', async () => {
+    const file = join(cli.folder, 'latin.jsonl');
+    await writeFile(file, Buffer.from('{"reason":"café"}\n', 'latin1'));
+
+    expect((await cli.run(['ledger', 'verify', file])).stderr).toContain('is not valid UTF-8 or UTF-16');
+  });
+
+  it.each(['', '\ufeff\n'])('fails for the empty file %j', async (text) => {
+    const file = join(cli.folder, 'empty.jsonl');
+    await writeFile(file, text);
+
+    expect(await cli.run(['ledger', 'verify', file])).toMatchObject({
+      exitCode: 1,
+      stdout: 'broken: the file has no entries, so nothing was verified.',
+    });
+  });
+
+  it('names the rows of the report that differ from the ledger', async () => {
+    const data = join(cli.folder, 'recorded');
+    await mkdir(data);
+    await writeFile(join(data, 'mandate.db'), gunzipSync(await readFile(RECORDED)));
+    const store = await openStore({ file: join(data, 'mandate.db') });
+    await store.migrate();
+    await store.close();
+    const database = new Database(join(data, 'mandate.db'));
+    database.exec(`update requests set state = replace(state, '"cents":150000', '"cents":150')`);
+    database.close();
+
+    const { exitCode, stdout } = await cli.run(['ledger', 'verify'], { env: { MANDATE_DATA: data } });
+    const json = await cli.run(['ledger', 'verify', '--json'], { env: { MANDATE_DATA: data } });
+
+    expect(exitCode).toBe(1);
+    expect(stdout).toMatch(/^broken: the report differs from the ledger/);
+    expect(stdout).toContain('request sKZfLE3L5qpA3SCpjTHiSVqF, amount: the report has 150, but the ledger has 150000');
+    expect(JSON.parse(json.stdout)).toMatchObject({ ok: false, broken: { reason: expect.any(String) } });
   });
 
   it('detects a shortened export with an earlier head', async () => {

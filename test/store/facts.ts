@@ -1,5 +1,5 @@
 import type { Draft } from '../../src/contract/dispatch/draft.ts';
-import type { LedgerFact } from '../../src/contract/ledger.ts';
+import { computeLedgerHash, LEDGER_START, type LedgerEntry, type LedgerFact } from '../../src/contract/ledger.ts';
 import type { ClaimRequest } from '../../src/store/dispatch/claim.ts';
 import type { ClaimTerms } from '../../src/store/dispatch/claims.ts';
 import type { LimitTerms } from '../../src/store/dispatch/permits.ts';
@@ -55,3 +55,20 @@ function aDraft(): Draft {
 
 export const NO_LIMITS: LimitTerms = { limits: undefined, perAgent: undefined };
 export const NO_TERMS: ClaimTerms = { ...NO_LIMITS, attestations: [] };
+
+/** Links facts into a ledger with valid hashes. */
+export function chained(facts: readonly LedgerFact[]): LedgerEntry[] {
+  const entries: LedgerEntry[] = [];
+  for (const fact of facts) {
+    const ofRun = entries.filter((entry) => entry.run === fact.run);
+    const entry = {
+      ...fact,
+      position: entries.length + 1,
+      sequence: ofRun.length + 1,
+      previous: entries.at(-1)?.hash ?? LEDGER_START,
+      runPrevious: ofRun.at(-1)?.hash ?? LEDGER_START,
+    };
+    entries.push({ ...entry, hash: computeLedgerHash(entry) });
+  }
+  return entries;
+}

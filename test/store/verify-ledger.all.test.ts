@@ -1,20 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LEDGER_START, type LedgerEntry, type LedgerFact, computeLedgerHash } from '../../src/contract/ledger.ts';
-import { LedgerProofs } from '../../src/activities/approval/ledger-proofs.ts';
-import { proveDecision } from '../../src/client.ts';
-import { splitFact } from '../../src/policy/ledger-content.ts';
-import { parseLedgerLines, verifyLedger, type Verification } from '../../src/policy/verify-ledger.ts';
-import {
-  ALLOW_TAMPERING,
-  describeOnEachDatabase,
-  describeOnSqlite,
-  openFresh,
-  type Fresh,
-} from '../support/databases.ts';
-import { openOn } from '../support/requests.ts';
-import { tokenFor } from '../support/tokens.ts';
-import { aFact, factsOf } from './facts.ts';
+import { type LedgerEntry, computeLedgerHash } from '../../src/contract/ledger.ts';
+import { parseLedgerLines, verifyLedger } from '../../src/policy/verify-ledger.ts';
+import { ALLOW_TAMPERING, describeOnEachDatabase, openFresh, type Fresh } from '../support/databases.ts';
+import { aFact, chained, factsOf } from './facts.ts';
 
 describeOnEachDatabase('a changed ledger', (fresh) => {
   it('shows a changed body', async () => {
@@ -124,61 +113,6 @@ describeOnEachDatabase('the table of the ledger', (fresh) => {
   );
 });
 
-describeOnSqlite('the proof of a decision', (fresh) => {
-  it('is verified from the entries alone, and one that was made for another decision is found', async () => {
-    const store = await openFresh(fresh);
-    const token = await tokenFor(store, 'ana');
-    const request = await openOn(store, {}, { trustNamespace: false });
-    const { digest } = await request.item();
-    await request.decide(
-      proveDecision(token, request.requestId, { verdict: 'approve', digest, reason: 'it is right' }),
-    );
-    const facts = (await store.ledger.listEntries()).map(({ entryId, run, agent, type, time, body }) => {
-      return { entryId, run, agent, type, time, body };
-    });
-    const forged = facts.map((fact) =>
-      fact.type === 'approval.decision'
-        ? { ...fact, body: { ...fact.body, proven: { ...(fact.body['proven'] as object), reason: 'it is wrong' } } }
-        : fact,
-    );
-    const verify = async (given: readonly LedgerFact[]): Promise<[Verification, number]> => {
-      const proofs = new LedgerProofs();
-      return [await verifyLedger(chained(given), { check: (entry) => proofs.checkEntry(entry) }), proofs.verified];
-    };
-
-    expect(await verify(facts)).toMatchObject([{ ok: true }, 1]);
-    expect(await verify(forged)).toMatchObject([
-      { ok: false, broken: { reason: expect.stringMatching(/the proof of decision .* was not made by ana/) } },
-      0,
-    ]);
-  });
-
-  it("is verified in an export, which has a tool call's proof outside the body, until that is erased", async () => {
-    const store = await openFresh(fresh);
-    const token = await tokenFor(store, 'ana');
-    const request = await openOn(store, {}, { trustNamespace: false });
-    const { digest } = await request.item();
-    await request.decide(proveDecision(token, request.requestId, { verdict: 'approve', digest }));
-    const entries = await store.ledger.listEntries();
-    const verifyExport = async (by: string, isErased = false): Promise<[boolean, number]> => {
-      const facts = entries.map(({ entryId, run, agent, type, time, body }) => {
-        const about = type === 'approval.decision' && { kind: 'tool_call', by };
-        return splitFact({ entryId, run, agent, type, time, body: { ...body, ...about } }, () => '0'.repeat(32));
-      });
-      const exported = chained(facts).map(({ content, ...entry }) =>
-        content && !isErased ? { ...entry, content } : entry,
-      );
-      const proofs = new LedgerProofs();
-      const { ok } = await verifyLedger(exported, { check: (entry) => proofs.checkEntry(entry) });
-      return [ok, proofs.verified];
-    };
-
-    expect(await verifyExport('ana')).toEqual([true, 1]);
-    expect(await verifyExport('ben')).toEqual([false, 0]);
-    expect(await verifyExport('ana', true)).toEqual([true, 0]);
-  });
-});
-
 describe('verifying a ledger', () => {
   it('finds nothing wrong with none', async () => {
     expect(await verifyLedger([])).toEqual({ ok: true, entries: 0, runs: 0, head: null });
@@ -262,6 +196,33 @@ describe('reading an export', () => {
     );
   });
 
+  it('skips blank lines, and still names the real line', async () => {
+    const [first, , third] = chained(factsOf('one', 3)).map((entry) => JSON.stringify(entry));
+
+    expect(await verifyLedger(parseLedgerLines([`\r\n${first}\r`, '\n \r\n']))).toMatchObject({ ok: true, entries: 1 });
+    expect(await verifyLedger(parseLedgerLines([`${first}\r`, `\n\n${third}`]))).toMatchObject({ broken: { line: 3 } });
+  });
+
+  it.each([
+    ['the whole ledger', [0, 1, 2, 3], { ok: true, runs: 2 }],
+    ['the first run', [0, 2], { ok: true, runs: 1 }],
+    ['a later run', [1, 3], { ok: true, runs: 1 }],
+    ['a run without its start', [3], { ok: false, broken: { position: 4 } }],
+    ['a ledger without its start', [1, 2, 3], { ok: false, entries: 0, broken: { position: 2 } }],
+    ['a ledger with a gap', [0, 2, 3], { ok: false, entries: 1, broken: { position: 3 } }],
+    ['a run in the wrong order', [0, 2, 0], { ok: false, entries: 2 }],
+  ])('tells whether a file has %s', async (_name, indexes, expected) => {
+    const [one, two] = [factsOf('one', 2), factsOf('two', 2)];
+    const entries = chained(one.flatMap((fact, at) => [fact, two[at]!]));
+
+    expect(
+      await verifyLedger(
+        indexes.map((index) => entries[index]),
+        { whole: 'either' },
+      ),
+    ).toMatchObject(expected);
+  });
+
   it('does not need an end of line after the last entry', async () => {
     const text = chained(factsOf('one', 2))
       .map((entry) => JSON.stringify(entry))
@@ -272,7 +233,6 @@ describe('reading an export', () => {
 
   it.each([
     ['a line that is cut', (line: string) => line.slice(0, 40)],
-    ['an empty line', () => ''],
     ['a duplicate name', (line: string) => line.replace('{', '{"body":{},')],
   ])('names %s', async (_, spoil) => {
     const lines = chained(factsOf('one', 3)).map((entry) => JSON.stringify(entry));
@@ -298,20 +258,4 @@ async function aWrittenLedger(fresh: Fresh) {
   const execute = (statement: string): Promise<void> =>
     database.execute(`${ALLOW_TAMPERING[database.kind]}; ${statement}`);
   return { store, execute };
-}
-
-function chained(facts: readonly LedgerFact[]): LedgerEntry[] {
-  const entries: LedgerEntry[] = [];
-  for (const fact of facts) {
-    const ofRun = entries.filter((entry) => entry.run === fact.run);
-    const entry = {
-      ...fact,
-      position: entries.length + 1,
-      sequence: ofRun.length + 1,
-      previous: entries.at(-1)?.hash ?? LEDGER_START,
-      runPrevious: ofRun.at(-1)?.hash ?? LEDGER_START,
-    };
-    entries.push({ ...entry, hash: computeLedgerHash(entry) });
-  }
-  return entries;
 }

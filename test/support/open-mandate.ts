@@ -5,8 +5,8 @@ import { Client, Connection } from '@temporalio/client';
 import { NativeConnection } from '@temporalio/worker';
 import { readConfig, type Config } from '../../src/config/config.ts';
 import { TASK_QUEUES } from '../../src/contract/ids.ts';
-import { verifyLedger, type Verification } from '../../src/policy/verify-ledger.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
+import { auditDatabase, type Audit } from '../../src/server/record/audit.ts';
 import { openStore, type Store } from '../../src/store/open.ts';
 import { installQuietRuntime } from '../../src/testing/runtime.ts';
 import { ROLES, type WorkerRole } from '../../src/worker/required-settings.ts';
@@ -31,8 +31,8 @@ export interface Mandate {
   rest(roles?: readonly WorkerRole[]): Promise<void>;
   /** Starts workers, with other workflows if `bundle` is set, and waits until they ask Temporal for work. */
   work(roles?: readonly WorkerRole[], bundle?: string): Promise<void>;
-  /** Verifies the whole ledger. */
-  verifyLedger(): Promise<Verification>;
+  /** Verifies the whole ledger, its signatures and the report. */
+  verifyLedger(): Promise<Audit>;
   /** Returns the types of a run's ledger entries, in order. */
   recorded(run: string): Promise<string[]>;
   /** The same for sent notifications, which `recorded` leaves out, because they are recorded at any time. */
@@ -126,7 +126,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
         }),
       );
     },
-    verifyLedger: () => verifyLedger(store.ledger.streamEntries()),
+    verifyLedger: () => auditDatabase(store),
     recorded: async (run) =>
       (await store.ledger.listEntries({ run })).map(({ type }) => type).filter((type) => type !== SENT),
     notified: async (run) => (await store.ledger.listEntries({ run, type: SENT })).map(({ type }) => type),

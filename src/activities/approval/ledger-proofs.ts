@@ -1,46 +1,134 @@
 import { z } from 'zod';
 import type { ProvenDecision } from '../../contract/approval/proof.ts';
-import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
+import type { SignatureCounts, UncheckedReason } from '../../contract/verification.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
-import { toShownEntry } from '../../policy/ledger-content.ts';
+import { followTrail, inheritTrail, isSignedFor, type ActionTrail } from '../../policy/audit/action-trail.ts';
+import { isContentErased, toShownEntry } from '../../policy/ledger-content.ts';
+import { NO_REASON } from '../../policy/pause.ts';
+import type { Lookup } from '../../policy/verify-ledger.ts';
+import { asText } from '../../values/own-value.ts';
+import { isRedacted } from '../../values/secrets.ts';
 import { isValidProof } from './decision-proof.ts';
 
 const IssuedToken = z.object({ token: z.string(), publicKey: z.string(), principal: z.string() });
-const Signed = z.object({ requestId: z.string(), decisionId: z.string(), verdict: z.string() });
-const SignedDecision = Signed.extend({ by: z.string(), proof: z.string(), proven: Signed.loose() });
+type IssuedToken = z.infer<typeof IssuedToken>;
 
-// The ledger contains redacted text, but the original was signed.
-const REDACTED = '[removed]';
+const ByToken = z.object({ provenBy: z.object({ kind: z.literal('token'), token: z.string() }) });
+
+const Said = z.object({
+  requestId: z.string(),
+  decisionId: z.string(),
+  verdict: z.string(),
+  reason: z.string().optional(),
+  group: z.string().optional(),
+});
+const SignedDecision = Said.extend({ by: z.string(), proof: z.string(), proven: Said.loose() });
+type SignedDecision = z.infer<typeof SignedDecision>;
+
+const ABOUT_ACTION: ReadonlySet<LedgerEntryType> = new Set([
+  'draft.created',
+  'approval.requested',
+  'approval.edited',
+  'approval.decision',
+  'approval.ended',
+  'effect.claimed',
+]);
+
+type Judgement = { readonly is: 'valid' | 'unsigned' | UncheckedReason } | { readonly error: string };
 
 /**
- * Verifies the signatures of decisions with the public keys in the ledger, entry by entry. Decisions of earlier
- * releases and decisions with redacted text are skipped, because they cannot be verified.
+ * Verifies the signatures of decisions with the public keys in the ledger, entry by entry. A signature must be its
+ * approver's, and must be for the action that the request's entries show and that was then started.
  */
 export class LedgerProofs {
-  verified = 0;
-  private readonly tokens = new Map<string, z.infer<typeof IssuedToken>>();
+  readonly counts: SignatureCounts = { valid: 0, unsigned: 0, unchecked: {} };
+  private readonly tokens: Lookup<IssuedToken>;
+  private readonly trails: Lookup<ActionTrail>;
 
-  /** Remembers the token or verifies the decision of an entry. Returns why a decision's proof is invalid, if it is. */
-  checkEntry(entry: LedgerEntry): string | undefined {
-    if (entry.type === 'token.issued') {
-      const { data: token } = IssuedToken.safeParse(entry.body);
+  constructor(createLookup: <Value>(name: string) => Lookup<Value> = () => new Map()) {
+    this.tokens = createLookup('tokens');
+    this.trails = createLookup('trails');
+  }
+
+  get verified(): number {
+    return this.counts.valid;
+  }
+
+  /** Takes the next entry, in either form. Returns an error if it has an invalid signature, or contradicts one. */
+  checkEntry(given: LedgerEntry): string | undefined {
+    if (given.type === 'token.issued') {
+      const { data: token } = IssuedToken.safeParse(given.body);
       if (token !== undefined) this.tokens.set(token.token, token);
     }
-    if (entry.type !== 'approval.decision') return undefined;
-    // An export has the proof of a tool call's decision beside the body, with the other erasable content.
-    const { data: decision } = SignedDecision.safeParse(toShownEntry(entry).body);
-    if (decision === undefined || JSON.stringify(decision).includes(REDACTED)) return undefined;
-    const { by, proven } = decision;
-    const proof = parseTokenProof(decision.proof);
-    const token = this.tokens.get(proof?.token ?? '');
-    if (proof !== undefined && token === undefined) return undefined;
-    const isSame = (['requestId', 'decisionId', 'verdict'] as const).every((name) => proven[name] === decision[name]);
-    const isSigned =
-      proof !== undefined &&
-      token?.principal === by &&
-      isValidProof(proof, proven as unknown as ProvenDecision, token.publicKey);
-    if (!isSame || !isSigned) return `the proof of decision ${decision.decisionId} was not made by ${by}`;
-    this.verified += 1;
+    if (!ABOUT_ACTION.has(given.type)) return undefined;
+    const entry = toShownEntry(given);
+    const id = asText(entry.body['requestId'] ?? entry.body['draftId']) ?? '';
+    const before = this.trails.get(id);
+    let trail = this.findInheritedTrail(entry) ?? followTrail(before, entry);
+
+    if (entry.type === 'approval.decision') {
+      const judged = this.judgeDecision(entry, before);
+      if ('error' in judged) return judged.error;
+      this.count(judged.is);
+      if (trail !== undefined && judged.is === 'valid') trail = { ...trail, isSigned: true };
+    }
+    if (trail?.isSigned === true && trail.fault === 'changed')
+      return `the entry names another action than the one that was signed for request ${id}`;
+    if (trail !== undefined) this.trails.set(id, trail);
     return undefined;
   }
+
+  private findInheritedTrail(entry: LedgerEntry): ActionTrail | undefined {
+    const approvedIn = entry.type === 'draft.created' ? asText(entry.body['approvedIn']) : undefined;
+    const approved = approvedIn === undefined ? undefined : this.trails.get(approvedIn);
+    return approved?.isApproved === true ? inheritTrail(approved, entry) : undefined;
+  }
+
+  private judgeDecision(entry: LedgerEntry, trail: ActionTrail | undefined): Judgement {
+    const { body } = entry;
+    const named = ByToken.safeParse(body).data?.provenBy.token;
+    if (named === undefined && body['proof'] === undefined) return { is: 'unsigned' };
+    if (isContentErased(entry)) return { is: 'erased' };
+    const name = `decision ${asText(body['decisionId'])}`;
+    const { data: decision } = SignedDecision.safeParse(body);
+    if (decision === undefined) {
+      // The first release recorded no proofs, public keys or arrival times.
+      const isOld =
+        body['proof'] === undefined && body['at'] === undefined && this.tokens.get(named ?? '') === undefined;
+      return isOld ? { is: 'earlier_version' } : { error: `${name} was made with a token, but its proof is missing` };
+    }
+
+    const proven = decision.proven as unknown as ProvenDecision;
+    const proof = parseTokenProof(decision.proof);
+    const token = proof && this.tokens.get(proof.token);
+    // The ledger contains redacted text, but the original was signed.
+    const failUnlessRedacted = (error: string): Judgement =>
+      isRedacted([decision, token]) ? { is: 'redacted' } : { error };
+    const isForged = token !== undefined && proof !== undefined && !isValidProof(proof, proven, token.publicKey);
+    if (proof === undefined || isForged || (token !== undefined && token.principal !== decision.by))
+      return failUnlessRedacted(`the proof of ${name} was not made by ${decision.by}`);
+    if (!saysTheSame(decision)) return failUnlessRedacted(`${name} differs from what ${decision.by} signed`);
+
+    if (trail?.fault === 'erased' || trail?.fault === 'redacted') return { is: trail.fault };
+    if (trail === undefined || trail.fault === 'changed' || !isSignedFor(trail, proven))
+      return failUnlessRedacted(`${decision.by} signed ${name} for another action than the one that the ledger shows`);
+    return { is: token === undefined ? 'no_key' : 'valid' };
+  }
+
+  private count(kind: Extract<Judgement, { is: string }>['is']): void {
+    const { counts } = this;
+    if (kind === 'valid' || kind === 'unsigned') counts[kind] += 1;
+    else counts.unchecked[kind] = (counts.unchecked[kind] ?? 0) + 1;
+  }
+}
+
+/** Mandate fills in the group of an approver who has only one, and the reason of a signalled rejection. */
+function saysTheSame({ proven, ...recorded }: SignedDecision): boolean {
+  const isFilledIn = recorded.reason === NO_REASON && !/\S/.test(proven.reason ?? '');
+  return (
+    (['requestId', 'decisionId', 'verdict'] as const).every((name) => proven[name] === recorded[name]) &&
+    (proven.reason === recorded.reason || isFilledIn) &&
+    (proven.group === undefined || proven.group === recorded.group)
+  );
 }

@@ -3,6 +3,7 @@ import { MandateError } from '../../client/error.ts';
 import { createReader, type Reader } from '../../client/reader.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { readDirectly } from '../../contract/read-activities.ts';
+import type { Store } from '../../store/open.ts';
 import { pauseText } from '../dispatch/pause-text.ts';
 import { printToStderr } from '../output.ts';
 import { connectToRunningServer } from './connect.ts';
@@ -18,14 +19,14 @@ interface ReadOptions {
 
 /**
  * Runs a command that only reads, and warns if everything is stopped. Reads from the local database, which is much
- * faster, unless a server or an API is configured.
+ * faster, unless a server or an API is configured. Only then does `read` get the store.
  */
 export async function withReader<T>(
-  read: (reader: Reader) => Promise<T>,
+  read: (reader: Reader, store?: Store) => Promise<T>,
   { prefersStore = false }: ReadOptions = {},
 ): Promise<T> {
-  const run = async (reader: Reader): Promise<T> => {
-    const answer = await read(reader);
+  const run = async (reader: Reader, store?: Store): Promise<T> => {
+    const answer = await read(reader, store);
     if (!prefersStore) await warnAboutStop(reader);
     return answer;
   };
@@ -36,7 +37,7 @@ export async function withReader<T>(
       return await withStore(async (store) => {
         // This shell may lack the server's configuration file.
         const { hardening } = (await store.accessSettings.getLimits()) ?? config;
-        return run(createReader(readDirectly(createReadActivities({ store, hardening }))));
+        return run(createReader(readDirectly(createReadActivities({ store, hardening }))), store);
       });
     } catch (error) {
       if (!(error instanceof MandateError)) throw error;

@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdir, open, opendir, readdir, realpath, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, type Config } from '../../config/config.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
-import { verifyLedger } from '../../policy/verify-ledger.ts';
+import { auditEntries } from '../../server/record/audit.ts';
 import type { Database } from '../../store/database/database.ts';
 import { getErrorCode } from '../../store/database/unavailable.ts';
 import { createLedger } from '../../store/ledger.ts';
@@ -54,9 +53,7 @@ export async function createBackup(config: Config, folder: string): Promise<Mani
 
 /** Returns whether the ledger of a snapshot is intact, with the signatures of its decisions. */
 export async function checkLedger(snapshot: Database, expectHead?: string): Promise<Manifest['ledger']> {
-  const proofs = new LedgerProofs();
-  const entries = createLedger(snapshot).streamEntries();
-  const found = await verifyLedger(entries, { expectHead, check: (entry) => proofs.checkEntry(entry) });
+  const found = await auditEntries(createLedger(snapshot).streamEntries(), { expectHead, whole: true });
   return {
     intact: found.ok,
     entries: found.entries,

@@ -14,8 +14,9 @@ import {
   streamFound,
   toEntryQuery,
 } from './ledger-rows.ts';
-import { LedgerPage, VerificationNotice } from './ledger.tsx';
+import { LedgerPage } from './ledger.tsx';
 import { parsePeriodQuery } from './period.tsx';
+import { VerificationNotice } from './verification-notice.tsx';
 import { createLedgerVerifier } from './verification.ts';
 import { recordExport } from './record-export.ts';
 

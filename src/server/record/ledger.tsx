@@ -1,4 +1,5 @@
 import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
+import { CHAIN_PROMISE } from '../../policy/audit/verification-text.ts';
 import { Values } from '../approval/values.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
@@ -11,7 +12,6 @@ import { describeEntry, entryTitle, type EntryNames } from './entry-sentence.tsx
 import { showsEveryEntry, type LedgerSearch } from './ledger-rows.ts';
 import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
 import { COUNTED_ONLY } from './timeline.tsx';
-import type { VerificationProgress } from './verification.ts';
 
 interface LedgerProps {
   readonly viewer: Viewer;
@@ -61,7 +61,7 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
         </div>
       )}
       <p class="small hint">
-        Each entry contains the hash of the one before it, so any later change can be detected. To check this yourself,{' '}
+        {CHAIN_PROMISE} To verify the entries yourself,{' '}
         <a href={download} download="ledger.jsonl">
           download {run === '' ? 'the whole ledger' : 'this whole run'}
         </a>{' '}
@@ -162,46 +162,6 @@ function DownloadMenu({ filters }: Pick<LedgerProps, 'filters'>): Html {
         </a>
       </p>
     </details>
-  );
-}
-
-/** Shows the progress of a verification, or its result. */
-export function VerificationNotice({
-  progress: { checked, total, result },
-  clock,
-}: {
-  progress: VerificationProgress;
-  clock: Clock;
-}): Html {
-  if (result === undefined) {
-    return (
-      <Notice>
-        <>
-          <b>Verifying…</b> {checked.toLocaleString('en')} of {total.toLocaleString('en')} entries checked.
-        </>
-      </Notice>
-    );
-  }
-  const { found, endedAt } = result;
-  if (found.ok) {
-    return (
-      <Notice>
-        <>
-          <b>The ledger is intact.</b> {found.entries.toLocaleString('en')} entries verified (
-          {clock.formatDateTime(endedAt)}): none was changed, inserted or removed.{' '}
-          {found.head !== null && <small class="digest">Last hash: {found.head}</small>}
-        </>
-      </Notice>
-    );
-  }
-  const { position, line, reason } = found.broken;
-  return (
-    <Notice isBad>
-      <>
-        <b>The ledger was changed.</b> <a href={`/ledger/${position ?? line}`}>Entry {position ?? line}</a> is wrong:{' '}
-        {escapeMisleadingCharacters(reason)}. The {found.entries.toLocaleString('en')} entries before it are intact.
-      </>
-    </Notice>
   );
 }
 

@@ -23,13 +23,14 @@ export async function completeRows(
   { rules }: Pick<Store, 'rules'>,
 ): Promise<ListedRequest[]> {
   const texts = await rules.mapTexts(listed.flatMap(({ row }) => row.rulesVersion ?? []));
-  return listed.map(({ row, state }) => {
-    // The rules of a hook on another machine may not be stored.
-    const text = texts[row.rulesVersion ?? ''];
-    const amounts =
-      isCall(state) && text !== undefined ? findCallAmounts(state.draft, loadRulesText(RULES_FILE, text).rules) : {};
-    return { state, row: Object.assign({}, row, { title: row.title || redactSecrets(actionTitle(state)) }, amounts) };
-  });
+  // The rules of a hook on another machine may not be stored.
+  return listed.map((each) => ({ state: each.state, row: completeRow(each, texts[each.row.rulesVersion ?? '']) }));
+}
+
+export function completeRow({ row, state }: ListedRequest, rulesText: string | undefined): RequestRow {
+  const hasRules = isCall(state) && rulesText !== undefined;
+  const amounts = hasRules ? findCallAmounts(state.draft, loadRulesText(RULES_FILE, rulesText).rules) : {};
+  return Object.assign({}, row, { title: row.title || redactSecrets(actionTitle(state)) }, amounts);
 }
 
 function findCallAmounts(draft: CallDraft, rules: RuleSet): RowAmounts {

@@ -1,16 +1,16 @@
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
-import type { LedgerEntry } from '../../contract/ledger.ts';
-import { verifyLedger, type Verification } from '../../policy/verify-ledger.ts';
-import type { Store } from '../../store/open.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { auditDatabase, type Audit } from './audit.ts';
+import type { ReportStore } from './compare-report.ts';
 
 export interface VerificationProgress {
   /** Identifies the verification. */
   readonly startedAt: string;
   readonly checked: number;
   readonly total: number;
-  /** Set once all entries are checked, or one is broken. */
-  readonly result?: { readonly found: Verification; readonly endedAt: string };
+  /** The report's rows that have been compared. They come after the entries. */
+  readonly rows?: number;
+  /** Set once everything is checked, or an entry is broken. */
+  readonly result?: { readonly found: Audit; readonly endedAt: string };
 }
 
 export interface LedgerVerifier {
@@ -23,30 +23,20 @@ export interface LedgerVerifier {
 
 // After this delay the page shows the progress instead of the result.
 const ANSWER_WITHIN_MS = 2_000;
-// Pauses after this many entries, so that other requests are served.
-const PAUSE_AFTER_ENTRIES = 50;
 
-/** Creates a verifier of the whole ledger. Concurrent callers share one verification. */
-export function createLedgerVerifier({ ledger }: Pick<Store, 'ledger'>): LedgerVerifier {
+/** Creates a verifier of the whole ledger and the report. Concurrent callers share one verification. */
+export function createLedgerVerifier(store: ReportStore): LedgerVerifier {
   let progress: VerificationProgress = { startedAt: '', checked: 0, total: 0 };
   let running: Promise<void> | undefined;
   let latest: Promise<void> | undefined;
 
-  async function* streamEntries(): AsyncGenerator<LedgerEntry, void> {
-    for await (const entry of ledger.streamEntries()) {
-      yield entry;
-      progress = { ...progress, checked: progress.checked + 1 };
-      if (progress.checked % PAUSE_AFTER_ENTRIES === 0) await setImmediate();
-    }
-  }
-
   async function runVerification(): Promise<void> {
     progress = { startedAt: new Date().toISOString(), checked: 0, total: 0 };
-    progress = { ...progress, total: (await ledger.getLastEntry())?.position ?? 0 };
-    const proofs = new LedgerProofs();
-    const found = await verifyLedger(streamEntries(), {
-      check: (entry) => proofs.checkEntry(entry),
-    });
+    progress = { ...progress, total: (await store.ledger.getLastEntry())?.position ?? 0 };
+    const onProgress = (part: 'entries' | 'rows', count: number): void => {
+      progress = part === 'entries' ? { ...progress, checked: count } : { ...progress, rows: count };
+    };
+    const found = await auditDatabase(store, { onProgress });
     progress = { ...progress, result: { found, endedAt: new Date().toISOString() } };
   }
 

@@ -42,6 +42,7 @@ import { requestKeys } from './migrations/0050-request-keys.ts';
 import { devicesAndVisits } from './migrations/0051-devices-and-visits.ts';
 import { laptops } from './migrations/0052-laptops.ts';
 import { sessionOrder } from './migrations/0053-session-order.ts';
+import { entryIdOrder } from './migrations/0054-entry-id-order.ts';
 import { allowedRequests } from './migrations/0055-allowed-requests.ts';
 
 export interface SchemaChange extends Migration {
@@ -104,5 +105,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0052_laptops': { ...laptops, worksFrom: '0050_request_keys' },
   // Older programs could run a call that was withdrawn, or start calls out of order.
   '0053_session_order': sessionOrder,
+  '0054_entry_id_order': { ...entryIdOrder, worksFrom: '0053_session_order' },
   '0055_allowed_requests': { ...allowedRequests, worksFrom: '0053_session_order' },
 };

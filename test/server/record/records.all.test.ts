@@ -1,16 +1,22 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { TrackRecord } from '../../../src/contract/agent/trust.ts';
 import { toInboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import type { LedgerEntry } from '../../../src/contract/ledger.ts';
+import { CHAIN_PROMISE } from '../../../src/policy/audit/verification-text.ts';
+import { parseLedgerLines } from '../../../src/policy/verify-ledger.ts';
 import { Clock } from '../../../src/server/frame/clock.ts';
+import { auditEntries } from '../../../src/server/record/audit.ts';
 import { EarlierWorkSection } from '../../../src/server/record/track-record.tsx';
 import { createLedgerVerifier } from '../../../src/server/record/verification.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { factsOf } from '../../store/facts.ts';
 import { ALLOW_TAMPERING, describeOnEachDatabase, describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { fillRecords } from '../../support/example-records.ts';
 import { executeAction } from '../../support/executed-action.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
 import { PageWorld } from '../../support/page-world.ts';
+import { openOn } from '../../support/requests.ts';
 
 // In the past, because the set-up also writes entries at the real time.
 const NOW = Date.parse('2020-12-24T12:00:00.000Z');
@@ -164,7 +170,7 @@ describeOnEachDatabase('the page of the ledger', (fresh) => {
     await store.migrate();
     const world = new PageWorld(store, OPERATORS);
     await world.people('ana');
-    await fillRecords(store);
+    await store.ledger.append(factsOf('one', 6));
     const ana = await world.signIn('ana');
     const verify = async (): Promise<string> => textOf(await (await world.get('/ledger/verify', ana)).text());
 
@@ -172,8 +178,38 @@ describeOnEachDatabase('the page of the ledger', (fresh) => {
     await database.execute(ALLOW_TAMPERING[database.kind]);
     await database.execute(`update ledger set body = '{"by":"eve"}' where position = 5`);
 
-    expect(before).toMatch(/The ledger is intact\. \d+ entries verified/);
+    expect(before).toMatch(/No changes found\. The hashes of \d+ entries are valid.*Report: .*End: Not pinned/);
     expect(await verify()).toMatch(/The ledger was changed\. Entry 5 is wrong: the entry was changed/);
+  });
+
+  it('names a row of the report that the ledger contradicts', async () => {
+    const database = await fresh();
+    const world = new PageWorld(await database.open(), OPERATORS);
+    await world.people('ana');
+    const { requestId } = await openOn(world.store, { requester: 'gus' });
+    await database.execute(`update requests set state = replace(state, '"gus"', '"<b>eve"')`);
+
+    const page = await (await world.get('/ledger/verify', await world.signIn('ana'))).text();
+
+    expect(textOf(page)).toContain('The report differs from the ledger.');
+    expect(page).toContain(`${requestId}, requester: the report has &lt;b&gt;eve, but the ledger has gus.`);
+  });
+
+  it('offers a run for download that verifies as a file, and promises no more than the manual', async () => {
+    const world = new PageWorld(await openFresh(fresh), OPERATORS);
+    await world.people('ana');
+    await world.store.ledger.append(factsOf('one', 3));
+    const ana = await world.signIn('ana');
+
+    const page = await (await world.get('/ledger?run=one', ana)).text();
+    const link = /href="(\/ledger\.jsonl[^"]*)"/.exec(page)![1]!;
+    const file = await (await world.get(link, ana)).text();
+
+    expect(await auditEntries(parseLedgerLines([file]), { whole: 'either' })).toMatchObject({ ok: true, run: 'one' });
+    expect(textOf(page)).toContain(CHAIN_PROMISE);
+    expect(textOf(readFileSync(new URL('../../../docs/operations/audit.md', import.meta.url), 'utf8'))).toContain(
+      CHAIN_PROMISE,
+    );
   });
 });
 
@@ -188,7 +224,7 @@ it('a verification that fails after its first answer reports the error to each r
       yield* await failure;
     },
   } as unknown as Store['ledger'];
-  const verifier = createLedgerVerifier({ ledger });
+  const verifier = createLedgerVerifier({ ledger } as Store);
 
   const { startedAt, result } = await verifier.poll();
   fail();

@@ -5,6 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findCall } from '../../../src/calls/report.ts';
 import { startWorkflow } from '../../../src/calls/workflow.ts';
+import { verifyLedger } from '../../../src/policy/verify-ledger.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
@@ -46,5 +47,5 @@ it.each([
   await world.report(id, { attempt: call.attempt, outcome: 'happened', result: 'paid' });
 
   expect(await world.call({ ...call, attempt: randomUUID() })).toMatchObject({ status: 'done', id, result: 'paid' });
-  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  expect(await verifyLedger(world.mandate.store.ledger.streamEntries())).toMatchObject({ ok: true });
 });

@@ -4,6 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { findCall } from '../../../src/calls/report.ts';
 import { startWorkflow } from '../../../src/calls/workflow.ts';
+import { verifyLedger } from '../../../src/policy/verify-ledger.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { WEEK_RULES } from '../../support/request-week.ts';
@@ -35,5 +36,5 @@ it('gives a stand-in a request that version 0.3.0 has left open, and keeps its v
   expect(await store.requestTable.list({ person: 'carla', limit: 2 })).toMatchObject([
     { row: { answer: 'approved', outcome: 'running', decisions: [{ by: 'ben' }, { by: 'carla' }] } },
   ]);
-  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  expect(await verifyLedger(world.mandate.store.ledger.streamEntries())).toMatchObject({ ok: true });
 });

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { govern, runApproved } from '../../../packages/tools/index.ts';
 import { findCall } from '../../../src/calls/report.ts';
 import { startWorkflow } from '../../../src/calls/workflow.ts';
+import { verifyLedger } from '../../../src/policy/verify-ledger.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { WEEK_RULES } from '../../support/request-week.ts';
@@ -25,7 +26,7 @@ afterAll(() => world.stop());
 
 it('opens with all its requests and an intact ledger', async () => {
   expect(await world.mandate.store.requestTable.list({ limit: 100 })).toHaveLength(12);
-  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  expect(await verifyLedger(world.mandate.store.ledger.streamEntries())).toMatchObject({ ok: true });
 });
 
 it('does not repeat a call that version 0.4.0 has executed', async () => {

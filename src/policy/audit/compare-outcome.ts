@@ -1,0 +1,49 @@
+import { isHookCall } from '../../contract/dispatch/subject.ts';
+import type { RequestOutcome } from '../../contract/request-table.ts';
+import type { UncheckedReason } from '../../contract/verification.ts';
+import { UNSTARTED } from '../call/unstarted.ts';
+import { isErasedEntry, type RecordedRequest } from './recorded-request.ts';
+import type { RowCheck } from './row-check.ts';
+
+export function compareOutcome(check: RowCheck, reported: RequestOutcome, request: RecordedRequest): void {
+  const recorded = findRecordedOutcome(request);
+  check.expectSame('outcome', reported, recorded, findExcuse(reported, recorded, request));
+}
+
+function findRecordedOutcome(request: RecordedRequest): RequestOutcome {
+  if (!request.hasAction) return 'none';
+  const latest = request.last('effect.claimed', 'effect.unknown', 'effect.settled', 'effect.reconciled', 'draft.ended');
+  switch (latest?.type) {
+    case undefined:
+      return 'waiting';
+    case 'effect.claimed':
+      return 'running';
+    case 'effect.unknown':
+      return 'unknown';
+    case 'draft.ended':
+      return 'not_run';
+    case 'effect.settled':
+    case 'effect.reconciled': {
+      const { status, error, retryAt } = latest.body;
+      const action = request.opening?.body.action;
+      if (status === 'completed') return action !== undefined && isHookCall(action) ? 'allowed' : 'done';
+      return error === UNSTARTED && retryAt === undefined && latest.type === 'effect.settled' ? 'not_run' : 'failed';
+    }
+  }
+}
+
+/** No excuse ever turns an action that had no effect into one that had, or the other way round. */
+function findExcuse(
+  reported: RequestOutcome,
+  recorded: RequestOutcome,
+  request: RecordedRequest,
+): UncheckedReason | undefined {
+  // A restore holds each action that hadn't started in the backup, without an entry.
+  if (recorded === 'waiting' && reported === 'unknown') return 'restored';
+  if (reported !== 'not_run' && reported !== 'failed') return undefined;
+  // Only the error tells a tool that failed from one that was never started.
+  const settled = request.last('effect.settled');
+  if (recorded === 'failed' && settled !== undefined && isErasedEntry(settled)) return 'erased';
+  // A restored claim that no caller received has no entry for its end.
+  return request.isRestored && ['waiting', 'failed', 'not_run'].includes(recorded) ? 'restored' : undefined;
+}

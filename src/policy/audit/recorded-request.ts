@@ -1,0 +1,197 @@
+import type { Action } from '../../contract/action.ts';
+import type { ApprovalStatus, Edits, Verdict } from '../../contract/approval/terms.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
+import { isContentErased } from '../ledger-content.ts';
+
+interface Opening {
+  readonly action: Action;
+  readonly digest: string;
+  readonly requester: string;
+  /** Missing up to 0.4.0, like `at` and `endedAt`. */
+  readonly createdAt?: string;
+  readonly title?: string;
+}
+
+/** The fields of each type of entry that a row of the report depends on. */
+interface Bodies {
+  'draft.created': Opening & { readonly needsApproval: boolean; readonly approvedIn?: string };
+  'draft.edited': { readonly to: string };
+  'draft.deferred': { readonly result: string };
+  'draft.ended': object;
+  'approval.requested': Opening & { readonly context?: JsonObject };
+  'approval.edited': {
+    readonly action: Action;
+    readonly to: string;
+    readonly edits: Edits;
+    readonly title?: string;
+    readonly context?: JsonObject;
+  };
+  'approval.decision': {
+    readonly by: string;
+    readonly verdict: Verdict;
+    readonly at?: string;
+    readonly reason?: string;
+    readonly title?: string;
+  };
+  'approval.vote_removed': { readonly by: string };
+  'approval.taken_back': { readonly by: string; readonly reason?: string };
+  'approval.ended': {
+    readonly status: ApprovalStatus;
+    readonly default?: string;
+    readonly endedAt?: string;
+    readonly rejectedIn?: string;
+    readonly source?: string;
+    readonly title?: string;
+  };
+  'effect.claimed': { readonly approvedBy: string };
+  'effect.unknown': object;
+  'effect.settled': Settlement;
+  'effect.reconciled': Settlement;
+  'mandate.used': { readonly mandate: string };
+}
+
+interface Settlement {
+  readonly status: 'completed' | 'completed_with_error';
+  readonly by: string;
+  readonly source: string;
+  readonly error?: string;
+  readonly retryAt?: string;
+}
+
+export type RequestEntry<Type extends keyof Bodies = keyof Bodies> = {
+  [Each in Type]: Omit<LedgerEntry, 'type' | 'body'> & { readonly type: Each; readonly body: Bodies[Each] };
+}[Type];
+
+export const REQUEST_ENTRY_TYPES = [
+  'draft.created',
+  'draft.edited',
+  'draft.deferred',
+  'draft.ended',
+  'approval.requested',
+  'approval.edited',
+  'approval.decision',
+  'approval.vote_removed',
+  'approval.taken_back',
+  'approval.ended',
+  'effect.claimed',
+  'effect.unknown',
+  'effect.settled',
+  'effect.reconciled',
+  'mandate.used',
+] as const satisfies readonly (LedgerEntryType & keyof Bodies)[];
+
+/** The entries of a tool call's session that name its rule: `call.asked`, and the one that its claim adds. */
+export interface CallEntries {
+  readonly asked?: LedgerEntry | undefined;
+  readonly claimed?: LedgerEntry | undefined;
+}
+
+// Each change of a request numbers its entries: WORKFLOW_ID/VERSION/INDEX.
+const ENTRY_ID = /^(?:action|approval)\/(.+)\/\d+\/\d+$/s;
+
+/** Reads the ID from the entry ID, because the one in the body is redacted if it looks like a credential. */
+export function findRequestOfEntry(entryId: string): string | undefined {
+  return ENTRY_ID.exec(entryId)?.[1];
+}
+
+export function isErasedEntry(entry: RequestEntry): boolean {
+  return isContentErased(entry as LedgerEntry);
+}
+
+/** The ledger's account of one request. */
+export class RecordedRequest {
+  readonly id: string;
+  readonly entries: readonly RequestEntry[];
+  readonly call: CallEntries;
+
+  constructor(id: string, entries: readonly (LedgerEntry | RequestEntry)[], call: CallEntries = {}) {
+    this.id = id;
+    this.entries = entries as readonly RequestEntry[];
+    this.call = call;
+  }
+
+  all<Type extends keyof Bodies>(...types: Type[]): RequestEntry<Type>[] {
+    return this.entries.filter(({ type }) => types.includes(type as Type)) as RequestEntry<Type>[];
+  }
+
+  last<Type extends keyof Bodies>(...types: Type[]): RequestEntry<Type> | undefined {
+    return this.all(...types).at(-1);
+  }
+
+  /** Returns the request as it was when another one copied from it. */
+  before(position: number): RecordedRequest {
+    const earlier = this.entries.filter((entry) => entry.position < position);
+    return new RecordedRequest(this.id, earlier, this.call);
+  }
+
+  get opening(): RequestEntry<'draft.created' | 'approval.requested'> | undefined {
+    return this.all('draft.created', 'approval.requested')[0];
+  }
+
+  /** Whether Mandate was to execute or track an action, unlike for a gate. */
+  get hasAction(): boolean {
+    return this.entries[0]?.entryId.startsWith('action/') === true;
+  }
+
+  get hasQuestion(): boolean {
+    return this.last('approval.requested', 'approval.ended') !== undefined;
+  }
+
+  /** The request whose approval this one has inherited. */
+  get approvedIn(): string | undefined {
+    return this.last('draft.created')?.body.approvedIn;
+  }
+
+  get rejectedIn(): string | undefined {
+    return this.last('approval.ended')?.body.rejectedIn;
+  }
+
+  /** The standing approval under which the action was started. It has the ID of the request that granted it. */
+  get standingApproval(): string | undefined {
+    const claim = this.last('effect.claimed');
+    return this.last('mandate.used')?.body.mandate ?? /^mandate (.+)$/.exec(claim?.body.approvedBy ?? '')?.[1];
+  }
+
+  get hasErasedEntries(): boolean {
+    return this.entries.some(isErasedEntry);
+  }
+
+  /** Whether a restore has taken a part of the request from Temporal. The entries of that part were lost. */
+  get isRestored(): boolean {
+    return this.hasRestoredEnd() || this.hasRestoredClaim();
+  }
+
+  private hasRestoredEnd(): boolean {
+    const [ended, endedAgain] = this.all('approval.ended');
+    if (ended === undefined) return false;
+    if (endedAgain !== undefined || this.last('approval.requested') === undefined) return true;
+    const { status, rejectedIn, endedAt, source } = ended.body;
+    if (endedAt !== undefined) return source === 'workflow';
+    // Earlier versions didn't mark it, but an ordinary end is written together with the deciding vote.
+    const isByVote = (status === 'approved' || status === 'rejected') && rejectedIn === undefined;
+    return isByVote && !isSameChange(ended, this.last('approval.decision'));
+  }
+
+  private hasRestoredClaim(): boolean {
+    const created = this.last('draft.created');
+    if (created === undefined) return this.hasAction;
+    const claimed = this.last('effect.claimed');
+    const outcomes = this.all('effect.unknown', 'effect.settled', 'effect.reconciled');
+    if (claimed === undefined) {
+      // An ordinary action that ends at once was refused or withdrawn, and has no row.
+      const endedAtOnce = isSameChange(created, this.last('draft.ended')) && !this.hasQuestion;
+      return outcomes.length > 0 || this.call.claimed !== undefined || endedAtOnce;
+    }
+    // An executor whose claim was lost writes it again, together with the outcome.
+    if (isSameChange(claimed, outcomes[0])) return true;
+    return outcomes.some((entry, index) =>
+      entry.type === 'effect.unknown' ? index > 0 : entry.body.source === 'witness' && entry.body.by === 'temporal',
+    );
+  }
+}
+
+function isSameChange(one: RequestEntry | undefined, other: RequestEntry | undefined): boolean {
+  const toChange = ({ entryId }: RequestEntry): string => entryId.slice(0, entryId.lastIndexOf('/'));
+  return one !== undefined && other !== undefined && toChange(one) === toChange(other);
+}

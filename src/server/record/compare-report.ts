@@ -1,0 +1,146 @@
+import { sha256Hex } from '../../contract/canonical.ts';
+import { errorMessage } from '../../contract/text.ts';
+import type { ReportComparison } from '../../contract/verification.ts';
+import { findAmounts } from '../../judge/amounts.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { compareRow, isErasedRow, mustHaveRow, type ReportedRequest } from '../../policy/audit/compare-row.ts';
+import { RowCheck } from '../../policy/audit/row-check.ts';
+import { getTool, isCall } from '../../policy/call/call-request.ts';
+import { hasRow, isAllowed, toRequestRow } from '../../policy/request-row.ts';
+import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import type { RequestEvidence } from '../../store/approval/request-evidence.ts';
+import { listKeyRows } from '../../store/approval/request-keys.ts';
+import { StoreUnavailable } from '../../store/database/unavailable.ts';
+import type { Store } from '../../store/open.ts';
+import { completeRow } from './request-rows.ts';
+
+export type ReportStore = Pick<Store, 'requestEvidence' | 'rules' | 'ledger'>;
+
+/** The stored text of a rules file, and what is wrong with it. */
+interface StoredRules {
+  readonly text?: string | undefined;
+  readonly fault?: string;
+}
+
+const MAX_NAMED_ROWS = 10;
+const MAX_CACHED_RULES = 100;
+
+/** Compares every row of the request report, including the allowed calls, with the ledger's entries. */
+export async function compareReport(
+  store: ReportStore,
+  onProgress?: (rows: number) => void,
+): Promise<ReportComparison> {
+  const result: ReportComparison = {
+    rows: 0,
+    allowedRows: 0,
+    erasedRows: 0,
+    differingRows: 0,
+    differences: [],
+    unchecked: [],
+  };
+  const readRules = createRulesReader(store);
+  const addDifference = (id: string, column: string, report: string): void => {
+    const check = new RowCheck(id);
+    check.addDifference(column, report, column === 'row' ? 'a request' : 'no such request');
+    addFindings(result, id, check);
+  };
+
+  for await (const page of store.requestEvidence.streamPages()) {
+    for (const evidence of page) {
+      const { id } = evidence.stored;
+      const check = new RowCheck(id);
+      try {
+        await compareRequest(check, evidence, readRules);
+        countRow(result, evidence.state);
+      } catch (error) {
+        if (error instanceof StoreUnavailable) throw error;
+        check.addDifference('row', `unreadable data (${errorMessage(error)})`, 'a request');
+      }
+      addFindings(result, id, check);
+    }
+    onProgress?.(result.rows + result.allowedRows);
+  }
+  for await (const id of store.requestEvidence.streamMissingIds()) addDifference(id, 'row', 'no row');
+  for await (const id of store.requestEvidence.streamStrayIds()) addDifference(id, 'index', 'an index entry');
+  return result;
+}
+
+async function compareRequest(
+  check: RowCheck,
+  evidence: RequestEvidence,
+  readRules: (version: string) => Promise<StoredRules>,
+): Promise<void> {
+  const { state, grant, request, stored } = evidence;
+  if (state === undefined) throw new Error('not JSON');
+  const isListed = hasRow(state) || isAllowed(state);
+  if (isListed && request.entries.length === 0) return check.addDifference('row', 'a row', 'no such request');
+  if (!isListed && mustHaveRow(request)) return check.addDifference('row', 'no row', 'a request');
+  compareIndex(check, state, evidence);
+  if (!isListed) return;
+
+  const bare = toRequestRow(state, grant);
+  const { text, fault } = bare.rulesVersion === undefined ? {} : await readRules(bare.rulesVersion);
+  if (fault !== undefined) check.addDifference('rules', fault, `the text with the digest ${bare.rulesVersion}`);
+  const row = completeRow({ row: bare, state }, text);
+  const findRowAmounts: ReportedRequest['findAmounts'] = (requested, approved) => {
+    if (text === undefined || !isCall(state)) return {};
+    const call = { tool: getTool(state.draft), requested, approved, line: row.line };
+    return findAmounts(call, loadRulesText(RULES_FILE, text).rules);
+  };
+  check.expectSame('requestId', row.requestId, stored.id);
+  compareRow(check, { row, state, findAmounts: findRowAmounts }, evidence);
+}
+
+/** The index follows from the row, which is itself compared with the ledger. */
+function compareIndex(check: RowCheck, state: RequestState, { keys, grant, stored, request }: RequestEvidence): void {
+  const describe = ({ key, time, isOpen }: RequestEvidence['keys'][number]): string =>
+    `${key} at ${time}${Number(isOpen) === 0 ? '' : ' (open)'}`;
+  const [found, expected] = [keys.map(describe), listKeyRows(state, grant).map(describe)];
+  const extra = found.filter((each) => !expected.includes(each));
+  const missing = expected.filter((each) => !found.includes(each));
+  if (extra.length > 0 || missing.length > 0) check.addDifference('index', extra.join(', '), missing.join(', '));
+  if (!isAllowed(state)) return;
+
+  // Allowed calls have no keys, so the report finds them by these columns.
+  const { agent, createdAt, summary } = stored;
+  check.expectSame('index', { agent, summary }, { agent: state.draft?.request.agent, summary: null });
+  // A restore can replace a call by the lost one with the same ID, and keeps the column.
+  const createdInState = new Date(state.createdAtMs).toISOString();
+  check.expectSame('index', createdAt, createdInState, request.isRestored ? 'restored' : undefined);
+}
+
+/** The rules give an amount its unit. Their version is the digest of their text. */
+function createRulesReader({ rules, ledger }: ReportStore): (version: string) => Promise<StoredRules> {
+  const cache = new Map<string, StoredRules>();
+  const read = async (version: string): Promise<StoredRules> => {
+    // Read first, because a text is stored together with this entry. The rules of a team laptop have neither.
+    const [recorded] = await ledger.listEntries({ run: 'rules', type: 'rules.stored', fields: { version }, limit: 1 });
+    const text = (await rules.mapTexts([version]))[version];
+    if (text === undefined) return recorded === undefined ? {} : { fault: 'no text' };
+    return sha256Hex(text) === version ? { text } : { text, fault: 'another text' };
+  };
+  return async (version) => {
+    const found = cache.get(version) ?? (await read(version));
+    if (cache.size >= MAX_CACHED_RULES) cache.clear();
+    cache.set(version, found);
+    return found;
+  };
+}
+
+function countRow(result: ReportComparison, state: RequestState | undefined): void {
+  if (state === undefined) return;
+  if (hasRow(state)) result.rows += 1;
+  else if (isAllowed(state)) result.allowedRows += 1;
+  else return;
+  if (isErasedRow(state)) result.erasedRows += 1;
+}
+
+function addFindings(result: ReportComparison, requestId: string, { differences, unchecked }: RowCheck): void {
+  if (differences.length > 0) result.differingRows += 1;
+  if (result.differingRows <= MAX_NAMED_ROWS) result.differences.push(...differences);
+  for (const { column, reason } of unchecked) {
+    const known = result.unchecked.find((each) => each.column === column && each.reason === reason);
+    if (known === undefined) result.unchecked.push({ column, reason, rows: 1, firstRequestId: requestId });
+    else known.rows += 1;
+  }
+}

@@ -1,0 +1,252 @@
+import { randomUUID } from 'node:crypto';
+import { sql } from 'kysely';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { getStoreLocation } from '../../../src/config/config.ts';
+import { RequestRow } from '../../../src/contract/request-table.ts';
+import { emptyRequest } from '../../../src/policy/retention.ts';
+import { streamRequestRows } from '../../../src/server/record/request-rows.ts';
+import type { Database } from '../../../src/store/database/database.ts';
+import { openDatabase } from '../../../src/store/open.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { describeOnSharedDatabases } from '../../support/databases.ts';
+import { playWeek, WEEK_RULES } from '../../support/request-week.ts';
+import { forgeRequest, saveReportTables, type Forged } from './tamper.ts';
+
+const HOUR = 3_600_000;
+
+/** The column of the row that changes, the case of `playWeek`, the change, and the finding if it has another name. */
+type Forgery = [column: keyof RequestRow, session: string, change: (state: Forged) => unknown, finding?: string];
+
+const setVoter = ({ question: { approval } }: Forged, by: string): void => {
+  approval.accepted[0]!.decision.by = by;
+  approval.approvals[0]!.by = by;
+};
+
+const FORGERIES: Record<string, Forgery> = {
+  'the ID': ['requestId', 'quorum', (state) => (state.requestId = 'another')],
+  'the end': ['time', 'quorum', ({ question }) => (question.approval.endedAtMs -= 1)],
+  'the start': ['askedAt', 'quorum', (state) => (state.createdAtMs -= HOUR)],
+  'the requester': ['requester', 'quorum', ({ question }) => (question.approval.terms.requester = 'eve')],
+  'the agent': ['agent', 'quorum', ({ draft }) => (draft.request.agent = 'eve')],
+  'the tool': ['tool', 'quorum', ({ question }) => (question.approval.action.target['tool'] = 'label')],
+  'the title': ['title', 'edit', ({ question }) => (question.subject.title = 'Payout 1.00 EUR')],
+  'the summary': ['summary', 'rejection', ({ question }) => (question.subject.context['summary'] = 'Harmless')],
+  'the amount': ['amount', 'quorum', ({ draft }) => (draft.request.action.payload['cents'] = 15)],
+  'the edited amount': ['amount', 'edit', ({ draft }) => (draft.edited.payload['cents'] = 15)],
+  'the requested amount': ['requestedAmount', 'edit', ({ draft }) => (draft.request.action.payload['cents'] = 15)],
+  'the currency': ['currency', 'quorum', ({ draft }) => (draft.request.action.payload['currency'] = 'KRW')],
+  'the rule': ['rule', 'quorum', ({ draft }) => (draft.call.rule = 'label')],
+  'the rule of a rejected call': ['rule', 'rejection', ({ draft }) => (draft.call.rule = 'label')],
+  'the line': ['line', 'quorum', ({ draft }) => (draft.call.line = 9)],
+  'the version of the rules': ['rulesVersion', 'quorum', ({ draft }) => (draft.call.rulesVersion = '0'.repeat(64))],
+  'the folder': ['folder', 'quorum', ({ draft }) => (draft.call.folder = '/srv/other')],
+  'the answer': ['answer', 'rejection', ({ question }) => (question.approval.status = 'cancelled')],
+  'an expiry': ['answer', 'expiry', ({ question }) => (question.approval.default = 'approve')],
+  'an open request': ['answer', 'open', ({ question }) => (question.approval.status = 'approved')],
+  'the wait': ['seconds', 'quorum', ({ question }) => (question.approval.accepted[1]!.atMs += HOUR), 'decisions.at'],
+  'an approver': ['decisions', 'quorum', (state) => setVoter(state, 'eve')],
+  'an inherited approver': ['decisions', 'inherited', (state) => setVoter(state, 'eve')],
+  'a vote that counts': ['decisions', 'quorum', ({ question }) => question.approval.approvals.pop()],
+  'an added vote': [
+    'decisions',
+    'open',
+    ({ question }) =>
+      question.approval.approvals.push({ ...question.approval.approvals[0]!, by: 'eve', decisionId: 'x' }),
+  ],
+  'a take-back': ['decisions', 'take-back', ({ question }) => (question.approval.accepted[1]!.decision.reason = 'no')],
+  'a reason': [
+    'decisions',
+    'quorum',
+    ({ question }) => (question.approval.accepted[0]!.decision.reason = 'Removed by retention'),
+    'decisions.reason',
+  ],
+  'an edit': [
+    'decisions',
+    'edit',
+    ({ question }) => (question.approval.accepted[1]!.decision.edits['cents'] = 1),
+    'decisions.edits',
+  ],
+  'the origin of an approval': ['approvedIn', 'inherited', ({ question }) => (question.approvedIn = 'another')],
+  'the origin of a rejection': ['rejectedIn', 'rejection', ({ question }) => (question.rejectedIn = 'another')],
+  'the outcome': ['outcome', 'quorum', ({ draft }) => (draft.status = 'completed_with_error')],
+  'an unknown outcome': ['outcome', 'unknown', ({ draft }) => (draft.status = 'completed')],
+  'a call that never ran': ['outcome', 'rejection', ({ draft }) => (draft.status = 'completed')],
+  'a standing approval': ['approvedIn', 'standing', ({ draft }) => (draft.mandate = 'another')],
+  'the title of an allowed call': ['title', 'allowed', ({ draft }) => (draft.call.question.title = 'Nothing')],
+  'the time of an allowed call': ['askedAt', 'allowed', (state) => (state.createdAtMs -= HOUR)],
+  'an approval that passes as allowed': [
+    'answer',
+    'quorum',
+    (state) => Object.assign(state, { question: undefined, draft: { ...state.draft, approvedBy: 'policy' } }),
+  ],
+  'an erasure that leaves the ledger': [
+    'amount',
+    'quorum',
+    (state) => Object.assign(state, emptyRequest(state)),
+    'content',
+  ],
+};
+
+it('alters every column of the report', () => {
+  const altered = new Set(Object.values(FORGERIES).map(([column]) => column));
+
+  expect([...altered].sort()).toEqual(Object.keys(RequestRow.shape).sort());
+});
+
+describeOnSharedDatabases('verifying the report', (use) => {
+  let world: CallWorld;
+  let database: Database;
+  let undo: () => Promise<void>;
+  const ids: Record<string, string> = {};
+
+  beforeAll(async () => {
+    world = await CallWorld.start({ rules: WEEK_RULES, env: await use() });
+    await playWeek(world);
+    await world.mandate.rest();
+    for (const { run, body } of await world.mandate.store.ledger.listEntries({ type: 'draft.created' }))
+      ids['approvedIn' in body ? 'inherited' : run.split('/').at(-1)!] = body['draftId'] as string;
+    database = await openDatabase(getStoreLocation(world.mandate.config));
+    undo = await saveReportTables(database);
+  });
+  afterEach(() => undo());
+  afterAll(async () => {
+    await database.close();
+    await world.stop();
+  });
+
+  const execute = (statement: string) => database.write((tx) => sql.raw(statement).execute(tx));
+  const readFindings = async (): Promise<string[]> => {
+    const { ok, report } = await world.mandate.verifyLedger();
+    expect(ok).toBe(false);
+    return report!.differences.map(({ requestId, column }) => `${requestId} ${column}`);
+  };
+  const readColumn = async (id: string, column: keyof RequestRow): Promise<unknown> => {
+    const filter = { ids: [id], includeAllowed: true } as const;
+    for await (const row of streamRequestRows(filter, world.mandate.store)) return row[column];
+    return undefined;
+  };
+
+  it('checks every column of an untouched report', async () => {
+    const { ok, report } = await world.mandate.verifyLedger();
+
+    expect(ok).toBe(true);
+    expect(report).toEqual({
+      rows: 11,
+      allowedRows: 1,
+      erasedRows: 0,
+      differingRows: 0,
+      differences: [],
+      unchecked: [],
+    });
+  });
+
+  it.each(Object.entries(FORGERIES))('notices a change of %s', async (_name, [column, session, change, finding]) => {
+    const id = ids[session]!;
+    const before = await readColumn(id, column);
+
+    await forgeRequest(database, id, change);
+
+    expect(await readColumn(id, column)).not.toEqual(before);
+    expect(await readFindings()).toContain(`${id} ${finding ?? column}`);
+  });
+
+  it('names both values of a difference', async () => {
+    await forgeRequest(database, ids['edit']!, ({ draft }) => (draft.edited.payload['cents'] = 15));
+
+    expect((await world.mandate.verifyLedger()).report?.differences).toContainEqual({
+      requestId: ids['edit'],
+      column: 'amount',
+      report: '0.15',
+      ledger: '99.90',
+    });
+  });
+
+  it.each([
+    [
+      'a deleted request',
+      'quorum',
+      `delete from requests where id = 'ID'; delete from request_keys where request_id = 'ID'`,
+      'row',
+    ],
+    ['a deleted allowed call', 'allowed', `delete from requests where id = 'ID'`, 'row'],
+    ['a damaged request', 'quorum', `update requests set state = '{"draft":7}' where id = 'ID'`, 'row'],
+    ['a request that is no JSON', 'quorum', `update requests set state = 'gone' where id = 'ID'`, 'row'],
+    ['a deleted key', 'quorum', `delete from request_keys where request_id = 'ID' and key = 'person/ben'`, 'index'],
+    [
+      'a moved key',
+      'quorum',
+      `update request_keys set time = '2001-01-01T00:00:00.000Z' where request_id = 'ID'`,
+      'index',
+    ],
+    ['a hidden request', 'quorum', `update request_keys set is_open = 1 where request_id = 'ID'`, 'index'],
+    ['an added key', 'quorum', `insert into request_keys values ('ID', 'person/eve', '', 0)`, 'index'],
+    ['a hidden allowed call', 'allowed', `update requests set summary = '{}' where id = 'ID'`, 'index'],
+    ['a moved allowed call', 'allowed', `update requests set created_at = '2001' where id = 'ID'`, 'index'],
+    ['an allowed call of another agent', 'allowed', `update requests set agent = 'eve' where id = 'ID'`, 'index'],
+    ['another unit', 'quorum', `update rule_versions set text = replace(text, 'cents: true', 'cents: false')`, 'rules'],
+    ['deleted rules', 'quorum', 'delete from rule_versions', 'rules'],
+    ['a deleted standing approval', 'standing', 'delete from mandates', 'decisions'],
+    [
+      'content that is only gone from the ledger',
+      'quorum',
+      `delete from ledger_contents where request_id = 'ID'`,
+      'content',
+    ],
+  ])('notices %s', async (_name, session, statements, finding) => {
+    const id = ids[session]!;
+
+    for (const statement of statements.split('; ')) await execute(statement.replaceAll('ID', id));
+
+    // Changed rules affect more rows than are named.
+    expect(await readFindings()).toContainEqual(
+      finding === 'rules' ? expect.stringMatching(/ rules$/) : `${id} ${finding}`,
+    );
+  });
+
+  it('notices an invented request, and a key without a request', async () => {
+    await database.write(async (tx) => {
+      const row = await tx
+        .selectFrom('requests')
+        .selectAll()
+        .where('id', '=', ids['quorum']!)
+        .executeTakeFirstOrThrow();
+      await tx
+        .insertInto('requests')
+        .values({ ...row, id: 'invented' })
+        .execute();
+    });
+    await forgeRequest(database, 'invented', (state) => (state.requestId = 'invented'));
+    await execute(`insert into request_keys values ('stray', 'all/', '', 0)`);
+
+    expect(await readFindings()).toEqual(['invented row', 'stray index']);
+  });
+
+  it('counts all rows that differ, and names the first ten', async () => {
+    await execute('delete from request_keys');
+
+    const { report } = await world.mandate.verifyLedger();
+
+    expect([report?.differingRows, report?.differences.length]).toEqual([11, 10]);
+  });
+
+  // Last, because `undo` leaves its entries in the ledger.
+  it('raises no alarm while calls are being made', async () => {
+    let calls = 0;
+    const keepCalling = async (session: string): Promise<void> => {
+      while (calls < 40) {
+        calls += 1;
+        const attempt = randomUUID();
+        const { id } = await world.call({ session, tool: 'look_up', input: { order: calls }, attempt });
+        await world.report(id!, { outcome: 'happened', attempt });
+      }
+    };
+    const calling = Promise.all(['one', 'two', 'three'].map(keepCalling));
+    const differences = [];
+
+    do differences.push(...(await world.mandate.verifyLedger()).report!.differences);
+    while (calls < 40);
+    await calling;
+
+    expect(differences).toEqual([]);
+  });
+});

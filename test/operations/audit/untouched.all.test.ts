@@ -1,0 +1,106 @@
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { gunzipSync } from 'node:zlib';
+import { expect, it, onTestFinished } from 'vitest';
+import { auditDatabase } from '../../../src/server/record/audit.ts';
+import { openDatabase, type Store } from '../../../src/store/open.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
+import { describeOnSqlite, type Fresh } from '../../support/databases.ts';
+import { pruneContent } from '../../support/erasure.ts';
+import { until } from '../../support/until.ts';
+import { forgeRequest, type Forged } from './tamper.ts';
+
+async function openRecorded(fresh: Fresh, format: number) {
+  const database = await fresh({ isEmpty: true });
+  const { file } = database.location as { file: string };
+  await writeFile(
+    file,
+    gunzipSync(readFileSync(new URL(`../../store/database/format-${format}.db.gz`, import.meta.url))),
+  );
+  const store = await database.open();
+  await store.migrate();
+  const forge = async (change: (state: Forged) => unknown): Promise<void> => {
+    const [latest] = await store.requestTable.list({ result: 'done', limit: 1 });
+    const direct = await openDatabase({ file });
+    await forgeRequest(direct, latest!.row.requestId, change).finally(() => direct.close());
+  };
+  return { store, forge };
+}
+
+async function eraseEverything({ pruning }: Store): Promise<void> {
+  const period = { from: '', before: '9999' };
+  const options = { isDryRun: false, nowMs: Date.now() };
+  await pruning.pruneEntries(period, options);
+  await pruning.pruneRequests(period, options);
+  await pruning.pruneRuns(period, options);
+}
+
+describeOnSqlite('the data of a released format', (fresh) => {
+  it.each([1, 3, 4, 5, 6])('verifies in format %d, before and after its erasure', async (format) => {
+    const { store } = await openRecorded(fresh, format);
+
+    const before = await auditDatabase(store);
+    await eraseEverything(store);
+    const after = await auditDatabase(store);
+
+    expect(before).toMatchObject({ ok: true, erased: 0, report: { erasedRows: 0, differences: [] } });
+    expect(before.report?.rows).toBeGreaterThan(0);
+    expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
+    // The recording of format 4 only has open requests.
+    expect(after.report?.erasedRows === 0).toBe(format === 4);
+  });
+
+  it.each([1, 6])('shows another requester in format %d', async (format) => {
+    const { store, forge } = await openRecorded(fresh, format);
+
+    await forge((state) => ((state.question?.approval.terms ?? state.draft.request).requester = 'eve'));
+
+    expect((await auditDatabase(store)).report?.differences).toMatchObject([{ column: 'requester', report: 'eve' }]);
+  });
+
+  it.each([
+    [
+      'an hour',
+      3_600_000,
+      { ok: true, report: { unchecked: [{ column: 'time', reason: 'earlier_version', rows: 1 }] } },
+    ],
+    ['a quarter', 90 * 86_400_000, { ok: false, report: { differences: [{ column: 'time' }] } }],
+  ])('has no exact times, which shows if a row moves by %s', async (_name, ms, expected) => {
+    const { store, forge } = await openRecorded(fresh, 1);
+
+    await forge(({ question }) => (question.approval.endedAtMs -= ms));
+
+    expect(await auditDatabase(store)).toMatchObject(expected);
+  });
+});
+
+it('verifies a call with credentials in its arguments, its edit and its reason, until and after its erasure', async () => {
+  const rules = `version: 2
+approvers: [ana]
+ask:
+  - tool: pay
+    editable: [cents, password]
+    show:
+      Amount: { money: input.cents, currency: EUR, cents: true }`;
+  const world = await CallWorld.start({ rules });
+  onTestFinished(() => world.stop());
+  const key = ['ghp', 'a1b2c3d4e5f6a7b8c9d0'].join('_');
+  const call = { session: 'chat', tool: 'pay', input: { cents: 900, password: 1234, note: `use ${key}`, [key]: true } };
+  const { id = '' } = await world.call({ ...call, attempt: undefined });
+  await until('the request', async () => (await world.mandate.store.requests.get(id))?.state.question);
+  const edits = { cents: 90, password: 5678 };
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', reason: `checked with ${key}`, edits });
+  const attempt = randomUUID();
+  await world.call({ ...call, attempt });
+  await world.report(id, { outcome: 'happened', attempt });
+
+  const before = await world.mandate.verifyLedger();
+  await pruneContent(world.mandate);
+  const after = await world.mandate.verifyLedger();
+
+  expect(before).toMatchObject({ ok: true, report: { rows: 1, unchecked: [] } });
+  expect(after).toMatchObject({ ok: true, report: { rows: 1, erasedRows: 1, unchecked: [] } });
+  expect(after.erased).toBeGreaterThan(0);
+});
