@@ -36,6 +36,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-page-times.ts')).measurePageTimes(history)),
   ],
   requests: async (_, { requests }) => (await import('./measure-requests.ts')).measureRequests(requests),
+  verify: async (_, { requests }) => (await import('./measure-verification.ts')).measureVerification(requests),
   hooks: async (environment, { hooks }) => [
     ...(await (await import('./measure-hooks.ts')).measureHooks(environment, hooks)),
     ...(await import('./measure-judge.ts')).measureJudge(environment),
