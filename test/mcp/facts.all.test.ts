@@ -350,3 +350,39 @@ it('keeps an approval through a restart and a failed fetch, and logs the cause',
   expect(JSON.parse(readFileSync(join(shop.project.folder, 'monday.json'), 'utf8'))).toMatchObject({ refunded: 150 });
   expect(log).toContain('No order lost of Mia Li');
 });
+
+it('lets calls on two servers see the same fact, and still keeps them within a budget', async () => {
+  const project = world.addProject(`facts:
+  order: { fetch: till/get_order, with: { id: input.order } }
+wait: 1s
+allow:
+  - tool: till/refund
+    when: input.amount + context.order.refunded <= context.order.total
+    budget: { sum: input.amount, max: 150, per: 1h, by: input.order }
+`);
+  const servers = [{ name: 'till', launch: { command: process.execPath, args: [SHOP], env: {} } }];
+  const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
+  saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
+  project.write('shared.json', JSON.stringify(ORDER));
+  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'cashier']);
+  const second = world.cli.start(['serve', '--listen', '127.0.0.1:0', '--json']);
+  onTestFinished(async () => {
+    second.kill('SIGTERM');
+    await second.ended();
+  });
+  await until('the second server', () => second.output.stdout.endsWith('}\n'));
+  const { page } = JSON.parse(second.output.stdout) as { page: string };
+  const here = await project.connectOverHttp('/mcp/till', key);
+  const there = await project.connectOverHttp(new URL('/mcp/till', page).href, key);
+  const running = here.call('refund', { order: 'shared', amount: 70, until: 'go' });
+  await until('the first refund', () => project.calls().includes('refund shared 70'));
+
+  // Together with the running refund, each is more than the order's total of 100.
+  const overBudget = await there.call('refund', { order: 'shared', amount: 90 });
+  const withinBudget = await there.call('refund', { order: 'shared', amount: 40 });
+  project.write('go', '');
+  await running;
+
+  expect([overBudget, withinBudget]).toEqual([saying('Waiting'), saying('Refunded 40')]);
+  expect(project.calls()).not.toContain('refund shared 90');
+});

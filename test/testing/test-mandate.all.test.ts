@@ -233,6 +233,29 @@ it.each(['empty', 'missing'])('fails a replay if the folder is %s', async (name)
   );
 });
 
+it('works under node:test, whose process ends by itself', async () => {
+  await built();
+  const file = path.join(folder, 'gate.test.mjs');
+  await writeFile(
+    file,
+    `
+    import assert from 'node:assert/strict';
+    import { test } from 'node:test';
+    import { startTestMandate } from ${JSON.stringify(new URL('../../dist/testing.js', import.meta.url))};
+    test('completes after an approval', async (context) => {
+      const mandate = await startTestMandate({ people: ['ana'], timeoutSeconds: 120 });
+      context.after(() => mandate.close());
+      const run = await mandate.start(${JSON.stringify(aRun([aGate()]))});
+      await (await run.waitForRequest()).approve('ana');
+      assert.equal((await run.result()).status, 'completed');
+    });`,
+  );
+
+  const { stdout } = await execa(process.execPath, ['--test', '--test-reporter=tap', file], { cwd: folder });
+
+  expect(stdout).toMatch(/^ *ok 1 - completes after an approval$/m);
+});
+
 it('leaves no process and no data if the process of a test is killed', async () => {
   await built();
   const cwd = await realpath(await mkdtemp(path.join(folder, 'killed-')));

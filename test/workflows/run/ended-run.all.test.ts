@@ -1,6 +1,12 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client as TemporalClient, Connection, ServiceError, type WorkflowHandle } from '@temporalio/client';
+import {
+  Client as TemporalClient,
+  Connection,
+  QueryRejectedError,
+  ServiceError,
+  type WorkflowHandle,
+} from '@temporalio/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hasRunEnded } from '../../../src/activities/ended-run.ts';
 import { createTaskGate } from '../../../src/calls/hook/create-task-gate.ts';
@@ -53,6 +59,23 @@ const endOf = (requestId: string) =>
     const { draft } = (await mandate.store.requests.get(requestId))?.state ?? {};
     return (draft?.status === 'cancelled' || draft?.status === 'completed') && draft;
   });
+
+it('a terminated run still lists its cancelled request, unless the query refuses closed workflows', async () => {
+  const { runId, requestId } = await startWaiting(aGate());
+  const run = workflowOf(runId);
+  await until('the open request', async () => (await run.query<unknown[]>('openRequests')).length === 1);
+
+  await run.terminate();
+  await until('the cancellation', async () => (await client.inbox({ run: runId })).length === 0);
+
+  expect(await run.query('openRequests')).toMatchObject([{ requestId }]);
+  const {
+    connection,
+    options: { namespace },
+  } = mandate.client;
+  const strict = new TemporalClient({ connection, namespace, workflow: { queryRejectCondition: 'NOT_OPEN' } });
+  await expect(strict.workflow.getHandle(run.workflowId).query('openRequests')).rejects.toThrow(QueryRejectedError);
+});
 
 describe('an approved action', () => {
   it('is cancelled if its run was terminated while the workers were down', async () => {
