@@ -8,6 +8,7 @@ import { BARE_TASK_QUEUE, type BareInput } from './bare-messages.ts';
 import { openBenchEnvironment, type BenchEnvironment } from './bench-environment.ts';
 import { issueKeys, startCallServer, type CallServer } from './call-server.ts';
 import type { Figure } from './figure.ts';
+import { measureLockHold } from './measure-lock.ts';
 import { explainMissingServer } from './postgresql.ts';
 import { median } from './statistics.ts';
 import { BODY } from './variant.ts';
@@ -23,7 +24,7 @@ export interface LoadSize {
 }
 
 type Work = (caller: number) => Promise<unknown>;
-type Case = 'bare' | 'plain' | 'remarks' | 'distant' | 'filled' | 'beside';
+type Case = 'bare' | 'plain' | 'remarks' | 'distant' | 'filled' | 'beside' | 'nearLock' | 'distantLock';
 
 const PROXY = fileURLToPath(new URL('./delay-proxy.mjs', import.meta.url));
 const NAME = 'allowed calls at full load on PostgreSQL';
@@ -43,13 +44,25 @@ export async function measureLoad(
   const cleanUps: (() => unknown)[] = [() => environment.close()];
   try {
     const cases = await prepareCases(environment, size, (cleanUp) => cleanUps.push(cleanUp));
-    const rates: Record<Case, number[]> = { bare: [], plain: [], remarks: [], distant: [], filled: [], beside: [] };
+    const results: Record<Case, number[]> = {
+      bare: [],
+      plain: [],
+      remarks: [],
+      distant: [],
+      filled: [],
+      beside: [],
+      nearLock: [],
+      distantLock: [],
+    };
     for (let round = 1; round <= size.rounds; round += 1) {
       progress(`Load: round ${round} of ${size.rounds}`);
-      for (const name of Object.keys(rates) as Case[]) rates[name].push(await cases[name]());
+      for (const name of Object.keys(results) as Case[]) results[name].push(await cases[name]());
     }
     const compare = (name: string, against: Case, own: Case, atLeast: number): Figure => {
-      return { name, unit: '1/s', bare: median(rates[against]), mandate: median(rates[own]), goal: { atLeast } };
+      return { name, unit: '1/s', bare: median(results[against]), mandate: median(results[own]), goal: { atLeast } };
+    };
+    const describeLock = (name: string, own: Case): Figure => {
+      return { name, unit: 'ms', bare: undefined, mandate: median(results[own]) };
     };
     return [
       compare(NAME, 'bare', 'plain', 1.6),
@@ -57,6 +70,8 @@ export async function measureLoad(
       compare('the same with 1 ms more for each round trip, against none', 'plain', 'distant', 0.7),
       compare(`the same with ${size.uses} uses in each budget, against few`, 'plain', 'filled', 0.9),
       compare(`the same beside ${size.waiting} waiting agents, against none`, 'plain', 'beside', 0.8),
+      describeLock("time for which a call holds the ledger's lock", 'nearLock'),
+      describeLock('the same with 1 ms more for each round trip', 'distantLock'),
     ];
   } finally {
     for (const cleanUp of cleanUps.reverse()) await cleanUp();
@@ -102,6 +117,8 @@ async function prepareCases(
     distant: () => measureRate(distant, size),
     filled: () => measureRate(filled, size),
     beside: () => whileWaiting(waiters, database, () => measureRate(plain, size)),
+    nearLock: () => measureLockHold(database, () => plain(0), size.seconds),
+    distantLock: () => measureLockHold(database, () => distant(0), size.seconds),
   };
 }
 

@@ -1,6 +1,7 @@
 import { rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { sql } from 'kysely';
+import Sqlite from 'libsql';
 import { getStoreLocation, readConfig } from '../src/config/config.ts';
 import type { Database } from '../src/store/database/database.ts';
 import { openDatabase, openStore } from '../src/store/open.ts';
@@ -27,7 +28,7 @@ const PRUNED_AFTER_MS = 401 * 86_400_000;
 // Smaller tables and indexes count only in the totals.
 const LISTED_FROM_BYTES = 10;
 
-/** Measures what an allowed call adds to each table and index of PostgreSQL, and what stays after pruning. */
+/** Measures what an allowed call adds to each table and index of PostgreSQL and to Temporal, and what pruning leaves. */
 export async function measureStorage(
   postgresql: string,
   { few, many }: StorageSize,
@@ -86,6 +87,7 @@ async function measureCopy({ settings, folder }: BenchEnvironment, postgresql: s
   const store = await openStore(getStoreLocation(config));
   try {
     const stored = await measureRelations(database, 'stored');
+    stored.set("stored: Temporal's SQLite file", measureTemporal(folder));
     stored.set('stored: backup, a SQLite file', await measureBackup(database, folder));
     const packed = await measurePacked(database, 'packed');
     await prune(store, config, { parts: ['rows'], by: 'bench', isDryRun: false, nowMs: Date.now() + PRUNED_AFTER_MS });
@@ -125,4 +127,17 @@ async function measureBackup(database: Database, folder: string): Promise<number
   const { size } = await stat(file);
   await rm(file);
   return size;
+}
+
+/** Counts the pages in use, because the file's size omits its write-ahead log and includes free pages. */
+function measureTemporal(folder: string): number {
+  const database = new Sqlite(path.join(folder, 'temporal.db'), { timeout: 5_000 });
+  try {
+    const query = `
+      select (page_count - freelist_count) * page_size as bytes
+      from pragma_page_count, pragma_freelist_count, pragma_page_size`;
+    return (database.prepare(query).get() as { bytes: number }).bytes;
+  } finally {
+    database.close();
+  }
 }
