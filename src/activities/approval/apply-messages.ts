@@ -21,6 +21,7 @@ import {
 } from '../../policy/approval/request-state.ts';
 import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import type { ActionFacts } from '../../policy/call/logged-call.ts';
+import { findChanges } from '../../policy/call/call-request.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { refuseCallEdit } from './call-edit.ts';
@@ -61,7 +62,7 @@ export function applyMessages(
         : now;
       const judged = applyMessage(before, message, circumstances, messageChanges, nowMs);
       now = judged.state;
-      const objecting = listObjectors(message, judged.answer);
+      const objecting = listObjectors(message, judged.answer, now);
       objectors.push(...objecting);
       now = changeApproval(now, (approval) => applyObjections(approval, objecting));
       appendChanges(changes, messageChanges);
@@ -119,12 +120,20 @@ export function requireMinimumQuorum(state: RequestState, approvalRules: Minimum
 }
 
 /** Returns the people for whom a refused signal is an objection. It is none if the request is rejected anyway. */
-function listObjectors(message: PreparedMessage, answer: DecisionAnswer | null): readonly string[] {
+function listObjectors(
+  message: PreparedMessage,
+  answer: DecisionAnswer | null,
+  { question }: RequestState,
+): readonly string[] {
   if (answer === null || answer.outcome === 'accepted' || answer.status === 'rejected') return [];
   if (message.kind === 'unread') return message.objectors;
   if (message.kind !== 'decision' || !message.isSignal) return [];
   if (!message.verified.ok) return message.objectors;
-  return message.wire.verdict === 'reject' ? [message.verified.by] : [];
+  // Someone who approves 90 instead of 900 objects to the 900. An edit that was merely repeated changes nothing.
+  const { verdict, edits } = message.wire;
+  const isInvalidEdit = answer.outcome === 'Invalid' && edits !== undefined && question !== undefined;
+  const wantsChange = isInvalidEdit && findChanges(question.approval.action.payload, edits) !== undefined;
+  return verdict === 'reject' || wantsChange ? [message.verified.by] : [];
 }
 
 function listRefusal(

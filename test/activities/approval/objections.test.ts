@@ -25,6 +25,24 @@ describeOnEachDatabase('the timeout of a request', (fresh) => {
     expect(await later.decide('ben', 'approve')).toMatchObject({ outcome: 'accepted', status: 'approved' });
   });
 
+  it('rejects after a signalled edit was refused', async () => {
+    const request = await openOn(await openFresh(fresh), APPROVES);
+
+    await request.decide({ by: 'ana', edits: { amount: 90 } }, 'approve');
+
+    expect(await request.item()).toMatchObject({ status: 'pending', onTimeout: 'reject' });
+  });
+
+  it('still approves after an accepted edit was signalled again', async () => {
+    const request = await openOn(await openFresh(fresh), { ...APPROVES, editable: ['amount'], rule: { quorum: 2 } });
+    const edit = { by: 'ana', edits: { amount: 90 } };
+
+    const answers = [await request.decide(edit, 'approve'), await request.decide(edit, 'approve')];
+
+    expect(answers.map(({ outcome }) => outcome)).toEqual(['accepted', 'Invalid']);
+    expect((await request.item()).onTimeout).toBe('approve');
+  });
+
   it('still approves after a refused update, whose sender has got the answer', async () => {
     const request = await openOn(await openFresh(fresh), APPROVES);
 
