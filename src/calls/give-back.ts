@@ -1,5 +1,6 @@
 import type { CallAnswer, LaterAttempt, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { JsonObject } from '../contract/json.ts';
 import { identifyCall, isCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
@@ -114,7 +115,7 @@ async function interrupt(id: string, { error, mark, saveRelated }: Interruption,
       if (!isCall(state) || marks === undefined) throw new ClaimInUse();
       const update = buildCallUpdate(state, (draft) => {
         draft.addLimitAlertNotifications(alerts);
-        draft.recordOutcome({ error }, { source: 'attempt', by: 'attempt', ...describeRetry(marks) });
+        draft.recordOutcome({ error }, { source: 'attempt', by: 'attempt', ...describeInterruption(marks) });
         return { ...STATUS_MARKS.interrupted, ...marks };
       });
       return { ...update, saveRelated };
@@ -128,9 +129,9 @@ async function interrupt(id: string, { error, mark, saveRelated }: Interruption,
   return true;
 }
 
-/** Returns what the ledger records about a temporary failure. */
-function describeRetry({ failedAttempts, retryAtMs }: Partial<CallState>): { attempt?: number; retryAt?: string } {
-  if (failedAttempts === undefined || retryAtMs === undefined) return {};
+/** Returns what the ledger records about a temporary failure, or about a tool that never started. */
+function describeInterruption({ failedAttempts, retryAtMs }: Partial<CallState>): JsonObject {
+  if (failedAttempts === undefined || retryAtMs === undefined) return { isUnstarted: true };
   return { attempt: failedAttempts, retryAt: new Date(retryAtMs).toISOString() };
 }
 

@@ -62,7 +62,7 @@ function isTakeBack(approval: ApprovalState, index: number): boolean {
 }
 
 function describeTakeBack(reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {
-  return describeVerdict('take_back', reason.slice(`${TAKEN_BACK}: `.length));
+  return describeVerdict('take_back', reason.slice(TAKEN_BACK.length).replace(/^:? /, ''));
 }
 
 function describeVerdict(verdict: RowDecision['verdict'], reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {

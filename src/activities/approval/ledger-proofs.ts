@@ -3,7 +3,13 @@ import type { ProvenDecision } from '../../contract/approval/proof.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import type { SignatureCounts, UncheckedReason } from '../../contract/verification.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
-import { followTrail, inheritTrail, isSignedFor, type ActionTrail } from '../../policy/audit/action-trail.ts';
+import {
+  followTrail,
+  inheritTrail,
+  isSignedFor,
+  type ActionTrail,
+  type TrailFault,
+} from '../../policy/audit/action-trail.ts';
 import { isContentErased, toShownEntry } from '../../policy/ledger-content.ts';
 import { NO_REASON } from '../../policy/pause.ts';
 import type { Lookup } from '../../policy/verify-ledger.ts';
@@ -45,10 +51,13 @@ export class LedgerProofs {
   readonly counts: SignatureCounts = { valid: 0, unsigned: 0, unchecked: {} };
   private readonly tokens: Lookup<IssuedToken>;
   private readonly trails: Lookup<ActionTrail>;
+  /** The IDs of each request's decisions that count as valid. */
+  private readonly signed: Lookup<readonly string[]>;
 
   constructor(createLookup: <Value>(name: string) => Lookup<Value> = () => new Map()) {
     this.tokens = createLookup('tokens');
     this.trails = createLookup('trails');
+    this.signed = createLookup('signed');
   }
 
   get verified(): number {
@@ -63,26 +72,41 @@ export class LedgerProofs {
     }
     if (!ABOUT_ACTION.has(given.type)) return undefined;
     const entry = toShownEntry(given);
-    const id = asText(entry.body['requestId'] ?? entry.body['draftId']) ?? '';
+    const id = asText(entry.body[entry.type.startsWith('approval.') ? 'requestId' : 'draftId']) ?? '';
     const before = this.trails.get(id);
-    let trail = this.findInheritedTrail(entry) ?? followTrail(before, entry);
-
-    if (entry.type === 'approval.decision') {
-      const judged = this.judgeDecision(entry, before);
-      if ('error' in judged) return judged.error;
-      this.count(judged.is);
-      if (trail !== undefined && judged.is === 'valid') trail = { ...trail, isSigned: true };
-    }
-    if (trail?.isSigned === true && trail.fault === 'changed')
-      return `the entry names another action than the one that was signed for request ${id}`;
+    const trail = this.findInheritedTrail(entry) ?? followTrail(before, entry);
     if (trail !== undefined) this.trails.set(id, trail);
-    return undefined;
+    const error = entry.type === 'approval.decision' ? this.checkDecision(id, entry, before) : undefined;
+    return error ?? (trail?.fault === undefined ? undefined : this.applyFault(trail.approvedIn ?? id, trail.fault));
   }
 
   private findInheritedTrail(entry: LedgerEntry): ActionTrail | undefined {
     const approvedIn = entry.type === 'draft.created' ? asText(entry.body['approvedIn']) : undefined;
-    const approved = approvedIn === undefined ? undefined : this.trails.get(approvedIn);
-    return approved?.isApproved === true ? inheritTrail(approved, entry) : undefined;
+    if (approvedIn === undefined) return undefined;
+    const approved = this.trails.get(approvedIn);
+    return approved && inheritTrail(approved.approvedIn ?? approvedIn, approved, entry);
+  }
+
+  private checkDecision(id: string, entry: LedgerEntry, trail: ActionTrail | undefined): string | undefined {
+    const judged = this.judgeDecision(entry, trail);
+    if ('error' in judged) return judged.error;
+    this.count(judged.is, 1);
+    if (judged.is !== 'valid') return undefined;
+    const [decisionId = '', earlier = []] = [asText(entry.body['decisionId']), this.signed.get(id)];
+    if (earlier.includes(decisionId)) return `the signed decision ${decisionId} is recorded twice`;
+    this.signed.set(id, [...earlier, decisionId]);
+    return undefined;
+  }
+
+  /** A signature that was valid so far no longer is, if a later entry may be about another action. */
+  private applyFault(id: string, fault: TrailFault): string | undefined {
+    const { length } = this.signed.get(id) ?? [];
+    if (length === 0) return undefined;
+    if (fault === 'changed') return `the entry names another action than the one that was signed for request ${id}`;
+    this.count('valid', -length);
+    this.count(fault, length);
+    this.signed.set(id, []);
+    return undefined;
   }
 
   private judgeDecision(entry: LedgerEntry, trail: ActionTrail | undefined): Judgement {
@@ -110,16 +134,16 @@ export class LedgerProofs {
       return failUnlessRedacted(`the proof of ${name} was not made by ${decision.by}`);
     if (!saysTheSame(decision)) return failUnlessRedacted(`${name} differs from what ${decision.by} signed`);
 
-    if (trail?.fault === 'erased' || trail?.fault === 'redacted') return { is: trail.fault };
+    if (trail?.fault !== undefined && trail.fault !== 'changed') return { is: trail.fault };
     if (trail === undefined || trail.fault === 'changed' || !isSignedFor(trail, proven))
       return failUnlessRedacted(`${decision.by} signed ${name} for another action than the one that the ledger shows`);
     return { is: token === undefined ? 'no_key' : 'valid' };
   }
 
-  private count(kind: Extract<Judgement, { is: string }>['is']): void {
+  private count(kind: Extract<Judgement, { is: string }>['is'], number: number): void {
     const { counts } = this;
-    if (kind === 'valid' || kind === 'unsigned') counts[kind] += 1;
-    else counts.unchecked[kind] = (counts.unchecked[kind] ?? 0) + 1;
+    if (kind === 'valid' || kind === 'unsigned') counts[kind] += number;
+    else counts.unchecked[kind] = (counts.unchecked[kind] ?? 0) + number;
   }
 }
 

@@ -119,7 +119,11 @@ export class ApprovalLifecycle {
     if (late.length > 0) this.question = { ...this.question, welcomed: [...welcomed, ...late.map(({ id }) => id)] };
     const { title } = this.question.subject;
     const joining = people.filter(({ id }) => [...joined, ...late].some((each) => each.id === id));
-    for (const person of joining)
+    // Someone who can't decide yet, such as a disabled person, may get that right later without another entry.
+    const listed = this.approval.approvers.filter(
+      ({ id }) => ![...before.approvers, ...joining].some((each) => each.id === id),
+    );
+    for (const person of [...joining, ...listed])
       this.addFact('approval.joined', { title, person: person.id, groups: [...person.groups], ...cite(person) });
     for (const person of left) this.addFact('approval.left', { title, person: person.id, ...cite(person) });
     const notified = listDeciders(before).filter(({ id }) => !late.some((each) => each.id === id));

@@ -7,8 +7,8 @@ import { isRedacted } from '../../values/secrets.ts';
 import { applyEditsToPayload } from '../approval/decide.ts';
 import { isContentErased } from '../ledger-content.ts';
 
-/** `changed`: the entries contradict each other. The other two mean that the action can't be compared with its digest. */
-export type TrailFault = 'changed' | 'erased' | 'redacted';
+/** `changed`: the entries contradict each other. The others mean that the action can't be compared with its digest. */
+export type TrailFault = 'changed' | 'erased' | 'redacted' | 'restored';
 
 /**
  * What the entries of a request have said about its action so far. A signature only covers the action's digest, so it
@@ -22,8 +22,9 @@ export interface ActionTrail {
   /** Set between an edit and the decision that made it. */
   readonly edit?: { readonly from: string; readonly edits: Edits } | undefined;
   readonly fault?: TrailFault | undefined;
-  readonly isApproved?: boolean;
-  readonly isSigned?: boolean;
+  readonly hasEnded?: boolean;
+  /** The request whose approval this action reuses. */
+  readonly approvedIn?: string;
 }
 
 interface TrailBody {
@@ -32,49 +33,59 @@ interface TrailBody {
   readonly from: string;
   readonly to: string;
   readonly edits: Edits;
-  readonly status: string;
+  readonly endedAt?: string;
+  readonly source?: string;
 }
 
 /** Returns the trail after an entry of its request, in the form that readers get. */
 export function followTrail(trail: ActionTrail | undefined, entry: LedgerEntry): ActionTrail | undefined {
-  const { action, digest, from, to, edits, status } = entry.body as unknown as TrailBody;
-  const check = (isConsistent: () => boolean, shown?: unknown): TrailFault | undefined =>
-    trail?.fault ?? findFault(entry, isConsistent, shown);
+  const { action, digest, from, to, edits, endedAt, source } = entry.body as unknown as TrailBody;
+  // An edit is always written together with its decision.
+  const isEditAlone = trail?.edit !== undefined && entry.type !== 'approval.decision';
+  const check = (isConsistent: () => boolean, otherwise: TrailFault = 'changed'): TrailFault | undefined =>
+    trail?.fault ?? (isEditAlone ? 'changed' : findFault(entry, isConsistent, otherwise));
+  const unlessRedacted = isRedacted(action) ? 'redacted' : 'changed';
 
   if (entry.type === 'draft.created' || entry.type === 'approval.requested') {
     const isSame = trail === undefined || trail.digest === digest;
-    const fault = check(() => isSame && digestOf(action) === digest, isSame && action);
+    const fault = check(() => isSame && digestOf(action) === digest, isSame ? unlessRedacted : 'changed');
     const editable = entry.type === 'approval.requested' ? action : undefined;
     return { firstDigest: digest, ...trail, digest, action: editable, fault };
   }
   if (trail === undefined) return undefined;
+  const hasSameDigest = (): boolean => digest === trail.digest;
   switch (entry.type) {
     case 'approval.edited': {
-      const isEditOf = (before: Action): boolean => digestOf(applyEditsToPayload(before, edits)) === to;
-      const followsOn = from === trail.digest;
-      const fault = check(
-        () => followsOn && trail.action !== undefined && isEditOf(trail.action) && digestOf(action) === to,
-        followsOn && action,
-      );
+      const before = from === trail.digest ? trail.action : undefined;
+      const isResult = (): boolean =>
+        before !== undefined && digestOf(applyEditsToPayload(before, edits)) === to && digestOf(action) === to;
+      const fault = check(isResult, before === undefined ? 'changed' : unlessRedacted);
       return { ...trail, digest: to, action, edit: { from, edits }, fault };
     }
     case 'approval.decision':
-      return { ...trail, edit: undefined, fault: check(() => digest === trail.digest) };
-    case 'approval.ended':
-      // After a restore, the end may name an edit whose entry was lost.
-      return { ...trail, action: undefined, isApproved: status === 'approved' && digest === trail.digest };
-    case 'effect.claimed':
-      return { ...trail, fault: check(() => digest === trail.digest) };
+      return { ...trail, edit: undefined, fault: check(hasSameDigest) };
+    case 'approval.ended': {
+      // A restored end may name an edit whose entry was lost. Up to 0.4.0, such an end wasn't marked.
+      const mayBeRestored = source !== undefined || endedAt === undefined;
+      const fault = check(hasSameDigest, mayBeRestored ? 'restored' : 'changed');
+      return { ...trail, action: undefined, hasEnded: true, fault };
+    }
     default:
-      return trail;
+      return { ...trail, fault: check(hasSameDigest, explainOtherAction(trail)) };
   }
 }
 
 /** Returns the trail of an action that reuses an earlier approval. Its entry has the arguments before any edit. */
-export function inheritTrail(approved: ActionTrail, created: LedgerEntry): ActionTrail {
+export function inheritTrail(approvedIn: string, approved: ActionTrail, created: LedgerEntry): ActionTrail {
   const { action, digest } = created.body as unknown as TrailBody;
   const isSame = (): boolean => digest === approved.digest && digestOf(action) === approved.firstDigest;
-  return { ...approved, fault: approved.fault ?? findFault(created, isSame) };
+  const fault = approved.fault ?? findFault(created, isSame, explainOtherAction(approved));
+  return { ...approved, action: undefined, approvedIn, fault };
+}
+
+/** An action only starts after its request has ended. Without that end, a restore may have lost an edit too. */
+function explainOtherAction({ hasEnded }: ActionTrail): TrailFault {
+  return hasEnded === true ? 'changed' : 'restored';
 }
 
 /** Returns whether a decision was signed for the action that its approver saw, and for the edit that it made. */
@@ -88,13 +99,12 @@ export function isSignedFor({ digest, action, edit }: ActionTrail, proven: Prove
   );
 }
 
-function findFault(entry: LedgerEntry, isConsistent: () => boolean, shown?: unknown): TrailFault | undefined {
+function findFault(entry: LedgerEntry, isConsistent: () => boolean, otherwise: TrailFault): TrailFault | undefined {
   if (isContentErased(entry)) return 'erased';
   try {
-    if (isConsistent()) return undefined;
+    return isConsistent() ? undefined : otherwise;
   } catch {
     // The entry lacks a field that Mandate always writes.
     return 'changed';
   }
-  return isRedacted(shown) ? 'redacted' : 'changed';
 }

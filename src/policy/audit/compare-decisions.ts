@@ -4,6 +4,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { RowDecision } from '../../contract/request-table.ts';
 import type { UncheckedReason } from '../../contract/verification.ts';
 import { ownValue } from '../../values/own-value.ts';
+import { isRedacted } from '../../values/secrets.ts';
 import { citeRejection } from '../approval/earlier-rejection.ts';
 import { TAKEN_BACK } from '../approval/state.ts';
 import { describeCopiedVote } from '../request-decisions.ts';
@@ -23,6 +24,8 @@ export interface RecordedDecision extends Pick<RowDecision, 'by' | 'verdict'> {
   readonly isErased: boolean;
   /** Whether it was made in another request, which retention may have erased before the report copied it. */
   readonly isCopied?: boolean;
+  /** The reason of a repeated rejection whose original was erased before. */
+  readonly erasedCopy?: string;
 }
 
 /** Replays the votes of a request. `earlier` is the request whose rejection it has repeated. */
@@ -70,7 +73,8 @@ function copyRejections(earlier: RecordedRequest): RecordedDecision[] {
     const { verdict, reason } = rejection;
     const stored =
       verdict === 'take_back' ? [TAKEN_BACK, reason].filter((each) => each !== undefined).join(': ') : reason;
-    return { ...rejection, ...describeCopiedVote('reject', citeRejection(stored, earlier.id)), isCopied: true };
+    const copy = describeCopiedVote('reject', citeRejection(stored, earlier.id));
+    return { ...rejection, ...copy, isCopied: true, erasedCopy: citeRejection(REMOVED, earlier.id) };
   });
 }
 
@@ -95,7 +99,9 @@ export function compareDecisions(
 ): void {
   // The report orders decisions by their times, which are compared one by one.
   const [inReport, inLedger] = [sortByPerson(reported), sortByPerson(recorded)];
-  const [said, expected] = [describeVotes(inReport), describeVotes(inLedger)];
+  // A copied take-back is only marked by its reason, so erasure can turn it into a plain rejection.
+  const mergesRejections = isErased && inLedger.some(({ isCopied }) => isCopied === true);
+  const [said, expected] = [inReport, inLedger].map((votes) => describeVotes(votes, mergesRejections));
   check.expectSame('decisions', said, expected, excuse);
   if (said !== expected) return;
 
@@ -103,35 +109,73 @@ export function compareDecisions(
     const known = inLedger[index];
     if (known === undefined) continue;
     check.expectTime('decisions.at', decision.at, known.at, excuse);
-    const hasEdited = decision.edits !== undefined || decision.isForSession === true;
-    if (hasEdited !== (known.edits !== undefined))
-      check.addDifference('decisions.edits', decision.edits, known.edits, excuse);
-    else if (isErased) check.expectSame('decisions.edits', decision.edits ?? [], []);
-    else if (known.isErased && hasEdited) check.skip('decisions.edits', 'erased');
-    else check.expectSame('decisions.edits', normalizeEdits(decision.edits), normalizeEdits(known.edits), excuse);
-
-    const { reason = '' } = decision;
-    const isReasonGone = (isErased || known.isCopied === true) && reason.startsWith(REMOVED);
-    if (isReasonGone) continue;
-    if (known.isErased && known.reason !== undefined && !isErased) check.skip('decisions.reason', 'erased');
-    else check.expectSame('decisions.reason', reason, known.reason ?? '', excuse);
+    compareEdits(check, decision, known, { isErased, excuse });
+    compareReason(check, decision, known, { isErased, excuse });
   }
+}
+
+function compareEdits(
+  check: RowCheck,
+  decision: RowDecision,
+  known: RecordedDecision,
+  { isErased, excuse }: Circumstances,
+): void {
+  const column = 'decisions.edits';
+  const { edits = [], isForSession = false } = decision;
+  const hasEdited = decision.edits !== undefined || isForSession;
+  if (hasEdited !== (known.edits !== undefined))
+    return check.addDifference(column, decision.edits, known.edits, excuse);
+  if (known.edits === undefined) return;
+  if (isErased) return check.expectSame(column, edits, []);
+  if (known.isErased) return check.skip(column, 'erased');
+
+  // An approval for the session is recorded as an edit, but the report doesn't list it as one.
+  const recorded = listChanges(known.edits);
+  const isSessionEdit = ({ field }: RowEdits[number]): boolean => isForSession && field === ALLOWED_FOR;
+  check.expectSame('decisions.isForSession', isForSession, recorded.some(isSessionEdit), excuse);
+  check.expectSame(
+    column,
+    listChanges(edits),
+    recorded.filter((edit) => !isSessionEdit(edit)),
+    excuse,
+  );
+}
+
+function compareReason(
+  check: RowCheck,
+  { reason = '' }: RowDecision,
+  known: RecordedDecision,
+  { isErased, excuse }: Circumstances,
+): void {
+  const column = 'decisions.reason';
+  if (known.reason === undefined) return check.expectSame(column, reason, '', excuse);
+  const isGone = reason === REMOVED || reason === known.erasedCopy;
+  if (isGone && (isErased || known.isCopied === true)) return;
+  if (known.isErased && !isErased) return check.skip(column, 'erased');
+  // In the report, redaction can also swallow the words that a copy adds to the reason.
+  const isRedactedCopy = known.isCopied === true && isRedacted(known.reason);
+  check.expectSame(column, reason, known.reason, excuse ?? (isRedactedCopy ? 'redacted' : undefined));
 }
 
 function sortByPerson<Decision extends { readonly by: string }>(decisions: readonly Decision[]): Decision[] {
   return decisions.toSorted((one, other) => one.by.localeCompare(other.by, 'en'));
 }
 
-function describeVotes(decisions: readonly Pick<RowDecision, 'by' | 'verdict' | 'counts'>[]): string {
-  return decisions
-    .map(({ by, verdict, counts }) => `${by}: ${verdict}${counts ? '' : ' (no longer counts)'}`)
-    .join(', ');
+function describeVotes(
+  votes: readonly Pick<RowDecision, 'by' | 'verdict' | 'counts'>[],
+  mergesRejections: boolean,
+): string {
+  const texts = votes.map(({ by, verdict, counts }) => {
+    const said = mergesRejections && verdict === 'take_back' ? 'reject' : verdict;
+    return `${by}: ${said}${counts ? '' : ' (no longer counts)'}`;
+  });
+  return texts.join(', ');
 }
 
-/** Drops the approval for a session, which is no argument, and changes that redaction or the edit itself has hidden. */
-function normalizeEdits(edits: RowEdits = []): RowEdits {
-  const changes = edits.filter(({ field, before, after }) => {
-    return field !== ALLOWED_FOR && (before === undefined || canonicalize(before) !== canonicalize(after));
-  });
+/** Leaves out what an edit didn't change, or what redaction shows as unchanged. */
+function listChanges(edits: RowEdits): RowEdits {
+  const changes = edits.filter(
+    ({ before, after }) => before === undefined || canonicalize(before) !== canonicalize(after),
+  );
   return changes.toSorted((one, other) => one.field.localeCompare(other.field, 'en'));
 }

@@ -7,6 +7,10 @@ import type { RowCheck } from './row-check.ts';
 
 export function compareOutcome(check: RowCheck, reported: RequestOutcome, request: RecordedRequest): void {
   const recorded = findRecordedOutcome(request);
+  // Up to 0.4.0, only the error told a tool that was never started from one that failed.
+  const settled = request.isOld && recorded === 'failed' ? request.last('effect.settled') : undefined;
+  if (reported === 'not_run' && settled?.body.error === UNSTARTED) return;
+  if (reported === 'not_run' && settled !== undefined && isErasedEntry(settled)) return check.skip('outcome', 'erased');
   check.expectSame('outcome', reported, recorded, findExcuse(reported, recorded, request));
 }
 
@@ -24,10 +28,10 @@ function findRecordedOutcome(request: RecordedRequest): RequestOutcome {
       return 'not_run';
     case 'effect.settled':
     case 'effect.reconciled': {
-      const { status, error, retryAt } = latest.body;
+      const { status, isUnstarted } = latest.body;
       const action = request.opening?.body.action;
       if (status === 'completed') return action !== undefined && isHookCall(action) ? 'allowed' : 'done';
-      return error === UNSTARTED && retryAt === undefined && latest.type === 'effect.settled' ? 'not_run' : 'failed';
+      return isUnstarted === true ? 'not_run' : 'failed';
     }
   }
 }
@@ -41,9 +45,6 @@ function findExcuse(
   // A restore holds each action that hadn't started in the backup, without an entry.
   if (recorded === 'waiting' && reported === 'unknown') return 'restored';
   if (reported !== 'not_run' && reported !== 'failed') return undefined;
-  // Only the error tells a tool that failed from one that was never started.
-  const settled = request.last('effect.settled');
-  if (recorded === 'failed' && settled !== undefined && isErasedEntry(settled)) return 'erased';
   // A restored claim that no caller received has no entry for its end.
   return request.isRestored && ['waiting', 'failed', 'not_run'].includes(recorded) ? 'restored' : undefined;
 }

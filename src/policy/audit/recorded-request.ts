@@ -19,7 +19,12 @@ interface Bodies {
   'draft.edited': { readonly to: string };
   'draft.deferred': { readonly result: string };
   'draft.ended': object;
-  'approval.requested': Opening & { readonly context?: JsonObject };
+  'approval.requested': Opening & {
+    readonly approvers: readonly { readonly id: string }[];
+    readonly context?: JsonObject;
+  };
+  'approval.escalated': { readonly approvers: readonly string[] };
+  'approval.joined': { readonly person: string };
   'approval.edited': {
     readonly action: Action;
     readonly to: string;
@@ -56,7 +61,8 @@ interface Settlement {
   readonly by: string;
   readonly source: string;
   readonly error?: string;
-  readonly retryAt?: string;
+  /** Missing up to 0.4.0. */
+  readonly isUnstarted?: boolean;
 }
 
 export type RequestEntry<Type extends keyof Bodies = keyof Bodies> = {
@@ -69,6 +75,8 @@ export const REQUEST_ENTRY_TYPES = [
   'draft.deferred',
   'draft.ended',
   'approval.requested',
+  'approval.escalated',
+  'approval.joined',
   'approval.edited',
   'approval.decision',
   'approval.vote_removed',
@@ -153,6 +161,16 @@ export class RecordedRequest {
     return this.last('mandate.used')?.body.mandate ?? /^mandate (.+)$/.exec(claim?.body.approvedBy ?? '')?.[1];
   }
 
+  /** Whether the entries were written by 0.4.0 or earlier, which recorded less. */
+  get isOld(): boolean {
+    return this.opening?.body.createdAt === undefined;
+  }
+
+  /** Whether the action's first entry was written together with its end. */
+  get hasEndedAtOnce(): boolean {
+    return isSameChange(this.last('draft.created'), this.last('draft.ended'));
+  }
+
   get hasErasedEntries(): boolean {
     return this.entries.some(isErasedEntry);
   }
@@ -174,15 +192,10 @@ export class RecordedRequest {
   }
 
   private hasRestoredClaim(): boolean {
-    const created = this.last('draft.created');
-    if (created === undefined) return this.hasAction;
+    if (this.last('draft.created') === undefined) return this.hasAction;
     const claimed = this.last('effect.claimed');
     const outcomes = this.all('effect.unknown', 'effect.settled', 'effect.reconciled');
-    if (claimed === undefined) {
-      // An ordinary action that ends at once was refused or withdrawn, and has no row.
-      const endedAtOnce = isSameChange(created, this.last('draft.ended')) && !this.hasQuestion;
-      return outcomes.length > 0 || this.call.claimed !== undefined || endedAtOnce;
-    }
+    if (claimed === undefined) return outcomes.length > 0 || this.call.claimed !== undefined;
     // An executor whose claim was lost writes it again, together with the outcome.
     if (isSameChange(claimed, outcomes[0])) return true;
     return outcomes.some((entry, index) =>

@@ -1,6 +1,6 @@
 import { canonicalize } from '../../contract/canonical.ts';
 import type { ReportDifference, UncheckedColumn, UncheckedReason } from '../../contract/verification.ts';
-import { isRedacted, REDACTED, redactSecretsIn } from '../../values/secrets.ts';
+import { isRedacted, REDACTED, redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { truncate } from '../../values/truncate.ts';
 
 /** When something happened. Up to 0.4.0, entries only have the time at which they were written. */
@@ -35,6 +35,8 @@ export class RowCheck {
     // The report and the ledger may have been redacted by different versions.
     const [redactedReport, redactedLedger] = [redactSecretsIn(reported), redactSecretsIn(recorded)];
     if (toComparable(redactedReport) === toComparable(redactedLedger)) return;
+    // The ledger keeps a text that has the shape of an ID, while the report redacts it.
+    if (typeof recorded === 'string' && redactSecrets(recorded) === reported) return;
     if (isRedacted(recorded) && fitsRedacted(report, ledger)) return this.skip(column, 'redacted');
     this.addDifference(column, redactedReport, redactedLedger, excuse);
   }

@@ -13,9 +13,10 @@ export const CHAIN_PROMISE =
 const BECAUSE: Readonly<Record<UncheckedReason, string>> = {
   erased: 'the content was erased',
   redacted: 'a credential was redacted',
-  restored: 'a backup was restored',
+  restored: 'restoring a backup may have changed it',
   earlier_version: "an earlier version didn't record it",
   not_started: "the action hasn't started",
+  no_retention: 'it was erased, although the ledger records no retention since',
   no_key: "the signer's public key isn't among these entries",
 };
 

@@ -1,17 +1,21 @@
 import { sha256Hex } from '../../contract/canonical.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ReportComparison } from '../../contract/verification.ts';
 import { findAmounts } from '../../judge/amounts.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { compareRow, isErasedRow, mustHaveRow, type ReportedRequest } from '../../policy/audit/compare-row.ts';
+import { compareRow, mustHaveRow } from '../../policy/audit/compare-row.ts';
+import type { ReportedRequest } from '../../policy/audit/comparison.ts';
 import { RowCheck } from '../../policy/audit/row-check.ts';
 import { getTool, isCall } from '../../policy/call/call-request.ts';
 import { hasRow, isAllowed, toRequestRow } from '../../policy/request-row.ts';
+import { REMOVED } from '../../policy/retention.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import type { RequestEvidence } from '../../store/approval/request-evidence.ts';
 import { listKeyRows } from '../../store/approval/request-keys.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { Store } from '../../store/open.ts';
+import { PAGE, readPages } from '../../store/operations/pages.ts';
 import { completeRow } from './request-rows.ts';
 
 export type ReportStore = Pick<Store, 'requestEvidence' | 'rules' | 'ledger'>;
@@ -20,6 +24,10 @@ export type ReportStore = Pick<Store, 'requestEvidence' | 'rules' | 'ledger'>;
 interface StoredRules {
   readonly text?: string | undefined;
   readonly fault?: string;
+}
+
+interface Context extends Pick<ReportedRequest, 'lastPruning'> {
+  readonly readRules: (version: string) => Promise<StoredRules>;
 }
 
 const MAX_NAMED_ROWS = 10;
@@ -38,7 +46,7 @@ export async function compareReport(
     differences: [],
     unchecked: [],
   };
-  const readRules = createRulesReader(store);
+  const context = { readRules: createRulesReader(store), lastPruning: await findLastPruning(store) };
   const addDifference = (id: string, column: string, report: string): void => {
     const check = new RowCheck(id);
     check.addDifference(column, report, column === 'row' ? 'a request' : 'no such request');
@@ -50,8 +58,8 @@ export async function compareReport(
       const { id } = evidence.stored;
       const check = new RowCheck(id);
       try {
-        await compareRequest(check, evidence, readRules);
-        countRow(result, evidence.state);
+        await compareRequest(check, evidence, context);
+        countRow(result, evidence);
       } catch (error) {
         if (error instanceof StoreUnavailable) throw error;
         check.addDifference('row', `unreadable data (${errorMessage(error)})`, 'a request');
@@ -68,7 +76,7 @@ export async function compareReport(
 async function compareRequest(
   check: RowCheck,
   evidence: RequestEvidence,
-  readRules: (version: string) => Promise<StoredRules>,
+  { readRules, lastPruning }: Context,
 ): Promise<void> {
   const { state, grant, request, stored } = evidence;
   if (state === undefined) throw new Error('not JSON');
@@ -88,7 +96,7 @@ async function compareRequest(
     return findAmounts(call, loadRulesText(RULES_FILE, text).rules);
   };
   check.expectSame('requestId', row.requestId, stored.id);
-  compareRow(check, { row, state, findAmounts: findRowAmounts }, evidence);
+  compareRow(check, { row, state, isErased: isErased(evidence), lastPruning, findAmounts: findRowAmounts }, evidence);
 }
 
 /** The index follows from the row, which is itself compared with the ledger. */
@@ -104,6 +112,9 @@ function compareIndex(check: RowCheck, state: RequestState, { keys, grant, store
   // Allowed calls have no keys, so the report finds them by these columns.
   const { agent, createdAt, summary } = stored;
   check.expectSame('index', { agent, summary }, { agent: state.draft?.request.agent, summary: null });
+  // The filters search the stored text, in which an escape such as \u0061 would hide a name.
+  if (stored.state !== JSON.stringify(state))
+    check.addDifference('index', 'JSON that Mandate did not write', 'a request');
   // A restore can replace a call by the lost one with the same ID, and keeps the column.
   const createdInState = new Date(state.createdAtMs).toISOString();
   check.expectSame('index', createdAt, createdInState, request.isRestored ? 'restored' : undefined);
@@ -127,12 +138,28 @@ function createRulesReader({ rules, ledger }: ReportStore): (version: string) =>
   };
 }
 
-function countRow(result: ReportComparison, state: RequestState | undefined): void {
+async function findLastPruning({ ledger }: ReportStore): Promise<number> {
+  const readEntries = (last?: LedgerEntry): Promise<LedgerEntry[]> =>
+    ledger.listEntries({ type: 'data.pruned', beforePosition: last?.position ?? Number.MAX_SAFE_INTEGER, limit: PAGE });
+  for await (const page of readPages(readEntries)) {
+    const found = page.find(({ body }) => Number(body['requests']) > 0);
+    if (found !== undefined) return found.position;
+  }
+  return 0;
+}
+
+/** The title alone could be an agent's, and the mark alone stays when a restore brings the content back. */
+function isErased({ stored, state }: RequestEvidence): boolean {
+  return stored.prunedAt !== null && (state?.question?.subject.title ?? state?.draft?.request.title) === REMOVED;
+}
+
+function countRow(result: ReportComparison, evidence: RequestEvidence): void {
+  const { state } = evidence;
   if (state === undefined) return;
   if (hasRow(state)) result.rows += 1;
   else if (isAllowed(state)) result.allowedRows += 1;
   else return;
-  if (isErasedRow(state)) result.erasedRows += 1;
+  if (isErased(evidence)) result.erasedRows += 1;
 }
 
 function addFindings(result: ReportComparison, requestId: string, { differences, unchecked }: RowCheck): void {

@@ -5,6 +5,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findSourceId, type RecordedWithSource } from '../../policy/audit/compare-answer.ts';
 import { findRequestOfEntry, RecordedRequest, REQUEST_ENTRY_TYPES } from '../../policy/audit/recorded-request.ts';
+import { asText } from '../../values/own-value.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { addContents } from '../ledger-contents.ts';
@@ -124,11 +125,8 @@ async function readEvidence(db: Kysely<Tables>, ids: readonly string[]): Promise
     .execute();
   const states = new Map(rows.map(({ id, state }) => [id, parseState(state)]));
   const keys = await db.selectFrom('request_keys').selectAll().where('requestId', 'in', ids).execute();
-  const grants = await readGrants(
-    db,
-    [...states.values()].filter((state) => state !== undefined),
-  );
-  const requests = await readRecorded(db, ids, (id) => states.get(id)?.draft?.call?.sessionId);
+  const grants = await readUndamagedGrants(db, [...states.values()]);
+  const requests = await readRecorded(db, ids, (id) => asText(states.get(id)?.draft?.call?.sessionId));
   const sourceIds = new Set([...requests.values()].flatMap((request) => findSourceId(request) ?? []));
   const sources = await readRecorded(db, [...sourceIds], () => undefined);
 
@@ -140,6 +138,20 @@ async function readEvidence(db: Kysely<Tables>, ids: readonly string[]): Promise
     const own = keys.filter(({ requestId }) => requestId === stored.id);
     return { stored, state, grant: state && findGrant(state, grants), keys: own, request, source };
   });
+}
+
+/** Without its grant, a row differs from the ledger, so damaged data is still named. */
+async function readUndamagedGrants(
+  db: Kysely<Tables>,
+  states: readonly (RequestState | undefined)[],
+): Promise<ReadonlyMap<string, RequestState>> {
+  const covered = states.filter((state): state is RequestState => typeof state?.draft?.mandate === 'string');
+  try {
+    return await readGrants(db, covered);
+  } catch (error) {
+    if (error instanceof SyntaxError) return new Map();
+    throw error;
+  }
 }
 
 function parseState(text: string): RequestState | undefined {

@@ -1,17 +1,22 @@
 import { randomUUID } from 'node:crypto';
-import { sql } from 'kysely';
+import { sql, type KyselyPlugin } from 'kysely';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { getStoreLocation } from '../../../src/config/config.ts';
 import { RequestRow } from '../../../src/contract/request-table.ts';
+import type { RequestState } from '../../../src/policy/approval/request-state.ts';
 import { emptyRequest } from '../../../src/policy/retention.ts';
+import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { streamRequestRows } from '../../../src/server/record/request-rows.ts';
+import { createRequestEvidence } from '../../../src/store/approval/request-evidence.ts';
 import type { Database } from '../../../src/store/database/database.ts';
 import { openDatabase } from '../../../src/store/open.ts';
+import { emptyRequests } from '../../../src/store/operations/prune-content.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { playWeek, WEEK_RULES } from '../../support/request-week.ts';
 import { forgeRequest, saveReportTables, type Forged } from './tamper.ts';
 
+const FIRST_CONTENT = `select min(position) from ledger_contents where request_id = 'ID'`;
 const HOUR = 3_600_000;
 
 /** The column of the row that changes, the case of `playWeek`, the change, and the finding if it has another name. */
@@ -66,6 +71,15 @@ const FORGERIES: Record<string, Forgery> = {
     ({ question }) => (question.approval.accepted[1]!.decision.edits['cents'] = 1),
     'decisions.edits',
   ],
+  'an approval for the session': [
+    'decisions',
+    'edit',
+    ({ question, draft }) => {
+      question.approval.accepted[1]!.decision.edits['allowed_for'] = 'session';
+      draft.call.offersSession = true;
+    },
+    'decisions.isForSession',
+  ],
   'the origin of an approval': ['approvedIn', 'inherited', ({ question }) => (question.approvedIn = 'another')],
   'the origin of a rejection': ['rejectedIn', 'rejection', ({ question }) => (question.rejectedIn = 'another')],
   'the outcome': ['outcome', 'quorum', ({ draft }) => (draft.status = 'completed_with_error')],
@@ -78,12 +92,6 @@ const FORGERIES: Record<string, Forgery> = {
     'answer',
     'quorum',
     (state) => Object.assign(state, { question: undefined, draft: { ...state.draft, approvedBy: 'policy' } }),
-  ],
-  'an erasure that leaves the ledger': [
-    'amount',
-    'quorum',
-    (state) => Object.assign(state, emptyRequest(state)),
-    'content',
   ],
 };
 
@@ -105,6 +113,7 @@ describeOnSharedDatabases('verifying the report', (use) => {
     await world.mandate.rest();
     for (const { run, body } of await world.mandate.store.ledger.listEntries({ type: 'draft.created' }))
       ids['approvedIn' in body ? 'inherited' : run.split('/').at(-1)!] = body['draftId'] as string;
+    ids['grant'] = (await world.mandate.store.standingApprovals.list())[0]!.id;
     database = await openDatabase(getStoreLocation(world.mandate.config));
     undo = await saveReportTables(database);
   });
@@ -150,6 +159,36 @@ describeOnSharedDatabases('verifying the report', (use) => {
     expect(await readFindings()).toContain(`${id} ${finding ?? column}`);
   });
 
+  it('notices another person among those who may approve', async () => {
+    await forgeRequest(database, ids['open']!, ({ question }) =>
+      question.approval.approvers.push({ id: 'eve', groups: [] }),
+    );
+
+    expect(await readFindings()).toEqual([`${ids['open']} approvers`]);
+  });
+
+  it('notices an erasure that has left the content in the ledger', async () => {
+    await forgeRequest(database, ids['quorum']!, (state) => Object.assign(state, emptyRequest(state as RequestState)));
+    await execute(`update requests set pruned_at = '2020' where id = '${ids['quorum']}'`);
+    await execute(`delete from ledger_contents where position = (${FIRST_CONTENT.replace('ID', ids['quorum']!)})`);
+
+    expect(await readFindings()).toEqual([`${ids['quorum']} content`]);
+  });
+
+  it('names a complete erasure that no retention has recorded, and still checks that the amount is gone', async () => {
+    const id = ids['quorum']!;
+    await database.write((tx) => emptyRequests(tx, [id], '2020'));
+
+    const { ok, report } = await world.mandate.verifyLedger();
+    await forgeRequest(database, id, ({ draft }) => (draft.request.action.payload = { cents: 15, currency: 'EUR' }));
+
+    expect([ok, report?.unchecked]).toEqual([
+      true,
+      [{ column: 'content', reason: 'no_retention', rows: 1, firstRequestId: id }],
+    ]);
+    expect(await readFindings()).toEqual([`${id} amount`]);
+  });
+
   it('names both values of a difference', async () => {
     await forgeRequest(database, ids['edit']!, ({ draft }) => (draft.edited.payload['cents'] = 15));
 
@@ -185,6 +224,10 @@ describeOnSharedDatabases('verifying the report', (use) => {
     ['an allowed call of another agent', 'allowed', `update requests set agent = 'eve' where id = 'ID'`, 'index'],
     ['another unit', 'quorum', `update rule_versions set text = replace(text, 'cents: true', 'cents: false')`, 'rules'],
     ['deleted rules', 'quorum', 'delete from rule_versions', 'rules'],
+    ['a deleted grant', 'grant', `delete from requests where id = 'ID'`, 'row'],
+    ['a damaged grant', 'grant', `update requests set state = 'gone' where id = 'ID'`, 'row'],
+    ['an escaped name', 'allowed', `update requests set state = replace(state, 'look_up', 'look_\\u0075p')`, 'index'],
+    ['one erased entry', 'allowed', `delete from ledger_contents where position = (${FIRST_CONTENT}) + 2`, 'content'],
     ['a deleted standing approval', 'standing', 'delete from mandates', 'decisions'],
     [
       'content that is only gone from the ledger',
@@ -230,23 +273,24 @@ describeOnSharedDatabases('verifying the report', (use) => {
   });
 
   // Last, because `undo` leaves its entries in the ledger.
-  it('raises no alarm while calls are being made', async () => {
-    let calls = 0;
-    const keepCalling = async (session: string): Promise<void> => {
-      while (calls < 40) {
-        calls += 1;
-        const attempt = randomUUID();
-        const { id } = await world.call({ session, tool: 'look_up', input: { order: calls }, attempt });
-        await world.report(id!, { outcome: 'happened', attempt });
-      }
+  it('reads a request again that ends while its entries are being read, and verifies the new entries', async () => {
+    const { store } = world.mandate;
+    const attempt = randomUUID();
+    const { id = '' } = await world.call({ session: 'busy', tool: 'look_up', input: {}, attempt });
+    let reporting: Promise<unknown> | undefined;
+    const reportAfterReading: KyselyPlugin = {
+      transformQuery: ({ node }) => node,
+      async transformResult({ result }) {
+        const hasRequest = result.rows.some((row) => row['id'] === id && 'state' in row);
+        if (hasRequest) await (reporting ??= world.report(id, { outcome: 'happened', attempt }));
+        return result;
+      },
     };
-    const calling = Promise.all(['one', 'two', 'three'].map(keepCalling));
-    const differences = [];
+    const read: Database['read'] = (work) => database.read((db) => work(db.withPlugin(reportAfterReading)));
 
-    do differences.push(...(await world.mandate.verifyLedger()).report!.differences);
-    while (calls < 40);
-    await calling;
+    const audit = await auditDatabase({ ...store, requestEvidence: createRequestEvidence({ ...database, read }) });
 
-    expect(differences).toEqual([]);
+    expect(await reporting).toMatchObject({ status: 'recorded' });
+    expect(audit).toMatchObject({ ok: true, head: (await store.ledger.getLastEntry())?.hash });
   });
 });

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { proveDecision } from '../../../src/client.ts';
+import type { Action } from '../../../src/contract/action.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import type { LedgerFact } from '../../../src/contract/ledger.ts';
 import { splitFact } from '../../../src/policy/ledger-content.ts';
@@ -32,7 +33,7 @@ beforeAll(async () => {
 afterAll(() => shared.close());
 
 /** Returns the entries of ana's token, and of a request that she has approved with it. */
-async function recordDecision(action: object, said: object): Promise<Fact[]> {
+async function recordDecision(action: Action, said: object): Promise<Fact[]> {
   const { store } = shared;
   const request = await openOn(store, { action, editable: ['amount'] }, { trustNamespace: false });
   const { digest } = await request.item();
@@ -116,6 +117,21 @@ it.each<[string, Forgery]>([
       facts.push(aboutAction(facts, 'draft.created', { ...heir, action: refund(25), digest: digestOf(refund(25)) }));
     },
   ],
+  ['a decision that is recorded twice', (facts) => facts.splice(2, 0, { ...facts[2]!, entryId: 'again' })],
+  ['an end with another action', (_, bodyOf) => (bodyOf('approval.ended').digest = digestOf(refund(25)))],
+  [
+    'an edit without a decision',
+    (facts, bodyOf) => {
+      const { requestId } = bodyOf('approval.ended');
+      const edit = { requestId, from: digestOf(refund(250)), to: digestOf(refund(25)), edits: { amount: 25 } };
+      facts.splice(3, 0, aboutAction(facts, 'approval.edited', { ...edit, action: refund(25) }));
+      bodyOf('approval.ended').digest = edit.to;
+    },
+  ],
+  [
+    'a start that also names another request',
+    (facts) => facts.push(aboutAction(facts, 'effect.claimed', { requestId: 'other', digest: digestOf(refund(25)) })),
+  ],
 ])('refuses %s', async (_name, forge) => {
   expect(await verifyChanged(plain, forge)).toMatchObject({
     ok: false,
@@ -144,6 +160,27 @@ it.each<[string, Forgery]>([
   expect(await verifyChanged(edited, forge)).toMatchObject({
     ok: false,
     broken: { reason: expect.stringContaining('for another action') },
+  });
+});
+
+it.each<[string, Forgery]>([
+  [
+    'erased',
+    (facts) => facts.push(aboutAction(facts, 'effect.claimed', { digest: digestOf(refund(25)), erasable: 0 })),
+  ],
+  [
+    'redacted',
+    (facts) => {
+      const action = refund(25, { note: '[removed]' });
+      facts.push(aboutAction(facts, 'draft.created', { action, digest: digestOf(refund(250)) }));
+    },
+  ],
+  // An executor writes a lost claim again, but not the edit and the end that came before it.
+  ['restored', (facts) => facts.splice(3, 1, aboutAction(facts, 'effect.claimed', { digest: digestOf(refund(25)) }))],
+])('stops counting a signature if a later entry is %s', async (reason, change) => {
+  expect(await verifyChanged(plain, change)).toMatchObject({
+    ok: true,
+    signatures: { valid: 0, unchecked: { [reason]: 1 } },
   });
 });
 

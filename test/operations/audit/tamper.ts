@@ -3,7 +3,11 @@ import type { RequestState } from '../../../src/policy/approval/request-state.ts
 import { findGrant, listKeyRows, readGrants } from '../../../src/store/approval/request-keys.ts';
 import type { Database } from '../../../src/store/database/database.ts';
 
-type Mutable<T> = T extends object ? { -readonly [Key in keyof T]-?: Mutable<NonNullable<T[Key]>> } : T;
+type Mutable<T> = T extends object
+  ? string extends keyof T
+    ? Record<string, unknown>
+    : { -readonly [Key in keyof T]-?: Mutable<NonNullable<T[Key]>> }
+  : T;
 
 /** A stored request whose fields can all be overwritten. */
 export type Forged = Mutable<RequestState>;
@@ -14,8 +18,8 @@ const TABLES = ['requests', 'request_keys', 'rule_versions', 'mandates', 'ledger
 export function forgeRequest(database: Database, id: string, change: (state: Forged) => unknown): Promise<void> {
   return database.write(async (tx) => {
     const row = await tx.selectFrom('requests').select('state').where('id', '=', id).executeTakeFirstOrThrow();
-    const state = JSON.parse(row.state) as Forged;
-    change(state);
+    const state = JSON.parse(row.state) as RequestState;
+    change(state as Forged);
     const columns = { state: JSON.stringify(state), createdAt: new Date(state.createdAtMs).toISOString() };
     await tx.updateTable('requests').set(columns).where('id', '=', id).execute();
     await tx.deleteFrom('request_keys').where('requestId', '=', id).execute();

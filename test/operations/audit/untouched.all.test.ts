@@ -3,14 +3,25 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
+import { UNSTARTED } from '../../../src/policy/call/unstarted.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { openDatabase, type Store } from '../../../src/store/open.ts';
+import { holdOpenWork } from '../../../src/store/operations/hold-open-work.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
-import { describeOnSqlite, type Fresh } from '../../support/databases.ts';
+import { describeOnSqlite, openFresh, type Fresh } from '../../support/databases.ts';
 import { pruneContent } from '../../support/erasure.ts';
+import { openOn, RequestOnStore } from '../../support/requests.ts';
 import { until } from '../../support/until.ts';
 import { forgeRequest, type Forged } from './tamper.ts';
+
+const WEBHOOK = {
+  draftId: randomUUID(),
+  action: { kind: 'webhook', target: { url: 'https://example.com/hook' }, payload: { body: 'hello' } },
+  agent: 'packer',
+  run: 'order',
+  requester: 'gus',
+};
 
 async function openRecorded(fresh: Fresh, format: number) {
   const database = await fresh({ isEmpty: true });
@@ -74,6 +85,77 @@ describeOnSqlite('the data of a released format', (fresh) => {
 
     expect(await auditDatabase(store)).toMatchObject(expected);
   });
+});
+
+describeOnSqlite('unusual text', (fresh) => {
+  it.each([
+    ['an ordinary reason', 'too expensive'],
+    ['a reason that ends in a credential', 'it leaks Cookie: sid=1'],
+    ['a reason in the shape of an ID', ['sk', 'invoice-2020-00012345'].join('-')],
+    ['a reason in the words of a take-back', 'the approval was taken back'],
+    ['half a surrogate pair', 'no \ud83d'],
+  ])('raises no alarm in a repeated rejection with %s', async (_name, reason) => {
+    const store = await openFresh(fresh);
+    await (await openOn(store, { run: 'order' })).decide({ by: 'ana', reason }, 'reject');
+    await openOn(store, { run: 'order' });
+
+    const before = await auditDatabase(store);
+    await eraseEverything(store);
+
+    expect(before).toMatchObject({ ok: true, report: { rows: 2 } });
+    expect((await auditDatabase(store)).report?.differences).toEqual([]);
+  });
+
+  it('raises no alarm if a restore adds its warning to a title with a credential', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    const request = new RequestOnStore(store, {}, `action/${WEBHOOK.draftId}`);
+    await request.open(
+      { ...WEBHOOK, title: 'Set password=abc12345', approval: { approvers: [{ id: 'ana' }] } },
+      'action',
+    );
+    const direct = await openDatabase(database.location);
+
+    await holdOpenWork(direct, '2020-01-01T00:00:00.000Z', 'olga').finally(() => direct.close());
+
+    expect(await auditDatabase(store)).toMatchObject({
+      ok: true,
+      report: { unchecked: [{ column: 'title', reason: 'restored' }] },
+    });
+  });
+
+  it('offers no excuse for an approval that is invented for a refused action', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    const approved = await openOn(store);
+    await approved.decide('ana', 'approve');
+    const { question } = (await store.requests.get(approved.requestId))!.state;
+    const action = { ...WEBHOOK.action, kind: 'unknown_kind' };
+    await new RequestOnStore(store, {}, `action/${WEBHOOK.draftId}`).open(
+      { ...WEBHOOK, action, approval: 'none' },
+      'action',
+    );
+    const direct = await openDatabase(database.location);
+
+    await forgeRequest(direct, WEBHOOK.draftId, (state) => Object.assign(state, { question })).finally(() =>
+      direct.close(),
+    );
+
+    expect((await auditDatabase(store)).report?.differences).toContainEqual(
+      expect.objectContaining({ column: 'answer' }),
+    );
+  });
+});
+
+it("isn't misled by an agent that reports the error of a tool that never started", async () => {
+  const world = await CallWorld.start({ rules: 'allow: [{ tool: pay }]', roles: [] });
+  onTestFinished(() => world.stop());
+  const attempt = randomUUID();
+  const { id = '' } = await world.call({ session: 'chat', tool: 'pay', input: {}, attempt });
+
+  await world.report(id, { outcome: 'failed', error: UNSTARTED, attempt });
+
+  expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true, report: { allowedRows: 1, unchecked: [] } });
 });
 
 it('verifies a call with credentials in its arguments, its edit and its reason, until and after its erasure', async () => {

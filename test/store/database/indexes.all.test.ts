@@ -1,5 +1,6 @@
 import { CompiledQuery, type KyselyPlugin } from 'kysely';
 import { expect, it, onTestFinished } from 'vitest';
+import { createRequestEvidence } from '../../../src/store/approval/request-evidence.ts';
 import { createRequestTable } from '../../../src/store/approval/request-table.ts';
 import { createToolCalls } from '../../../src/store/call/tool-calls.ts';
 import type { Database } from '../../../src/store/database/database.ts';
@@ -7,6 +8,7 @@ import { openDatabase } from '../../../src/store/open.ts';
 import { readPeriodReport } from '../../../src/store/operations/period-report.ts';
 import { createPruning } from '../../../src/store/operations/retention.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
+import { openOn } from '../../support/requests.ts';
 
 const PERIOD = { from: '', before: '2020' };
 
@@ -75,5 +77,17 @@ describeOnSqlite('the time that a list takes', (fresh) => {
     onTestFinished(() => database.close());
 
     expect(await explain(database, work)).toContain(`INDEX ${index} (`);
+  });
+
+  it('finds the entries of a request by the prefix of their IDs', async () => {
+    const created = await fresh();
+    await openOn(await created.open());
+    const database = await openDatabase(created.location);
+    onTestFinished(() => database.close());
+
+    const plans = await explain(database, (watched) => createRequestEvidence(watched).streamPages().next());
+
+    expect(plans).toContain('INDEX ledger_by_entry (entry_id>? AND entry_id<?)');
+    expect(plans).not.toContain('SCAN ledger');
   });
 });
