@@ -33,7 +33,8 @@ export function compareAnswer(check: RowCheck, row: RequestRow, recorded: Record
 
   const decisions = findDecisions(recorded);
   const answer = wasAsked ? findAskedAnswer(row, request) : source ? 'standing_approval' : 'allowed';
-  check.expectSame('answer', row.answer, answer, lost ?? findErasedEdit(row, answer, request));
+  const erasedDetail = isErased || request.hasErasedEntries ? findErasedDetail(row, answer, request) : undefined;
+  check.expectSame('answer', row.answer, answer, lost ?? erasedDetail);
   check.expectSame('approvedIn', row.approvedIn, request.rejectedIn === undefined ? source?.id : undefined, lost);
   check.expectSame('rejectedIn', row.rejectedIn, request.rejectedIn, lost);
   // The report reads a standing approval's decisions from its own request, which is erased separately.
@@ -95,8 +96,13 @@ function findAskedAnswer(row: RequestRow, request: RecordedRequest): RequestAnsw
   }
 }
 
-/** A second edit may have undone the first, which only the erased digests would show. */
-function findErasedEdit(row: RequestRow, answer: RequestAnswer, request: RecordedRequest): UncheckedReason | undefined {
-  const mayBeUndone = request.all('approval.edited').filter(isErasedEntry).length > 1;
-  return mayBeUndone && answer === 'edited' && row.answer === 'approved' ? 'erased' : undefined;
+/** Erasure can hide that a second edit undid the first, and up to 0.3.0 also that a rejection was a take-back. */
+function findErasedDetail(
+  row: RequestRow,
+  answer: RequestAnswer,
+  request: RecordedRequest,
+): UncheckedReason | undefined {
+  const mayBeUndone = answer === 'edited' && row.answer === 'approved' && request.all('approval.edited').length > 1;
+  const hasLostMark = answer === 'taken_back' && row.answer === 'rejected';
+  return mayBeUndone || hasLostMark ? 'erased' : undefined;
 }

@@ -99,8 +99,8 @@ export function compareDecisions(
 ): void {
   // The report orders decisions by their times, which are compared one by one.
   const [inReport, inLedger] = [sortByPerson(reported), sortByPerson(recorded)];
-  // A copied take-back is only marked by its reason, so erasure can turn it into a plain rejection.
-  const mergesRejections = isErased && inLedger.some(({ isCopied }) => isCopied === true);
+  // Only its reason marks a take-back. Erasure can lose that mark in a copy, and up to 0.3.0 it always did.
+  const mergesRejections = isErased || inLedger.some(({ erasedCopy }) => erasedCopy !== undefined);
   const [said, expected] = [inReport, inLedger].map((votes) => describeVotes(votes, mergesRejections));
   check.expectSame('decisions', said, expected, excuse);
   if (said !== expected) return;
@@ -148,9 +148,10 @@ function compareReason(
   { isErased, excuse }: Circumstances,
 ): void {
   const column = 'decisions.reason';
-  if (known.reason === undefined) return check.expectSame(column, reason, '', excuse);
+  const hadText = known.reason !== undefined || known.verdict === 'take_back';
   const isGone = reason === REMOVED || reason === known.erasedCopy;
-  if (isGone && (isErased || known.isCopied === true)) return;
+  if (hadText && isGone && (isErased || known.isCopied === true)) return;
+  if (known.reason === undefined) return check.expectSame(column, reason, '', excuse);
   if (known.isErased && !isErased) return check.skip(column, 'erased');
   // In the report, redaction can also swallow the words that a copy adds to the reason.
   const isRedactedCopy = known.isCopied === true && isRedacted(known.reason);

@@ -262,7 +262,10 @@ export class DraftLifecycle {
   restoreEnd({ status, digest, digests = [digest], result, receipt, error, mandate, ...its }: DispatchOutcome): void {
     const { deferred: _deferred, lookAtMs: _look, error: _error, ...draft } = this.draft;
     const details = omitUndefined({ receipt, error });
+    // The report lists an allowed action by this mark.
+    const wasAllowed = isEndedAfterExecution(status) && its.requestId === undefined && mandate === undefined;
     this.draft = {
+      ...(wasAllowed && { approvedBy: 'policy' }),
       ...draft,
       ...details,
       ...omitUndefined({ result, mandate, default: its.default }),

@@ -102,7 +102,7 @@ async function compareRequest(
 /** The index follows from the row, which is itself compared with the ledger. */
 function compareIndex(check: RowCheck, state: RequestState, { keys, grant, stored, request }: RequestEvidence): void {
   const describe = ({ key, time, isOpen }: RequestEvidence['keys'][number]): string =>
-    `${key} at ${time}${Number(isOpen) === 0 ? '' : ' (open)'}`;
+    `${key} at ${time}${isOpen === 0 ? '' : ' (open)'}`;
   const [found, expected] = [keys.map(describe), listKeyRows(state, grant).map(describe)];
   const extra = found.filter((each) => !expected.includes(each));
   const missing = expected.filter((each) => !found.includes(each));

@@ -241,9 +241,8 @@ describeOnSharedDatabases('verifying the report', (use) => {
     for (const statement of statements.split('; ')) await execute(statement.replaceAll('ID', id));
 
     // Changed rules affect more rows than are named.
-    expect(await readFindings()).toContainEqual(
-      finding === 'rules' ? expect.stringMatching(/ rules$/) : `${id} ${finding}`,
-    );
+    const ending = finding === 'rules' ? ' rules' : `${id} ${finding}`;
+    expect((await readFindings()).filter((each) => each.endsWith(ending))).not.toEqual([]);
   });
 
   it('notices an invented request, and a key without a request', async () => {

@@ -4,8 +4,10 @@ import { writeFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { UNSTARTED } from '../../../src/policy/call/unstarted.ts';
+import { REMOVED } from '../../../src/policy/retention.ts';
 import { auditDatabase } from '../../../src/server/record/audit.ts';
-import { openDatabase, type Store } from '../../../src/store/open.ts';
+import type { Database } from '../../../src/store/database/database.ts';
+import { openDatabase, type Store, type StoreLocation } from '../../../src/store/open.ts';
 import { holdOpenWork } from '../../../src/store/operations/hold-open-work.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
@@ -23,6 +25,12 @@ const WEBHOOK = {
   requester: 'gus',
 };
 
+async function openDirectly(location: StoreLocation): Promise<Database> {
+  const database = await openDatabase(location);
+  onTestFinished(() => database.close());
+  return database;
+}
+
 async function openRecorded(fresh: Fresh, format: number) {
   const database = await fresh({ isEmpty: true });
   const { file } = database.location as { file: string };
@@ -34,10 +42,9 @@ async function openRecorded(fresh: Fresh, format: number) {
   await store.migrate();
   const forge = async (change: (state: Forged) => unknown): Promise<void> => {
     const [latest] = await store.requestTable.list({ result: 'done', limit: 1 });
-    const direct = await openDatabase({ file });
-    await forgeRequest(direct, latest!.row.requestId, change).finally(() => direct.close());
+    await forgeRequest(await openDirectly({ file }), latest!.row.requestId, change);
   };
-  return { store, forge };
+  return { store, file, forge };
 }
 
 async function eraseEverything({ pruning }: Store): Promise<void> {
@@ -49,7 +56,7 @@ async function eraseEverything({ pruning }: Store): Promise<void> {
 }
 
 describeOnSqlite('the data of a released format', (fresh) => {
-  it.each([1, 3, 4, 5, 6])('verifies in format %d, before and after its erasure', async (format) => {
+  it.each([1, 2, 3, 4, 5, 6])('verifies in format %d, before and after its erasure', async (format) => {
     const { store } = await openRecorded(fresh, format);
 
     const before = await auditDatabase(store);
@@ -61,6 +68,27 @@ describeOnSqlite('the data of a released format', (fresh) => {
     expect(after).toMatchObject({ ok: true, report: { rows: before.report?.rows, differences: [] } });
     // The recording of format 4 only has open requests.
     expect(after.report?.erasedRows === 0).toBe(format === 4);
+  });
+
+  it('has valid signatures in format 2, one of them for an edit', async () => {
+    const { store } = await openRecorded(fresh, 2);
+
+    expect((await auditDatabase(store)).signatures).toEqual({ valid: 2, unsigned: 0, unchecked: {} });
+  });
+
+  it('verifies a take-back whose whole reason 0.3.0 has erased', async () => {
+    const { store, file } = await openRecorded(fresh, 5);
+    const [takeBack] = await store.ledger.listEntries({ type: 'approval.taken_back' });
+    await eraseEverything(store);
+
+    await forgeRequest(await openDirectly({ file }), takeBack!.body['requestId'] as string, ({ question }) => {
+      question.approval.accepted.at(-1)!.decision.reason = REMOVED;
+      question.approval.rejections[0]!.reason = REMOVED;
+    });
+
+    const { ok, report } = await auditDatabase(store);
+    expect(ok).toBe(true);
+    expect(report?.unchecked).toContainEqual(expect.objectContaining({ column: 'answer', reason: 'erased' }));
   });
 
   it.each([1, 6])('shows another requester in format %d', async (format) => {
@@ -114,9 +142,9 @@ describeOnSqlite('unusual text', (fresh) => {
       { ...WEBHOOK, title: 'Set password=abc12345', approval: { approvers: [{ id: 'ana' }] } },
       'action',
     );
-    const direct = await openDatabase(database.location);
+    const direct = await openDirectly(database.location);
 
-    await holdOpenWork(direct, '2020-01-01T00:00:00.000Z', 'olga').finally(() => direct.close());
+    await holdOpenWork(direct, '2020-01-01T00:00:00.000Z', 'olga');
 
     expect(await auditDatabase(store)).toMatchObject({
       ok: true,
@@ -135,11 +163,9 @@ describeOnSqlite('unusual text', (fresh) => {
       { ...WEBHOOK, action, approval: 'none' },
       'action',
     );
-    const direct = await openDatabase(database.location);
+    const direct = await openDirectly(database.location);
 
-    await forgeRequest(direct, WEBHOOK.draftId, (state) => Object.assign(state, { question })).finally(() =>
-      direct.close(),
-    );
+    await forgeRequest(direct, WEBHOOK.draftId, (state) => Object.assign(state, { question }));
 
     expect((await auditDatabase(store)).report?.differences).toContainEqual(
       expect.objectContaining({ column: 'answer' }),
