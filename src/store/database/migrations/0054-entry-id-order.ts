@@ -8,5 +8,7 @@ export const entryIdOrder: Migration = {
   async up(db) {
     if (db.getExecutor().adapter instanceof SqliteAdapter) return;
     await sql`alter table ledger alter column entry_id type text collate "C"`.execute(db);
+    // The change discards the column's statistics, without which PostgreSQL would scan the table instead.
+    await sql`analyze ledger (entry_id)`.execute(db);
   },
 };
