@@ -3,7 +3,7 @@ import { toExportedEntry } from '../policy/ledger-content.ts';
 import type { Reader } from '../client/reader.ts';
 import { toEscapedJson } from '../values/plain-text.ts';
 import { withReader } from './access/reader.ts';
-import { createUnknownRunError, readEntries } from './operations/ledger-entries.ts';
+import { createUnknownRunError, streamRunEntries } from './operations/ledger-entries.ts';
 import { printVerification } from './operations/verify.ts';
 import { printParts } from './output.ts';
 
@@ -39,7 +39,7 @@ async function printLedgerEntries(run: string | undefined): Promise<void> {
 
 async function* formatEntries(reader: Reader, run: string | undefined): AsyncGenerator<string, void> {
   let isEmpty = true;
-  for await (const entry of readEntries(reader, run)) {
+  for await (const entry of streamRunEntries(reader, run)) {
     isEmpty = false;
     yield `${toEscapedJson(toExportedEntry(entry))}\n`;
   }

@@ -5,7 +5,7 @@ import { CommandError } from '../errors.ts';
 import { resolveId } from '../ids.ts';
 
 /** The ledger also has sections that are not runs, so `run` is a prefix only if no entry has exactly this name. */
-export async function* readEntries(reader: Reader, run: string | undefined): AsyncIterable<LedgerEntry> {
+export async function* streamRunEntries(reader: Reader, run: string | undefined): AsyncIterable<LedgerEntry> {
   let isEmpty = true;
   for await (const entry of reader.ledger({ run })) {
     isEmpty = false;

@@ -8,7 +8,7 @@ import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { colors, printAnswer } from '../output.ts';
-import { createUnknownRunError, readEntries } from './ledger-entries.ts';
+import { createUnknownRunError, streamRunEntries } from './ledger-entries.ts';
 
 interface VerifyOptions {
   readonly head?: string;
@@ -41,7 +41,7 @@ async function verifyStored({ head: expectHead, run }: VerifyOptions): Promise<A
     (reader, store) =>
       store !== undefined && run === undefined
         ? auditDatabase(store, { expectHead })
-        : auditEntries(readEntries(reader, run), { expectHead, whole: run === undefined }),
+        : auditEntries(streamRunEntries(reader, run), { expectHead, whole: run === undefined }),
     { prefersStore: true },
   );
   if (run !== undefined && audit.ok && audit.entries === 0) throw createUnknownRunError(run);

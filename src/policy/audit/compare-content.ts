@@ -6,11 +6,11 @@ import { currentAction } from '../dispatch/draft-state.ts';
 import { addGapWarning } from '../dispatch/gap.ts';
 import { isContentErased } from '../ledger-content.ts';
 import { REMOVED } from '../retention.ts';
-import type { Comparison } from './comparison.ts';
+import type { RowComparison } from './comparison.ts';
 import { isErasedEntry } from './recorded-request.ts';
 
 /** Compares the parts of a row that retention erases: its title, summary, action and amounts. */
-export function compareContent(comparison: Comparison): void {
+export function compareContent(comparison: RowComparison): void {
   if (comparison.isErased) return compareErasedRow(comparison);
   const erased = listContentEntries(comparison).filter(isContentErased);
   if (erased.length > 0) return compareWithErasedEntries(comparison, erased);
@@ -19,13 +19,13 @@ export function compareContent(comparison: Comparison): void {
 }
 
 /** A take-back can be added after retention has erased the others. */
-function listContentEntries({ request: { entries, call } }: Comparison): LedgerEntry[] {
+function listContentEntries({ request: { entries, call } }: RowComparison): LedgerEntry[] {
   const own = entries.filter(({ type }) => type !== 'approval.taken_back') as LedgerEntry[];
   return [...own, call.asked, call.claimed].filter((entry) => entry !== undefined);
 }
 
 /** Retention erases a call from the report and from the ledger in one transaction. */
-function compareErasedRow(comparison: Comparison): void {
+function compareErasedRow(comparison: RowComparison): void {
   const { check, row, request, lost, lastPruning } = comparison;
   const hasContent = listContentEntries(comparison).some(({ content }) => content !== undefined);
   if (hasContent) check.addDifference('content', 'erased', 'not erased', lost);
@@ -37,13 +37,13 @@ function compareErasedRow(comparison: Comparison): void {
 }
 
 /** The entries of a governed run are erased with that run, which can be due before one of its requests. */
-function compareWithErasedEntries({ check }: Comparison, erased: readonly LedgerEntry[]): void {
+function compareWithErasedEntries({ check }: RowComparison, erased: readonly LedgerEntry[]): void {
   const isOutsideRuns = erased.some(({ run }) => /^(?:session|action|approval)\//.test(run));
   if (isOutsideRuns) return check.addDifference('content', 'not erased', 'erased');
   for (const column of ['title', 'action', 'amount']) check.skip(column, 'erased');
 }
 
-function compareTitle({ check, state: { question, draft }, request, asking, lost }: Comparison): void {
+function compareTitle({ check, state: { question, draft }, request, asking, lost }: RowComparison): void {
   if (question === undefined) {
     const created = request.last('draft.created')?.body;
     const { claimed } = request.call;
@@ -77,7 +77,7 @@ function compareTitle({ check, state: { question, draft }, request, asking, lost
 }
 
 /** Digests are computed before redaction, so they also cover the credentials in an action. */
-function compareActions(comparison: Comparison): void {
+function compareActions(comparison: RowComparison): void {
   const { check, state, request, asking, lost } = comparison;
   const { opening } = request;
   if (opening === undefined) return check.skip('action', 'restored');
@@ -104,7 +104,7 @@ function compareActions(comparison: Comparison): void {
 }
 
 /** The amounts follow from the action and the rules. They are only compared to say what a changed action has changed. */
-function compareAmounts({ check, row, findAmounts, lost }: Comparison, requested: Action, approved: Action): void {
+function compareAmounts({ check, row, findAmounts, lost }: RowComparison, requested: Action, approved: Action): void {
   const recorded = findAmounts(requested.payload, approved.payload);
   const excuse = lost ?? (check.differences.length === 0 ? 'redacted' : undefined);
   for (const column of ['amount', 'requestedAmount', 'currency'] as const)

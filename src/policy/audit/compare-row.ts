@@ -8,7 +8,7 @@ import { nameAction } from '../request-row.ts';
 import { compareAnswer, isPartlyLost, type RecordedWithSource } from './compare-answer.ts';
 import { compareContent } from './compare-content.ts';
 import { compareOutcome } from './compare-outcome.ts';
-import type { Comparison, ReportedRequest } from './comparison.ts';
+import type { RowComparison, ReportedRequest } from './comparison.ts';
 import type { RecordedRequest } from './recorded-request.ts';
 import type { RowCheck } from './row-check.ts';
 
@@ -23,7 +23,7 @@ export function compareRow(check: RowCheck, reported: ReportedRequest, recorded:
   const { row, isErased } = reported;
   const asking = request.approvedIn === undefined || source === undefined ? request : source;
   const lost = isPartlyLost(recorded) ? 'restored' : undefined;
-  const comparison: Comparison = Object.assign({ check, request, source, asking, lost } as const, reported);
+  const comparison: RowComparison = Object.assign({ check, request, source, asking, lost } as const, reported);
 
   compareOrigin(comparison);
   compareApprovers(comparison);
@@ -33,7 +33,7 @@ export function compareRow(check: RowCheck, reported: ReportedRequest, recorded:
   compareContent(comparison);
 }
 
-function compareOrigin({ check, row, request, asking, lost, isErased }: Comparison): void {
+function compareOrigin({ check, row, request, asking, lost, isErased }: RowComparison): void {
   const { opening } = request;
   if (opening === undefined) {
     for (const column of ['askedAt', 'requester', 'agent', 'tool']) check.skip(column, 'restored');
@@ -57,7 +57,7 @@ function compareOrigin({ check, row, request, asking, lost, isErased }: Comparis
   else check.expectSame('agent', row.agent && truncate(row.agent, 1_000), opening.agent);
 }
 
-function compareRule({ check, row, request, asking, lost, isErased }: Comparison): void {
+function compareRule({ check, row, request, asking, lost, isErased }: RowComparison): void {
   const action = request.opening?.body.action;
   const { asked, claimed } = request.call;
   const cited = claimed ?? asked ?? asking.call.claimed ?? asking.call.asked;
@@ -83,7 +83,7 @@ function compareRule({ check, row, request, asking, lost, isErased }: Comparison
 }
 
 /** Only a tool call's approvers can change after it was opened, and the ledger doesn't record every removal. */
-function compareApprovers({ check, state: { question }, asking, lost }: Comparison): void {
+function compareApprovers({ check, state: { question }, asking, lost }: RowComparison): void {
   const asked = asking.last('approval.requested')?.body;
   if (question === undefined || asked === undefined) return;
   const recorded = new Set([

@@ -21,7 +21,7 @@ export interface ReportedRequest {
 }
 
 /** Both accounts of one request. */
-export interface Comparison extends ReportedRequest, RecordedWithSource {
+export interface RowComparison extends ReportedRequest, RecordedWithSource {
   readonly check: RowCheck;
   /** The request that has the entries of the question. */
   readonly asking: RecordedRequest;
