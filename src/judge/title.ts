@@ -11,6 +11,8 @@ import type { ClientToolCall } from './tools.ts';
 
 const MAX_TITLE = 120;
 
+type FieldFormatter = (field: ShowField, values: CallValues) => string | undefined;
+
 /**
  * Fills in the title of a line, with values as `show` formats them. Returns undefined if an argument that it names is
  * missing, or if the line has neither a title nor an amount to show.
@@ -18,6 +20,7 @@ const MAX_TITLE = 120;
 export function renderTitle(
   { title, show = [] }: Pick<RuleLine, 'title'> & { readonly show?: RuleLine['show'] | undefined },
   { tool, input }: ClientToolCall,
+  format: FieldFormatter = (field, values) => formatField(field, values, 'UTC'),
 ): string | undefined {
   // Notifications and the ledger get the title, so it is made without facts, even if the currency is one.
   const names = { tool, input: redactSecretsIn(input as JsonObject) };
@@ -25,7 +28,7 @@ export function renderTitle(
   const paths = listPlaceholders(title);
   if (paths.some((path) => (readValueByName(names, path) ?? null) === null)) return undefined;
   const formatted = paths.flatMap((path) => {
-    const text = formatValue(path, { title, show }, names);
+    const text = formatValue(path, { title, show }, names, format);
     return text === undefined ? [] : [[path, text] as const];
   });
   const text = renderTemplate(title, { ...names, ...Object.fromEntries(formatted) })
@@ -47,6 +50,7 @@ function formatValue(
   path: string,
   { title, show }: Required<Pick<RuleLine, 'title' | 'show'>>,
   values: CallValues,
+  format: FieldFormatter,
 ): string | undefined {
   const field = show.find((each) => each.path === path && each.format !== 'text');
   if (field === undefined) {
@@ -58,7 +62,7 @@ function formatValue(
     const value = readPath(values, path);
     return isAfterSign ? completeDecimals(value) : guessMoney(path, value);
   }
-  const text = formatField(field, values, 'UTC');
+  const text = format(field, values);
   const currency = findCurrency(field, values);
   // A title that names the currency itself would have it twice.
   const isNamed = currency !== undefined && title.split(/[^\w.]+|\.$/).includes(field.currency ?? '');

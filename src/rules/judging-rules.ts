@@ -1,8 +1,9 @@
 import type { InboxItem } from '../contract/approval/request.ts';
+import { findFormats } from '../judge/display/formats.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ShowField } from '../judge/rule-line.ts';
 import type { RuleSet } from '../judge/rule-set.ts';
-import { findShow, listToolLines } from '../judge/tool-rules.ts';
+import { listToolLines } from '../judge/tool-rules.ts';
 import { explainAsking } from '../judge/why-asked.ts';
 import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
 import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
@@ -42,7 +43,7 @@ export async function readJudgingRules(
   const input = draft?.request.action.payload ?? asked.input;
   const context = item.facts?.context;
   const call = { tool: asked.tool, input, context };
-  const show = findShow(call, rules, typeof line === 'number' ? line : undefined);
+  const show = findFormats(call, rules, typeof line === 'number' ? line : undefined);
   if (asked.isFromHook || typeof because !== 'string') return { text, rules, show, explanation: undefined };
 
   // The built-in rules also judge the tools of MCP servers.

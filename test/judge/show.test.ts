@@ -6,7 +6,7 @@ import { identifySeries, isSessionSeries } from '../../src/judge/series.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { quoteRuleLines } from '../../src/server/approval/rule-line.ts';
-import { listArgumentRows, listFactRows, type ShownValue } from '../../src/server/approval/shown-values.ts';
+import { listArgumentRows, listFactRows, type ShownValue } from '../../src/judge/display/shown-values.ts';
 
 const parse = (text: string) => parseCodingAgentRules('rules.yaml', text);
 const toFile = (...entries: string[]): string => `ask:\n  - tool: pay\n    show:\n      ${entries.join('\n      ')}\n`;

@@ -1,7 +1,8 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { digestEditedGist, getApprovalId, isCall } from '../../policy/call/call-request.ts';
-import { selectRepeatable, warnOfRepeat } from '../../policy/call/possible-repeat.ts';
+import { getApprovalId, isCall } from '../../policy/call/call-request.ts';
+import { warnOfRepeat } from '../../policy/call/possible-repeat.ts';
+import { listPossibleDuplicates } from '../../rules/display/duplicate-warnings.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Returns the latest facts of a call, which after its claim are those of the claim, with those that its approvers saw. */
@@ -22,14 +23,11 @@ export async function readShownFacts(
 export async function readCurrentContext(
   { context }: InboxItem,
   state: RequestState,
-  { toolCalls }: Pick<Store, 'toolCalls'>,
+  store: Pick<Store, 'toolCalls'>,
 ): Promise<InboxItem['context']> {
   if (!isCall(state) || state.draft.status !== 'pending') return context;
-  const { gist, identity, concern = '', repeatConcern = '' } = state.draft.call;
-  if (gist === undefined) return context;
-  const alike = await toolCalls.listOfGists([gist, digestEditedGist(state.draft) ?? gist]);
-  const states = alike.map((each) => each.state);
-  const others = selectRepeatable(states, Date.now()).filter((other) => other.draft.call.identity !== identity);
+  const { concern = '', repeatConcern = '' } = state.draft.call;
+  const others = await listPossibleDuplicates(state, store);
   if (others.length === 0 && repeatConcern === '') return context;
   const shown = typeof context['concern'] === 'string' ? context['concern'] : concern;
   return { ...context, concern: `${warnOfRepeat(others)} ${shown.replace(repeatConcern, '').trim()}`.trim() };

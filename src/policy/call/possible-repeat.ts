@@ -34,7 +34,7 @@ export function isOvertaken({ question }: CallRequest, others: readonly CallRequ
   return others.some((other) => hasStarted(other) && (other.draft.begunAtMs ?? 0) >= firstVoteMs);
 }
 
-/** Tells approvers of the calls that a call may repeat. */
+/** Returns the warning that is stored and sent to programs. People read `listDuplicateWarnings` instead. */
 export function warnOfRepeat(others: readonly CallRequest[]): string {
   if (others.length === 0)
     return 'This repeats an earlier call, which has since been withdrawn or has ended without an effect.';
@@ -58,7 +58,7 @@ function isRejected(other: CallRequest): boolean {
 }
 
 /** Puts those that have started first, because they matter most. */
-function selectNamed(others: readonly CallRequest[]): CallRequest[] {
+export function selectNamed(others: readonly CallRequest[]): CallRequest[] {
   const newestFirst = others.toSorted((a, b) => b.createdAtMs - a.createdAtMs);
   const started = newestFirst.filter(hasStarted);
   const unstarted = newestFirst.filter((other) => !hasStarted(other));

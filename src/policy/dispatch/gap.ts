@@ -49,6 +49,10 @@ export function warnApprovers(question: ApprovalQuestion, cause: string): Approv
   return { ...question, subject };
 }
 
+export function removeGapWarning(title: string): string {
+  return title.startsWith(WARNING) ? title.slice(WARNING.length) : title;
+}
+
 export function addGapWarning(title: string): string {
   return title.startsWith(WARNING) ? title : toValidTitle(WARNING + title);
 }

@@ -8,7 +8,7 @@ import { Diff } from './diff.tsx';
 import { ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
-import { listArgumentRows, type ShownValue } from './shown-values.ts';
+import { listArgumentRows, type ShownValue } from '../../judge/display/shown-values.ts';
 import { FormattedValue, ValueRows } from './value-rows.tsx';
 import { Pairs, Values, type Pair } from './values.tsx';
 

@@ -21,7 +21,7 @@ import { CallTable } from '../session/call-table.tsx';
 import { ActionRows, ActionView } from './action-view.tsx';
 import type { EditableFields } from './editable.tsx';
 import type { RequestRules, WrittenLine } from './rule-line.ts';
-import type { ShownValue } from './shown-values.ts';
+import type { ShownValue } from '../../judge/display/shown-values.ts';
 
 interface AgentCallProps {
   readonly call: CodingAgentCallRequest;

@@ -7,6 +7,7 @@ import type { PauseView } from '../../contract/pause.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describePausedScope } from '../../policy/pause.ts';
+import type { Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -30,10 +31,10 @@ const MAX_SHOWN = 3;
 // A revocation lasts, but it is news only at first.
 const REVOKED_MS = 86_400_000;
 
-export async function loadAlarmsExceptGlobalStop({
-  store,
-  limits,
-}: Pick<ServerOptions, 'store' | 'limits'>): Promise<Alarms> {
+export async function loadAlarmsExceptGlobalStop(
+  { store, limits }: Pick<ServerOptions, 'store' | 'limits'>,
+  clock: Clock,
+): Promise<Alarms> {
   const now = new Date().toISOString();
   const [gap, pauses, layers, revoked, ids] = await Promise.all([
     store.gaps.get(),
@@ -43,7 +44,7 @@ export async function loadAlarmsExceptGlobalStop({
     // Loads more than are shown, because another channel may have reached the approvers of some requests.
     store.requestPages.listUnnotifiedIds(MAX_SHOWN * 3),
   ]);
-  const found = await Promise.all(ids.map((id) => findApprovalRequest(store, id)));
+  const found = await Promise.all(ids.map((id) => findApprovalRequest(store, id, clock)));
   return {
     gap,
     // Every page already shows a global stop.

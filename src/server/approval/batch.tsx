@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Action } from '../../contract/action.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -11,6 +10,7 @@ import { Deadline, isDueSoon } from './deadline.tsx';
 import { RejectWithReasonButtons } from './decide-form.tsx';
 import { findAgentNamedInRequest, getRequestIcon, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestTitle } from './request-title.tsx';
+import type { ShownItem } from './requests.tsx';
 import { Age, Origin } from './row.tsx';
 import { splitCommonParts } from './similar-requests.ts';
 import { readAmountsInSameCurrency, formatTotal } from './total.ts';
@@ -18,8 +18,8 @@ import { readAmountsInSameCurrency, formatTotal } from './total.ts';
 interface Props {
   readonly run: RunName | undefined;
   /** The most urgent request. */
-  readonly first: InboxItem;
-  readonly items: readonly InboxItem[];
+  readonly first: ShownItem;
+  readonly items: readonly ShownItem[];
   readonly viewer: Viewer;
 }
 
@@ -75,7 +75,7 @@ function BatchItemCheckbox({
   own,
   amount,
 }: {
-  item: InboxItem;
+  item: ShownItem;
   own: Action | undefined;
   amount: number | undefined;
 }): Html {
@@ -100,7 +100,7 @@ function BatchItemCheckbox({
 }
 
 interface BarProps {
-  readonly items: readonly InboxItem[];
+  readonly items: readonly ShownItem[];
   readonly total: string | undefined;
   readonly decimals: number | undefined;
 }

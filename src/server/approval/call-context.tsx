@@ -6,7 +6,7 @@ import { toLabel } from '../../values/label.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { listFactRows } from './shown-values.ts';
+import { listFactRows } from '../../judge/display/shown-values.ts';
 import { FormattedValue, ValueRows } from './value-rows.tsx';
 import { Values, type Pair } from './values.tsx';
 

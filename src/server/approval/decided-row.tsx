@@ -1,46 +1,41 @@
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestRow } from '../../contract/request-table.ts';
+import { shortenValue } from '../../judge/display/shown-values.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { findAllowedProject } from '../../policy/request-row.ts';
 import { listVoters, rowAmountText } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { CallTitle } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
-import { requestPath } from './request-summary.ts';
-import { RequestTitle, shortenValue } from './request-title.tsx';
+import { requestPath, summarizeRequest } from './request-summary.ts';
 import { Result } from './result.tsx';
 import { Age, Origin, TaskLine } from './row.tsx';
 
 interface RowProps {
   readonly decided: ListedRequest;
+  readonly call: ShownCall | undefined;
   readonly run: RunName | undefined;
   readonly clock: Clock;
 }
 
 /** Shows who decided, when, and the result. An action under a standing approval links to the request that gave it. */
-export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): Html {
+export function DecidedRow({ decided: { row, state }, call, run, clock }: RowProps): Html {
   const item = state.question && toInboxItem(state, state.question);
-  const notes = [
-    describeApprovers(row),
-    describeAllowedAmount(row),
-    describeEdit(row),
-    ...listApprovalReasons(row),
-  ].filter((note) => note !== '');
+  const title = item ? summarizeRequest({ ...item, call }).sentence : row.title;
+  const notes = [describeApprovers(row), describeEdit(row), ...listApprovalReasons(row)].filter((note) => note !== '');
   return (
     <li class="row request-row">
       <ResultIcon kind={getRequestOutcome(state).group} />
       <p class="row-title">
         <a href={findRowPath({ row, state })}>
-          {item ? (
-            <RequestTitle item={item} />
-          ) : (
-            <span class="title-text">{escapeMisleadingCharacters(row.title)}</span>
-          )}
+          {call ? <CallTitle call={call} /> : <span class="title-text">{escapeMisleadingCharacters(title)}</span>}
         </a>
       </p>
       <p class="row-notes small">
@@ -65,12 +60,6 @@ export function DecidedRow({ decided: { row, state }, run, clock }: RowProps): H
 function findRowPath({ row, state }: ListedRequest): string {
   if (row.answer === 'allowed') return `/ledger?run=${encodeURIComponent(state.draft?.request.run ?? '')}`;
   return requestPath(state.question === undefined ? (row.approvedIn ?? '') : row.requestId);
-}
-
-/** The title of an allowed call only names its amount if a rule with `show` matched it. */
-function describeAllowedAmount({ answer, amount, currency, title }: RequestRow): string {
-  const text = answer === 'allowed' ? rowAmountText(amount, currency) : '';
-  return title.includes(text) ? '' : text;
 }
 
 /** The result of a rejection already names its people. */

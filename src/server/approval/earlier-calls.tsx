@@ -12,9 +12,8 @@ import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text
 import type { Html } from '../frame/icon.tsx';
 import { describeSessionCall, type TimelineEvent } from '../record/timeline-event.ts';
 import { Timeline } from '../record/timeline.tsx';
-import { shortenValue } from './request-title.tsx';
 import type { RequestRules } from './rule-line.ts';
-import { listArgumentRows } from './shown-values.ts';
+import { listArgumentRows, shortenValue, toValueText } from '../../judge/display/shown-values.ts';
 
 /** The other calls of a request's tool for the same customer, or else in the same session. */
 export interface EarlierCalls {
@@ -80,14 +79,13 @@ function nameCustomer(by = ''): string {
 function toEvent({ call, state }: EarlierCalls['calls'][number], { show }: RequestRules, clock: Clock): TimelineEvent {
   const { time, verdict, isWatched, context = {} } = call;
   const input = redactSecretsIn(state?.draft === undefined ? call.input : getArguments(state.draft));
-  const values = listArgumentRows({ input, context }, show, { zone: clock.zone }).flatMap(
-    ({ label, value, text, field }) => {
-      if (value === undefined) return [];
-      return text !== undefined && field?.currency !== undefined
-        ? text
-        : `${shortenValue(label)}: ${text ?? shortenValue(value)}`;
-    },
-  );
+  const values = listArgumentRows({ input, context }, show, { zone: clock.zone }).flatMap((row) => {
+    const { label, value, text, field } = row;
+    if (value === undefined) return [];
+    return text !== undefined && field?.currency !== undefined
+      ? text
+      : `${shortenValue(label)}: ${shortenValue(toValueText(row))}`;
+  });
   const action = state && describeCallAction(state, time);
   const isDenied = verdict === 'deny' && !isWatched;
   const outcome = action

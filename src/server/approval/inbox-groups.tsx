@@ -1,4 +1,3 @@
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
@@ -6,6 +5,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BatchDecisionForm } from './batch.tsx';
 import { isDueSoon } from './deadline.tsx';
+import type { ShownItem } from './requests.tsx';
 import { OpenRequestRow } from './row.tsx';
 import { batchDecisionKey, groupSimilar } from './similar-requests.ts';
 
@@ -13,7 +13,7 @@ interface GroupsProps {
   readonly rows: readonly InboxRow[];
   readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
-  readonly items: ReadonlyMap<string, InboxItem>;
+  readonly items: ReadonlyMap<string, ShownItem>;
   /** Whether the viewer can decide the requests, and so similar ones together. */
   readonly mayDecide: boolean;
   readonly viewer: Viewer;

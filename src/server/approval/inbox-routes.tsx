@@ -2,7 +2,9 @@ import type { Context } from 'hono';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import { countText } from '../../policy/review/phrases.ts';
+import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
+import { toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
@@ -32,7 +34,7 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const { decision: pressed = '', ...form } = await context.req.parseBody();
     const requests = (await context.req.formData()).getAll('request');
     const chosen = requests.flatMap((each) => (typeof each === 'string' ? [parseChosenRequest(each)] : []));
-    const all = await Promise.all(chosen.map(({ id }) => findApprovalRequest(store, id)));
+    const all = await Promise.all(chosen.map(({ id }) => findApprovalRequest(store, id, context.get('viewer').clock)));
     const found = all.flatMap((each) => each ?? []);
     const items = found.map(({ item }) => item);
     if (chosen.length === 0) {
@@ -127,17 +129,22 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const isWholeList = tab !== 'decided' && (after ?? search ?? only ?? project) === undefined;
     // Only operators can answer whether something happened.
     const unknowns = isWholeList && viewer.isOperator ? viewer.counts.unknown : 0;
-    const blocking = unknowns > 0 ? await loadBlockingCalls(store) : [];
+    const blocking = unknowns > 0 ? await loadBlockingCalls(store, viewer.clock) : [];
     const runIds = [...rows.map(({ runId }) => runId), ...decided.map(({ state }) => state.question?.subject.run)];
     const hasDecided = (await store.requestPages.listClosedRows(1)).length > 0;
     return context.html(
       <InboxPage
         {...{ viewer, selection, rows, decided, choices, hasDecided }}
-        items={await loadItems(store.requests, rows)}
+        items={await loadItems(store, rows, viewer.clock)}
+        calls={await showStoredCalls(
+          decided.map(({ state }) => state),
+          store,
+          toAudience(viewer.clock),
+        )}
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         otherUnknowns={agent === undefined ? Math.max(unknowns - blocking.length, 0) : 0}
         hasDecidedTab={hasDecided || tab === 'decided' || (await store.requestPages.hasUnasked())}
-        alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
+        alarms={await loadAlarmsExceptGlobalStop({ store, limits }, viewer.clock)}
         runs={await store.runs.readNames(runIds.filter((id) => id !== undefined))}
         news={tab === 'mine' && isWholeList ? await createVisitNotice(context, store, 'inbox') : undefined}
         isFirst={after === undefined}

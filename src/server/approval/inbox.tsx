@@ -1,26 +1,28 @@
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { BlockingCalls, UnknownOutcomesHint } from '../run/unknown-calls.tsx';
+import { BlockingCalls, UnknownOutcomesHint, type BlockedCall } from '../run/unknown-calls.tsx';
 import { AlarmList, type Alarms } from './alarms.tsx';
 import { DecidedNotes } from './decided-notes.tsx';
 import { DecidedRow } from './decided-row.tsx';
 import { FilterMenus, inboxPath, listSelected, type FilterChoices, type InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
+import type { ShownItem } from './requests.tsx';
 
 export interface InboxProps {
   readonly viewer: Viewer;
   readonly selection: InboxSelection;
   readonly rows: readonly InboxRow[];
   readonly decided: readonly ListedRequest[];
+  /** The calls among the decided requests, by ID. */
+  readonly calls: ReadonlyMap<string, ShownCall>;
   /** Calls whose unknown outcome blocks their agent. */
-  readonly blocking: readonly CallRequest[];
+  readonly blocking: readonly BlockedCall[];
   /** The number of further unknown outcomes to point to. */
   readonly otherUnknowns: number;
   /** Whether any request was ever closed. */
@@ -29,7 +31,7 @@ export interface InboxProps {
   readonly alarms: Alarms;
   readonly runs: ReadonlyMap<string, RunName>;
   /** The requests of the rows, by id. */
-  readonly items: ReadonlyMap<string, InboxItem>;
+  readonly items: ReadonlyMap<string, ShownItem>;
   readonly choices: FilterChoices;
   /** Whether this is the first page of the list. */
   readonly isFirst: boolean;
@@ -96,7 +98,12 @@ export function InboxPage(props: InboxProps): Html {
         ) : tab === 'decided' ? (
           <ul class="rows">
             {decided.map((each) => (
-              <DecidedRow decided={each} run={runs.get(each.state.question?.subject.run ?? '')} clock={viewer.clock} />
+              <DecidedRow
+                decided={each}
+                call={props.calls.get(each.row.requestId)}
+                run={runs.get(each.state.question?.subject.run ?? '')}
+                clock={viewer.clock}
+              />
             ))}
           </ul>
         ) : (

@@ -22,7 +22,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const viewer = context.get('viewer');
   const { person } = viewer;
   const ids = (context.req.queries('decided') ?? []).slice(0, ROWS_PER_PAGE);
-  const all = await Promise.all(ids.map((id) => findApprovalRequest(store, id)));
+  const all = await Promise.all(ids.map((id) => findApprovalRequest(store, id, viewer.clock)));
   const found = all.flatMap((each) => (each?.item.votes.some(({ by }) => by === person) === true ? [each] : []));
   const [first] = found;
   if (first === undefined) return undefined;

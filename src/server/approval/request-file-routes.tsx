@@ -12,7 +12,7 @@ import type { Page, ServerOptions } from '../routes.ts';
 export function addRequestFileRoutes(app: Page, { store, artifacts }: ServerOptions): void {
   app.get('/requests/:id/files/:digest', async (context) => {
     const { id, digest } = context.req.param();
-    const found = await findApprovalRequest(store, id);
+    const found = await findApprovalRequest(store, id, context.get('viewer').clock);
     const file = found && (await listRequestFiles(found.item.action, artifacts)).find((each) => each.digest === digest);
     const bytes = file && (await artifacts?.read(digest));
     if (file === undefined || bytes === undefined) {
@@ -29,7 +29,7 @@ export function addRequestFileRoutes(app: Page, { store, artifacts }: ServerOpti
 
   app.get('/requests/:id/diff/:digest/:index{[0-9]+}', async (context) => {
     const { id, digest, index } = context.req.param();
-    const found = await findApprovalRequest(store, id);
+    const found = await findApprovalRequest(store, id, context.get('viewer').clock);
     const patch = found && (await readPatches(found.item.action, artifacts)).find((each) => each.digest === digest);
     const file = parseDiff(patch?.text ?? '')[Number(index)];
     if (found === undefined || file === undefined) {

@@ -17,7 +17,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   addRequestFileRoutes(app, options);
 
   app.get('/requests/:id/confirm', async (context) => {
-    const found = await findApprovalRequest(options.store, context.req.param('id'));
+    const found = await findApprovalRequest(options.store, context.req.param('id'), context.get('viewer').clock);
     if (found === undefined) return showRequestNotFound(context);
     return showConfirmation(context, options, found, { digest: context.req.query('digest') });
   });
@@ -55,7 +55,7 @@ async function handleForm(
   id: string,
   handle: (submission: Submission) => Promise<Response>,
 ): Promise<Response> {
-  const found = await findApprovalRequest(options.store, id);
+  const found = await findApprovalRequest(options.store, id, context.get('viewer').clock);
   if (found === undefined) return showRequestNotFound(context);
   return handle({ context, options, id, found, form: await context.req.parseBody() });
 }
@@ -131,7 +131,7 @@ async function redirectAfterDecision(
   { context, options, found: { item } }: Submission,
   standingApprovalId: string | undefined,
 ): Promise<Response> {
-  const { upNext } = await findPlaceInInbox(options.store, context.get('viewer').person, item);
+  const { upNext } = await findPlaceInInbox(options.store, context.get('viewer'), item);
   const query = new URLSearchParams({
     decided: item.requestId,
     ...(standingApprovalId !== undefined && { mandate: standingApprovalId }),

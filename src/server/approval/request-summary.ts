@@ -12,6 +12,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
 import type { IconName } from '../frame/icon.tsx';
+import type { ShownItem } from './requests.tsx';
 
 /** A short description of a request. Mandate writes it if it knows the kind of action. */
 export interface RequestSummary {
@@ -57,14 +58,10 @@ export function getRequestIcon(item: InboxItem): IconName {
 }
 
 /** Summarizes a request. Unknown properties are left out. */
-export function summarizeRequest(item: InboxItem): RequestSummary {
-  const { title, action, context, risk } = item;
+export function summarizeRequest(item: ShownItem): RequestSummary {
+  const { title, action, context, risk, call } = item;
   const undo = findReversibilityForSummary(item);
-  const call = readCodingAgentCall(item);
-  // Up to 0.2.0, an edit left the title as it was.
-  const isCurrent = item.digest === item.digests[0] || context['titleBeforeEdit'] !== undefined;
-  if (call !== undefined && (call.isFromHook || isCurrent))
-    return { sentence: title, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
+  if (call !== undefined) return { sentence: call.name, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
   const read = parseActionWithItsKind(action);
   if (read.ok) {
     const { summary, confirmation } = read;

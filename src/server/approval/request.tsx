@@ -5,7 +5,6 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
@@ -35,9 +34,9 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { findAgentNamedInRequest, findAuthor, isAgentText, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestHeading, RequestTitle } from './request-title.tsx';
 import type { RequestRules } from './rule-line.ts';
-import { listArgumentRows } from './shown-values.ts';
+import { listArgumentRows } from '../../judge/display/shown-values.ts';
 import { Result } from './result.tsx';
-import type { RequestPlace } from './requests.tsx';
+import type { RequestPlace, ShownItem } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
 import { UnusedApprovalNote } from './unused-note.tsx';
@@ -46,7 +45,7 @@ import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 export interface RequestProps {
   readonly viewer: Viewer;
-  readonly item: InboxItem;
+  readonly item: ShownItem;
   readonly state: RequestState;
   readonly rules: RequestRules;
   readonly setting: EditSetting;
@@ -121,7 +120,7 @@ export function RequestPage(props: RequestProps): Html {
       >
         <header class="request-head">
           <h1>
-            <RequestHeading item={item} rows={rows} />
+            <RequestHeading item={item} />
           </h1>
           <p class="byline">
             {isOpen(item) && item.priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
@@ -237,7 +236,7 @@ function CannotDecideNotice({
   state,
   viewer,
   next,
-}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: InboxItem | undefined }): Html {
+}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: ShownItem | undefined }): Html {
   const { endedAtMs } = state.question?.approval ?? {};
   const decidedAt = endedAtMs === undefined ? undefined : new Date(endedAtMs).toISOString();
   return (
@@ -258,7 +257,7 @@ function CannotDecideNotice({
   );
 }
 
-function UpNext({ items, clock }: { items: readonly InboxItem[]; clock: Clock }): Html {
+function UpNext({ items, clock }: { items: readonly ShownItem[]; clock: Clock }): Html {
   if (items.length === 0) return <></>;
   return (
     <aside class="up-next small">
@@ -277,12 +276,12 @@ function UpNext({ items, clock }: { items: readonly InboxItem[]; clock: Clock })
 }
 
 /** Returns the approver who has changed the action. */
-function findEditor({ digest, digests, votes }: InboxItem): string | undefined {
+function findEditor({ digest, digests, votes }: ShownItem): string | undefined {
   return digest === digests[0] ? undefined : (votes.find(({ verdict }) => verdict === 'approve')?.by ?? 'an approver');
 }
 
 interface RequestedProps {
-  readonly item: InboxItem;
+  readonly item: ShownItem;
   readonly author: string | undefined;
   readonly editor: string | undefined;
   readonly edits: EditableFields | undefined;
@@ -323,7 +322,7 @@ function Changes({
 }
 
 /** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
-function withoutShownFiles(item: InboxItem): Action {
+function withoutShownFiles(item: ShownItem): Action {
   const { action, review, editable, runId } = item;
   // Only the requests of runs have evidence, so Mandate has written or checked these members.
   const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
@@ -343,7 +342,7 @@ function listFieldsShownAsFiles(kind: string): readonly string[] {
 }
 
 /** Shows the title and the reason that the agent wrote. */
-function AgentExplanation({ item }: { item: InboxItem }): Html {
+function AgentExplanation({ item }: { item: ShownItem }): Html {
   const { reason, titledBy } = item.context;
   const agent = findAgentNamedInRequest(item);
   const texts = [titledBy === undefined ? undefined : item.title, reason].filter((each) => typeof each === 'string');
@@ -361,7 +360,7 @@ function AgentExplanation({ item }: { item: InboxItem }): Html {
   );
 }
 
-function ExactActionDetails({ item: { action, digest, digests } }: { item: InboxItem }): Html {
+function ExactActionDetails({ item: { action, digest, digests } }: { item: ShownItem }): Html {
   return (
     <details class="more">
       <summary>

@@ -1,5 +1,4 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -8,6 +7,7 @@ import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { Deadline, isDueSoon } from './deadline.tsx';
 import { countMissingApprovals, getRequestIcon, isIrreversible, requestPath } from './request-summary.ts';
 import { RequestTitle } from './request-title.tsx';
+import type { ShownItem } from './requests.tsx';
 
 const ON_TIMEOUT: Readonly<Record<string, string>> = {
   approve: 'Approves on timeout',
@@ -17,7 +17,7 @@ const ON_TIMEOUT: Readonly<Record<string, string>> = {
 
 interface RowProps {
   readonly row: InboxRow;
-  readonly item: InboxItem;
+  readonly item: ShownItem;
   readonly run: RunName | undefined;
   readonly clock: Clock;
 }

@@ -95,13 +95,13 @@ export async function showRequest(
   { notice, status = 200, entered }: Reply = {},
 ): Promise<Response> {
   const { store, artifacts } = options;
-  const found = await findApprovalRequest(store, id);
+  const found = await findApprovalRequest(store, id, context.get('viewer').clock);
   if (found === undefined) return showRequestNotFound(context);
   const viewer = context.get('viewer');
   const { state, item } = found;
   const sessionId = readCodingAgentCall(item)?.session;
   const [place, earlier, runs, rejected, files, pauses, decided, session, review, patches] = await Promise.all([
-    findPlaceInInbox(store, viewer.person, item),
+    findPlaceInInbox(store, viewer, item),
     findEarlierWorkOfAgent(item, options),
     store.runs.readNames(item.runId === undefined ? [] : [item.runId]),
     item.status === 'rejected' && item.runId !== undefined

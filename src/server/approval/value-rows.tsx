@@ -2,7 +2,7 @@ import type { PropsWithChildren } from 'hono/jsx';
 import type { Json } from '../../contract/json.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
-import type { ShownValue } from './shown-values.ts';
+import type { ShownValue } from '../../judge/display/shown-values.ts';
 import { Values, type Pair } from './values.tsx';
 
 /** Shows labels and values, aligned with the other such lists of the page. */

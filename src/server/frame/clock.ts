@@ -1,3 +1,4 @@
+import type { Audience } from '../../judge/display/show-call.ts';
 import { isZone } from '../../values/wall-time.ts';
 
 const MINUTE = 60_000;
@@ -63,6 +64,11 @@ export class Clock {
     }
     return format.format(new Date(iso));
   }
+}
+
+/** Everyone who can sign in may read facts. */
+export function toAudience({ zone }: Clock): Audience {
+  return { zone, seesFacts: true };
 }
 
 /** Returns, for example, `0.4 s`, `38 s`, `4 min`, `3 h 35 min` or `4 days`. */

@@ -25,7 +25,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
     const [problems, alarms, unused, waiting, working, activity, suggestions, news] = await Promise.all([
       findProblems(options, readReadiness()),
-      loadAlarmsExceptGlobalStop(options),
+      loadAlarmsExceptGlobalStop(options, context.get('viewer').clock),
       store.unusedApprovals.list(clock.nowMs),
       store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
@@ -34,7 +34,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       context.req.header('X-Live-Update') === undefined ? suggestRules() : [],
       createVisitNotice(context, store, 'overview'),
     ]);
-    const items = await loadItems(store.requests, waiting);
+    const items = await loadItems(store, waiting, context.get('viewer').clock);
     const runs = await store.runs.readNames([
       ...waiting.flatMap(({ runId }) => runId ?? []),
       ...listRunIds(working.rows),

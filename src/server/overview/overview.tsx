@@ -1,11 +1,11 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { UnusedApprovals } from '../../contract/call/unused-approval.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { AlarmList, countAlarms, type Alarms } from '../approval/alarms.tsx';
+import type { ShownItem } from '../approval/requests.tsx';
 import { OpenRequestRow } from '../approval/row.tsx';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { Frame, type Viewer } from '../frame/frame.tsx';
@@ -27,7 +27,7 @@ interface OverviewProps {
   readonly unused: UnusedApprovals;
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
-  readonly items: ReadonlyMap<string, InboxItem>;
+  readonly items: ReadonlyMap<string, ShownItem>;
   readonly runs: ReadonlyMap<string, RunName>;
   readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
   readonly shown: ShownPeriod;

@@ -124,7 +124,7 @@ function NewsRow({ request, clock, hasResult }: RowProps): Html {
         escapeMisleadingCharacters(row.title)
       ) : (
         <a href={requestPath(row.requestId)}>
-          <RequestTitle item={toInboxItem(state, state.question)} />
+          <RequestTitle item={{ ...toInboxItem(state, state.question), call: undefined }} />
         </a>
       )}
       <p class="small">

@@ -8,7 +8,7 @@ import type { RunFilter } from '../../contract/read-activities.ts';
 import { nameRun, type RunName } from '../../policy/display-names.ts';
 import { createCursor, splitCursor, RUNS_ORDER } from '../cursor.ts';
 import { summarizeRequest } from '../approval/request-summary.ts';
-import { extractInboxItems, loadItems } from '../approval/requests.tsx';
+import { loadItems, showItems } from '../approval/requests.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { actionTitle } from '../record/action-title.ts';
@@ -156,10 +156,12 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
       findEarlierContinuedRun(runId),
       store.runs.get(runId),
     ]);
-    const waits = [...(await loadItems(store.requests, waiting)).values()];
+    const waits = [...(await loadItems(store, waiting, context.get('viewer').clock)).values()];
     const titles = new Map([
       ...proposed.map((state) => [state.requestId, actionTitle(state)] as const),
-      ...extractInboxItems(proposed).map((item) => [item.requestId, summarizeRequest(item).sentence] as const),
+      ...(await showItems(proposed, store, context.get('viewer').clock)).map(
+        (item) => [item.requestId, summarizeRequest(item).sentence] as const,
+      ),
     ]);
     const viewer = context.get('viewer');
     const stopping = record?.stopping;

@@ -1,14 +1,17 @@
 import type { Context } from 'hono';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { getTool, isCall, type CallRequest } from '../../policy/call/call-request.ts';
+import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
+import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
-import { CallLine } from '../approval/request-title.tsx';
 import { Age, Origin } from '../approval/row.tsx';
 import { Values } from '../approval/values.tsx';
+import { CallTitle } from '../frame/call-name.tsx';
+import { toAudience, type Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -21,14 +24,21 @@ import type { PageEnv } from '../routes.ts';
 /** The most unknown outcomes on a page, and in a form. */
 export const MAX_UNKNOWNS = 200;
 
-/** Loads the calls whose unknown outcome keeps an equal call from running. */
-export async function loadBlockingCalls({ unknownCalls, requests }: Store): Promise<CallRequest[]> {
-  const ids = (await unknownCalls.listBlocking()).map(({ id }) => id);
-  return (await requests.listStates({ ids, limit: MAX_UNKNOWNS })).filter(isCall);
+/** A call whose unknown outcome keeps a duplicate from running. */
+export type BlockedCall = CallRequest & { readonly shown: ShownCall };
+
+export async function loadBlockingCalls(store: Store, clock: Clock): Promise<BlockedCall[]> {
+  const ids = (await store.unknownCalls.listBlocking()).map(({ id }) => id);
+  const states = (await store.requests.listStates({ ids, limit: MAX_UNKNOWNS })).filter(isCall);
+  const calls = await showStoredCalls(states, store, toAudience(clock));
+  return states.flatMap((state) => {
+    const shown = calls.get(state.requestId);
+    return shown === undefined ? [] : { ...state, shown };
+  });
 }
 
 interface BlockingProps {
-  readonly calls: readonly CallRequest[];
+  readonly calls: readonly BlockedCall[];
   /** The number of further unknown outcomes, to which a last row leads. */
   readonly others?: number;
   readonly viewer: Viewer;
@@ -45,13 +55,13 @@ export function BlockingCalls({ calls, others = 0, viewer, back }: BlockingProps
         Did it happen? <span class="count">{calls.length + others}</span>
       </h2>
       <ul class="rows">
-        {calls.map(({ requestId, createdAtMs, draft }) => (
+        {calls.map(({ requestId, createdAtMs, draft, shown }) => (
           <li data-row={requestId}>
             <details class="batch" open={back === 'unknown'}>
               <summary class="row request-row">
                 <ResultIcon kind="unknown" />
                 <span class="row-title">
-                  <CallLine tool={getTool(draft)} input={currentAction(draft).payload} />
+                  <CallTitle call={shown} />
                 </span>
                 <span class="row-notes small">
                   <Origin row={{ agent: draft.request.agent }} />{' '}
@@ -132,11 +142,7 @@ export function UnknownGroupForm({ group: { agent, tool, error, advice }, action
         {actions.map((state) => (
           <label class="check">
             <input type="checkbox" name="id" value={state.requestId} checked disabled={!viewer.isOperator} />
-            {isCall(state) ? (
-              <CallLine tool={tool} input={currentAction(state.draft).payload} />
-            ) : (
-              <span>{escapeMisleadingCharacters(actionTitle(state))}</span>
-            )}
+            <span>{escapeMisleadingCharacters(actionTitle(state))}</span>
             <Age since={new Date(state.draft?.begunAtMs ?? state.createdAtMs).toISOString()} clock={viewer.clock} />
           </label>
         ))}

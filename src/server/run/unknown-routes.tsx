@@ -65,7 +65,10 @@ export function addUnknownOutcomeRoutes(app: Page, { store, mandate }: ServerOpt
     { notice, status = 200 }: PageNotice = {},
     refused?: OutcomeFormInput,
   ): Promise<Response> {
-    const [blocking, groups] = await Promise.all([loadBlockingCalls(store), store.unknownCalls.listGroups()]);
+    const [blocking, groups] = await Promise.all([
+      loadBlockingCalls(store, context.get('viewer').clock),
+      store.unknownCalls.listGroups(),
+    ]);
     const actions = await store.requests.listStates({ ids: groups.flatMap(({ ids }) => ids), limit: MAX_UNKNOWNS });
     const runs = await store.runs.readNames(actions.flatMap(({ draft }) => draft?.request.run ?? []));
     return context.html(

@@ -1,6 +1,5 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { nameAgent, nameSession, type RunName } from '../../policy/display-names.ts';
 import { requestPath } from '../approval/request-summary.ts';
@@ -12,7 +11,7 @@ import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { actionTitle } from '../record/action-title.ts';
 import { runPath } from './run-text.ts';
-import { BlockingCalls, TellOperator, UnknownGroupForm } from './unknown-calls.tsx';
+import { BlockingCalls, TellOperator, UnknownGroupForm, type BlockedCall } from './unknown-calls.tsx';
 
 /** The form fields of an unknown outcome. */
 export interface OutcomeFormInput {
@@ -23,7 +22,7 @@ export interface OutcomeFormInput {
 
 interface UnknownProps {
   readonly viewer: Viewer;
-  readonly blocking: readonly CallRequest[];
+  readonly blocking: readonly BlockedCall[];
   readonly groups: readonly UnknownGroup[];
   /** The members of the groups. */
   readonly actions: readonly RequestState[];

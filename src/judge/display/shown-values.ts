@@ -1,7 +1,8 @@
 import { isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import type { ShowField } from '../../judge/rule-line.ts';
-import { findCurrency, findLink, formatField, readPath, type CallValues } from '../../judge/show.ts';
+import { truncate } from '../../values/truncate.ts';
+import type { ShowField } from '../rule-line.ts';
+import { findCurrency, findLink, formatField, readPath, type CallValues } from '../show.ts';
 import { toLabel } from '../../values/label.ts';
 import { guessMoney } from '../../values/money.ts';
 
@@ -27,12 +28,13 @@ export function listArgumentRows(
 ): ShownValue[] {
   const named = show.filter((field) => !isFact(field)).map((field) => toRow(field, values, zone));
   const isEditable = (path: string): boolean => editable.includes(path.split('.')[1] ?? '');
-  const shown = named.flatMap(({ path = '', text, field }) => [
+  const shown = named.flatMap(({ path = '', field }) => [
     // An approver edits a whole argument, so one that is only partly shown keeps its own row.
     ...(path.split('.').length > 2 && isEditable(path) ? [] : [path]),
-    ...(text !== undefined && field && findCurrency(field, values) ? [field.currency ?? ''] : []).filter(
-      (each) => !isEditable(each),
-    ),
+    ...(field && formatField(field, values, zone) !== undefined && findCurrency(field, values)
+      ? [field.currency ?? '']
+      : []
+    ).filter((each) => !isEditable(each)),
   ]);
   // An agent could otherwise add an argument `customer` that passes for the rule's row "Customer".
   const labels = new Set(show.map(({ label }) => label.toLowerCase()));
@@ -58,8 +60,7 @@ export function listFactRows(
 ): ShownValue[] {
   const toPlainRow = (path: string): ShownValue => {
     const value = readPath(values.context, path);
-    const label = toLabel(path.replaceAll('.', '_'));
-    return { label, path: `context.${path}`, value, text: guessMoney(path, value) };
+    return { label: labelFact(path, []), path: `context.${path}`, value, text: guessMoney(path, value) };
   };
   const named = show.filter(isFact).map((field) => toRow(field, values, zone));
   const paths = read.filter((path) => path !== '' && !read.some((other) => path.startsWith(`${other}.`)));
@@ -74,6 +75,34 @@ export function listFactRows(
   return rows.filter(({ value }, index) => !isId(value) || rows.findIndex((row) => row.value === value) === index);
 }
 
+/** Returns the label of a fact such as `order.total`. */
+export function labelFact(path: string, show: readonly ShowField[]): string {
+  return show.find((field) => field.path === `context.${path}`)?.label ?? toLabel(path.replaceAll('.', '_'));
+}
+
+/** Formats an amount or a date. Cents can't be converted without their currency, but must not pass for whole units. */
+export function formatForReader(field: ShowField, values: CallValues, zone: string | undefined): string | undefined {
+  const text = formatField(field, values, zone);
+  if (text !== undefined || field.isInCents !== true) return text;
+  const value = readPath(values, field.path ?? '');
+  const digits = typeof value === 'number' || typeof value === 'string' ? String(value) : '';
+  return /^-?\d+$/.test(digits) ? `${digits} (in the currency's smallest unit)` : undefined;
+}
+
+/** Returns a value as plain text. */
+export function toValueText({ value, text }: ShownValue): string {
+  if (value === undefined) return 'missing';
+  return text ?? (typeof value === 'string' && value.trim() !== '' ? value : JSON.stringify(value));
+}
+
+const MAX_SHORTENED = 60;
+
+/** Fits a text into one line of a list. */
+export function shortenValue(text: string): string {
+  const line = text.replaceAll(/\r?\n/g, ' ↵ ');
+  return line.length > MAX_SHORTENED ? `${truncate(line, MAX_SHORTENED - 1)}…` : line;
+}
+
 function isFact({ path = '' }: ShowField): boolean {
   return path.startsWith('context.');
 }
@@ -81,7 +110,7 @@ function isFact({ path = '' }: ShowField): boolean {
 function toRow(field: ShowField, values: CallValues, zone: string | undefined): ShownValue {
   const { label, path } = field;
   const value = path === undefined ? undefined : readPath(values, path);
-  return { label, path, value, text: formatField(field, values, zone), link: findLink(field, values), field };
+  return { label, path, value, text: formatForReader(field, values, zone), link: findLink(field, values), field };
 }
 
 /** Returns an object without the members at these paths, and without the objects that are empty because of that. */

@@ -1,0 +1,99 @@
+import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { findChanges } from '../../policy/call/call-request.ts';
+import type { CallToShow } from '../../policy/call/call-to-show.ts';
+import { addGapWarning, removeGapWarning } from '../../policy/dispatch/gap.ts';
+import { labelTool, toLabel } from '../../values/label.ts';
+import type { RuleLine, ShowField } from '../rule-line.ts';
+import type { RuleSet } from '../rule-set.ts';
+import { renderTitle } from '../title.ts';
+import { listToolLines } from '../tool-rules.ts';
+import { formatForReader, shortenValue, toValueText, type ShownValue } from './shown-values.ts';
+
+/** What a call's name is made from. */
+export interface Naming {
+  readonly record: CallToShow;
+  readonly rules: RuleSet | undefined;
+  readonly show: readonly ShowField[];
+  readonly rows: readonly ShownValue[];
+  readonly zone: string | undefined;
+}
+
+type CallName = Pick<ShownCall, 'name' | 'namedBy'>;
+
+/** Names a call for people. Its stored title can have raw arguments and times in UTC, and programs rely on those. */
+export function nameShownCall(naming: Naming): CallName {
+  const { title, titleBeforeEdit = title } = naming.record;
+  const original = removeGapWarning(titleBeforeEdit);
+  const { name, namedBy } = renameCall(original, naming);
+  return { name: removeGapWarning(title) === title ? name : addGapWarning(name), namedBy };
+}
+
+/** Returns `Create payout 25.50 in billing` for `billing/create_payout`. */
+export function nameToolInWords(tool: string, amount?: string): string {
+  const { label, server } = labelTool(tool);
+  const words = /^[a-z\d]+(?:-[a-z\d]+)+$/.test(label) ? toLabel(label.replaceAll('-', '_')) : label;
+  return [words, amount, server && `in ${server}`].filter((part) => part !== undefined).join(' ');
+}
+
+/** Returns the argument that a call without a title includes in its name. */
+export function findAmountRow(rows: readonly ShownValue[]): ShownValue | undefined {
+  const numbers = rows.filter(({ text, value }) => text !== undefined || typeof value === 'number');
+  return numbers.find(({ field }) => field?.format === 'money') ?? numbers.find(({ path }) => path === 'input.amount');
+}
+
+function renameCall(original: string, naming: Naming): CallName {
+  const { record, show, zone } = naming;
+  const { tool, input, requested = input, context } = record;
+  if (record.isFromHook) {
+    const isOnlyTool = original === tool && input['command'] === undefined;
+    return isOnlyTool ? nameByTool(naming) : { name: original, namedBy: 'command' };
+  }
+  if (original === tool || original.startsWith(`${tool}(`)) return nameByTool(naming);
+
+  const source = findTitleSource(original, naming);
+  if (source === undefined) return { name: original + describeEdits(naming), namedBy: 'title' };
+  if (source.title === undefined) return nameByTool(naming);
+
+  const render = (values: JsonObject): string | undefined =>
+    renderTitle({ ...source, show }, { tool, input: values }, (field, redacted) =>
+      formatForReader(field, { ...redacted, context: context ?? {} }, zone),
+    );
+  const name = render(input);
+  if (name === undefined) return nameByTool(naming);
+  return { name: name + (name === render(requested) ? describeEdits(naming) : EDITED), namedBy: 'title' };
+}
+
+const EDITED = ' (edited)';
+
+function nameByTool({ record, rows }: Naming): CallName {
+  const amount = findAmountRow(rows);
+  const name = nameToolInWords(record.tool, amount && toValueText(amount));
+  return { name: listEditedNames(record).length === 0 ? name : name + EDITED, namedBy: 'tool' };
+}
+
+/** Finds the template behind a stored title. Judging the call again could pick another rule, as time and facts change. */
+function findTitleSource(stored: string, { record, rules, show }: Naming): Pick<RuleLine, 'title'> | undefined {
+  if (rules === undefined) return undefined;
+  const { tool, input, requested = input } = record;
+  const cited = rules.lines.filter(({ line }) => line !== undefined && line === record.line);
+  const candidates = [...cited, ...listToolLines(tool, rules)];
+  const shows = [...new Set([show, ...candidates.map((rule) => rule.show), undefined])];
+  const sources: Pick<RuleLine, 'title'>[] = [...candidates.filter(({ title }) => title !== undefined), {}];
+  return sources.find((source) =>
+    shows.some((each) => renderTitle({ ...source, show: each }, { tool, input: requested }) === stored),
+  );
+}
+
+/** Returns ` (edited: Amount 60.00 EUR)`, for a title that doesn't include the edited value. */
+function describeEdits({ record, rows }: Naming): string {
+  const names = listEditedNames(record);
+  if (names.length === 0) return '';
+  const isEdited = (path = ''): boolean => names.some((name) => `${path}.`.startsWith(`input.${name}.`));
+  const edited = rows.filter(({ path, field }) => isEdited(path) || isEdited(field?.currency));
+  return ` (edited: ${shortenValue(edited.map((row) => `${row.label} ${toValueText(row)}`).join(', '))})`;
+}
+
+function listEditedNames({ input, requested }: CallToShow): string[] {
+  return requested === undefined ? [] : Object.keys(findChanges(requested, input) ?? {});
+}

@@ -1,0 +1,49 @@
+import type { ShownArgument, ShownCall } from '../../contract/call/shown-call.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { CallToShow } from '../../policy/call/call-to-show.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
+import type { RuleSet } from '../rule-set.ts';
+import { findAmountRow, nameShownCall } from './call-name.ts';
+import { findFormats } from './formats.ts';
+import { listArgumentRows, shortenValue, toValueText, type ShownValue } from './shown-values.ts';
+
+/** Who reads about a call. */
+export interface Audience {
+  /** Undefined stands for this machine's time zone. */
+  readonly zone: string | undefined;
+  /** False for notifications, and for anything that passes through Temporal. */
+  readonly seesFacts: boolean;
+}
+
+const MAX_PREVIEWED = 6;
+const SHORT_VALUE = 30;
+
+/** Names a call and formats its arguments. Every screen, message and prompt gets its words for a call from here. */
+export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone, seesFacts }: Audience): ShownCall {
+  const { tool, input, requested = input, context, line } = record;
+  const show = rules === undefined ? [] : findFormats({ tool, input: requested, context }, rules, line);
+  const visibleFacts = (seesFacts && context) || {};
+  const listRows = (values: JsonObject): ShownValue[] =>
+    listArgumentRows({ input: values, context: visibleFacts }, show, { zone }).filter(({ path }) => path !== undefined);
+
+  const rows = listRows(redactSecretsIn(input));
+  const { name, namedBy } = nameShownCall({ record: { ...record, context: visibleFacts }, rules, show, rows, zone });
+  const amount = findAmountRow(rows);
+  const others = namedBy === 'tool' ? rows.filter((row) => row !== amount) : [];
+  const preview = others
+    .toSorted((a, b) => rankValue(a) - rankValue(b))
+    .slice(0, MAX_PREVIEWED + show.length)
+    .map((row) => ({ label: shortenValue(row.label), text: shortenValue(toValueText(row)) }));
+  return { name, namedBy, values: listRows(input).map(toArgument), preview, hasMore: others.length > preview.length };
+}
+
+function toArgument(row: ShownValue): ShownArgument {
+  const { label, path = '', value } = row;
+  return { label, text: toValueText(row), path: path.slice('input.'.length), value };
+}
+
+/** A narrow screen cuts the line off, so numbers come first and long texts last. */
+function rankValue({ value = null }: ShownValue): number {
+  if (typeof value === 'number') return 0;
+  return JSON.stringify(value).length <= SHORT_VALUE ? 1 : 2;
+}

@@ -1,0 +1,71 @@
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
+import { isHookCall } from '../../contract/dispatch/subject.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { asText } from '../../values/own-value.ts';
+import { readCodingAgentCall } from '../approval/agent-call-request.ts';
+import { toInboxItem } from '../approval/inbox-item.ts';
+import type { RequestState } from '../approval/request-state.ts';
+import { getArguments, getTool, isCall, type CallRequest } from './call-request.ts';
+import type { LoggedCall } from './logged-call.ts';
+
+/** What is stored about a call, as far as displaying it needs. */
+export interface CallToShow {
+  readonly tool: string;
+  /** The arguments, with the approvers' edits. */
+  readonly input: JsonObject;
+  /** The arguments before those edits. */
+  readonly requested?: JsonObject | undefined;
+  /** The stored title, or else the tool. */
+  readonly title: string;
+  readonly titleBeforeEdit?: string | undefined;
+  readonly isFromHook: boolean;
+  readonly line?: number | undefined;
+  readonly rulesVersion?: string | undefined;
+  readonly requestId?: string | undefined;
+  /** The facts, because a currency can be one. */
+  readonly context?: JsonObject | undefined;
+}
+
+/** Returns undefined for other kinds of request. `item` is the request at another time, as in a notification. */
+export function readCallToShow(
+  state: RequestState,
+  item: InboxItem | undefined = state.question && toInboxItem(state, state.question),
+): CallToShow | undefined {
+  if (item === undefined) return isCall(state) ? readUnaskedCall(state) : undefined;
+  const call = readCodingAgentCall(item);
+  if (call === undefined) return undefined;
+  const { line, rulesVersion, titleBeforeEdit } = item.context;
+  return {
+    tool: call.tool,
+    input: call.command === undefined ? call.input : { command: call.command, ...call.input },
+    requested: state.question?.approval.terms.action.payload,
+    title: item.title,
+    titleBeforeEdit: asText(titleBeforeEdit),
+    isFromHook: call.isFromHook,
+    line: typeof line === 'number' ? line : undefined,
+    rulesVersion: asText(rulesVersion),
+    requestId: item.requestId,
+    context: item.facts?.context,
+  };
+}
+
+function readUnaskedCall({ requestId, draft }: CallRequest): CallToShow {
+  const { question, line, rulesVersion } = draft.call;
+  const isFromHook = isHookCall(draft.request.action);
+  const { [ALLOWED_FOR]: _scope, ...hookInput } = getArguments(draft);
+  const input = isFromHook ? hookInput : getArguments(draft);
+  return { tool: getTool(draft), input, title: question.title, isFromHook, line, rulesVersion, requestId };
+}
+
+/** A denied or watched call has no action, so only the call log has its arguments. */
+export function readLoggedCall({ tool, input, context, line, rulesVersion }: LoggedCall, title = tool): CallToShow {
+  return { tool, input, context, line, rulesVersion, title, isFromHook: false };
+}
+
+/** Returns `Issue voucher 25.50 · Customer ID: c-17`, for a list in plain text. */
+export function formatCallLine({ name, preview, hasMore }: ShownCall): string {
+  const values = preview.map(({ label, text }) => `${label}: ${text}`);
+  return [name, ...values, ...(hasMore ? ['…'] : [])].join(' · ');
+}

@@ -1,0 +1,96 @@
+import type { ShownWarning } from '../../contract/call/shown-call.ts';
+import type { Audience } from '../../judge/display/show-call.ts';
+import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { digestEditedGist, getTool, type CallRequest } from '../../policy/call/call-request.ts';
+import { getCallStatus } from '../../policy/call/call-status.ts';
+import { selectNamed, selectRepeatable } from '../../policy/call/possible-repeat.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import type { Store } from '../../store/open.ts';
+import { formatDateValue } from '../../values/date-text.ts';
+import { labelTool } from '../../values/label.ts';
+import { showStoredCalls, type DisplayStore } from './show-calls.ts';
+
+/** Names the calls that a request may duplicate, in their current state. */
+export async function listDuplicateWarnings(
+  state: CallRequest,
+  store: DisplayStore & Pick<Store, 'toolCalls'>,
+  audience: Audience,
+): Promise<ShownWarning[]> {
+  const isPending = state.draft.status === 'pending';
+  const others = isPending ? await listPossibleDuplicates(state, store) : await listWarnedDuplicates(state, store);
+  if (others.length === 0) return isPending && state.draft.call.repeatConcern !== undefined ? [{ text: ENDED }] : [];
+
+  const named = selectNamed(others);
+  const calls = await showStoredCalls(named, store, audience);
+  const effect = isPayment(getTool(state.draft)) ? 'paid' : 'carried out';
+  const warnings = named.map((other): ShownWarning => {
+    const name = calls.get(other.requestId)?.name ?? '';
+    const [status, consequence] = describeOther(other, effect, audience);
+    const text = `Possible duplicate of “${name}”, which ${status}.${isPending ? ` ${consequence}` : ''}`;
+    return { text, link: { name, path: findCallPage(other) } };
+  });
+  const more = others.length - named.length;
+  return more === 0 ? warnings : [...warnings, { text: `This session has ${countText(more, 'more similar call')}.` }];
+}
+
+const ENDED = 'This looks like an earlier request, but that one ended without being carried out.';
+
+/** Includes calls that were made after the request. */
+export async function listPossibleDuplicates(
+  state: CallRequest,
+  store: Pick<Store, 'toolCalls'>,
+): Promise<CallRequest[]> {
+  const others = selectRepeatable(await listAlike(state, store), Date.now());
+  return others.filter((other) => other.draft.call.identity !== state.draft.call.identity);
+}
+
+async function listWarnedDuplicates(state: CallRequest, store: Pick<Store, 'toolCalls'>): Promise<CallRequest[]> {
+  const { repeatConcern } = state.draft.call;
+  if (repeatConcern === undefined) return [];
+  return (await listAlike(state, store)).filter(({ requestId }) => repeatConcern.includes(requestId));
+}
+
+async function listAlike({ draft }: CallRequest, { toolCalls }: Pick<Store, 'toolCalls'>): Promise<CallRequest[]> {
+  const { gist } = draft.call;
+  if (gist === undefined) return [];
+  const alike = await toolCalls.listOfGists([gist, digestEditedGist(draft) ?? gist]);
+  return alike.map(({ state }) => state);
+}
+
+/** An amount alone doesn't make a payment: nothing is paid by `send_quote` or `cancel_refund`. */
+function isPayment(tool: string): boolean {
+  return /^(?:(?:create|issue|make|process|send) )?(?:refund|payment|payout)$|^(?:pay|refund|reimburse)\b/i.test(
+    labelTool(tool).label,
+  );
+}
+
+function describeOther(other: CallRequest, effect: string, { zone }: Audience): [status: string, consequence: string] {
+  const both = `If you approve this one, both are ${effect}.`;
+  const onlyThis = `If you approve this one, it's ${effect} anyway.`;
+  switch (getCallStatus(other)) {
+    case 'pending':
+      return ['is still waiting', `If you approve both, both are ${effect}.`];
+    case 'approved':
+      return ["is approved but hasn't run yet", both];
+    case 'interrupted':
+      return ['was approved', both];
+    case 'running':
+      return ['is running now', both];
+    case 'done':
+      return [`already ran on ${formatDateValue(other.draft.begunAtMs ?? other.createdAtMs, zone)}`, both];
+    case 'unknown':
+      return [`may already have been ${effect}`, `If you approve this one, both may be ${effect}.`];
+    case 'rejected':
+      return ['was rejected', onlyThis];
+    case 'failed':
+      return ['failed', onlyThis];
+    case 'lapsed':
+    case 'withdrawn':
+      return ['expired or was withdrawn', onlyThis];
+  }
+}
+
+/** A call that needed no approval has no request, but its session lists it. */
+function findCallPage({ requestId, question, draft }: CallRequest): string {
+  return question === undefined ? sessionPagePath(draft.call.sessionId) : `/requests/${encodeURIComponent(requestId)}`;
+}

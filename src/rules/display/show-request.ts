@@ -1,0 +1,60 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { ShownWarning, ShownCallRequest } from '../../contract/call/shown-call.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { rewordReason, rewordWarning } from '../../judge/display/reword.ts';
+import { showCall, type Audience } from '../../judge/display/show-call.ts';
+import type { ShowField } from '../../judge/rule-line.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { isCall } from '../../policy/call/call-request.ts';
+import { readCallToShow } from '../../policy/call/call-to-show.ts';
+import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { asText } from '../../values/own-value.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { readJudgingRules } from '../judging-rules.ts';
+import { listDuplicateWarnings } from './duplicate-warnings.ts';
+import type { DisplayStore } from './show-calls.ts';
+
+/** Returns what an approver reads about a call, or undefined for other kinds of request. `item` is as it was stored. */
+export async function showCallRequest(
+  item: InboxItem,
+  state: RequestState,
+  store: DisplayStore & Pick<Store, 'toolCalls'>,
+  audience: Audience & { readonly approvalRules?: MinimumApprovalRules | undefined },
+): Promise<ShownCallRequest | undefined> {
+  const record = readCallToShow(state, item);
+  if (record === undefined) return undefined;
+  // The facts select the rule even for an audience that doesn't see them.
+  const facts = item.facts ?? (await store.callLog.getFacts(item.requestId));
+  const judging = await readJudgingRules({ ...item, ...omitUndefined({ facts }) }, state, store, audience);
+  const duplicates = isCall(state) ? await listDuplicateWarnings(state, store, audience) : [];
+  return {
+    call: showCall({ ...record, context: facts?.context }, judging?.rules, audience),
+    warnings: [...duplicates, ...listStoredWarnings(item, state, audience.zone, judging?.show)],
+    why: judging?.explanation ?? explainByReason(item),
+  };
+}
+
+/** Returns the warnings of any kind of request, apart from possible duplicates and advice for the developer. */
+export function listStoredWarnings(
+  { context: { concern, found } }: InboxItem,
+  { draft }: RequestState,
+  zone: string | undefined,
+  show?: readonly ShowField[],
+): ShownWarning[] {
+  const { repeatConcern = '', warning: advice = '' } = draft?.call ?? {};
+  const remaining = asText(concern)?.replace(repeatConcern, '').replace(advice, '').trim();
+  return [remaining, asText(found)].flatMap((text) => (text ? rewordWarning(text, zone, show) : []));
+}
+
+function explainByReason(item: InboxItem): string {
+  const because = rewordReason(asText(item.context['because']) || 'the rules require approval for this');
+  const command = readCodingAgentCall(item)?.command;
+  if (command === undefined) return ensureEndPunctuation(capitalizeFirstLetter(because));
+  // The reason starts with the command that it's about, which adds nothing if that is the whole call.
+  const sentence = because.startsWith(`${command}: `) ? because.slice(command.length + 2) : because;
+  const startsWithCommand = command.includes(sentence.split(': ', 1)[0] ?? '');
+  return ensureEndPunctuation(startsWithCommand ? sentence : capitalizeFirstLetter(sentence));
+}
