@@ -24,8 +24,7 @@ export function findActionReversibility({
   // Other programs write the context of their requests themselves, so it is not trusted.
   const recorded =
     workflowId === actionWorkflowId(requestId) && typeof undo === 'string' ? parseReversibility(undo) : undefined;
-  const how = action.kind === TOOL_CALL ? 'The rules say so.' : 'The requester says so.';
-  return recorded ?? (irreversible ? { possible: 'no', how } : undefined);
+  return recorded ?? (irreversible ? { possible: 'no', how: '' } : undefined);
 }
 
 /** Returns whether an action is irreversible, or is the call of a tool that no line declares reversible. */

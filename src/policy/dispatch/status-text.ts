@@ -9,7 +9,7 @@ export const STATUS_LABELS: Readonly<Record<DraftStatus | ApprovalStatus | CallD
   pending: 'Waiting for a decision',
   suspended: 'Waiting for a decision',
   approved: 'Approved',
-  waits_for_agent: 'Approved, waits for the agent',
+  waits_for_agent: 'Approved, not carried out yet',
   allowed: 'Allowed to run',
   interrupted: 'Not started',
   failed_temporarily: 'Failed temporarily',

@@ -1,9 +1,8 @@
 import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
-import type { AgentSessionView } from '../../contract/agent/session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import {
   createAllowForSessionEdit,
   sessionPagePath,
@@ -11,13 +10,11 @@ import {
   type CodingAgentCallRequest,
 } from '../../policy/approval/agent-call-request.ts';
 import { nameAgent, nameSession } from '../../policy/display-names.ts';
-import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { readInlineDiff } from '../../policy/review/diff.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { CallTable } from '../session/call-table.tsx';
 import { ActionRows, ActionView } from './action-view.tsx';
 import type { EditableFields } from './editable.tsx';
 import type { RequestRules, WrittenLine } from './rule-line.ts';
@@ -37,7 +34,7 @@ interface AgentCallProps {
 
 /** Shows the arguments of a call, and where it runs. */
 export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: AgentCallProps): Html {
-  const { client, tool, input, command, session, folder, isForSession } = call;
+  const { client, input, session, folder, isForSession } = call;
   const quoted = toQuotedAction(call, edits?.fields.map(({ name }) => name) ?? []);
   // A command and a diff have all arguments, but not the links of the rule.
   const shown = quoted === undefined ? rows : rows.filter(({ link }) => link !== undefined);
@@ -54,11 +51,6 @@ export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: Age
       )}
       <ActionRows target={{}} payload={quoted === undefined ? input : {}} rows={shown} edits={edits} />
       <ul class="call-place small">
-        {command === undefined && (
-          <li>
-            Tool <code>{escapeNonAscii(tool)}</code>
-          </li>
-        )}
         {folder !== undefined && (
           <li>
             Folder <code>{escapeNonAscii(folder)}</code>
@@ -81,25 +73,16 @@ export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: Age
 
 interface WhyProps {
   readonly call: CodingAgentCallRequest;
-  /** The context of its request. */
-  readonly context: InboxItem['context'];
+  readonly why: string;
   readonly rules: RequestRules;
 }
 
-/** Shows why a call asks: the reason of the rules with their lines, and that of the agent. */
-export function WhyItAsks({ call, context: { because }, rules: { lines, explanation } }: WhyProps): Html {
-  const { client, command, why, reason } = call;
-  const recorded = lines.length > 0 && typeof because === 'string' && because !== '' ? because : why;
-  const given = explanation ?? recorded;
-  // The judge begins with the command that it means, which says nothing if that is the whole call.
-  const sentence = command !== undefined && given.startsWith(`${command}: `) ? given.slice(command.length + 2) : given;
-  const isAboutCommand = command?.includes(sentence.split(': ', 1)[0] ?? '') === true;
+/** Shows why a call needs approval, with its rules and the agent's own reason. */
+export function WhyItAsks({ call: { client, reason }, why, rules: { lines } }: WhyProps): Html {
   return (
     <section class="why">
       <h2>Why it needs approval</h2>
-      <p>
-        {escapeMisleadingCharacters(ensureEndPunctuation(isAboutCommand ? sentence : capitalizeFirstLetter(sentence)))}
-      </p>
+      <p>{escapeMisleadingCharacters(why)}</p>
       {lines.length > 0 && <FoldedLines lines={lines} />}
       {reason !== undefined && (
         <Quote who={`${nameAgent(client)} explains`}>
@@ -155,45 +138,6 @@ function toQuotedAction({ command, input }: CodingAgentCallRequest, editable: re
   return readInlineDiff(action) === undefined ? undefined : action;
 }
 
-const MAX_OTHER_CALLS = 5;
-
-interface OtherCallsProps {
-  readonly session: AgentSessionView;
-  readonly requestId: string;
-  /** Set if the page already lists the calls of the same tool. */
-  readonly isFolded: boolean;
-  readonly clock: Clock;
-}
-
-/** Lists what else the agent has tried, such as a change of the address before a refund. */
-export function OtherCalls({ session, requestId, isFolded, clock }: OtherCallsProps): Html {
-  const calls = session.calls.filter((call) => call.requestId !== requestId);
-  if (calls.length === 0) return <></>;
-  const list = (
-    <>
-      <CallTable calls={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} />
-      {calls.length > MAX_OTHER_CALLS && (
-        <p>
-          <a href={sessionPagePath(session.sessionId)}>Show all calls</a>
-        </p>
-      )}
-    </>
-  );
-  return isFolded ? (
-    <details class="more">
-      <summary>
-        <Icon name="right" tone="arrow" /> Other calls of this session
-      </summary>
-      <div>{list}</div>
-    </details>
-  ) : (
-    <section>
-      <h2>Other calls of this session</h2>
-      {list}
-    </section>
-  );
-}
-
 interface SessionOptionProps {
   readonly item: InboxItem;
   readonly hasSessionEnded?: boolean;
@@ -212,7 +156,7 @@ export function RepeatCallOption({ item, hasSessionEnded = false, isChecked = fa
         <span>
           Allow the same for the rest of this session
           <small>
-            Until the session ends, the agent can repeat exactly this call without asking. Other calls still need an
+            Until the session ends, the agent can repeat exactly this call without asking. Other calls still need
             approval.
           </small>
         </span>
@@ -220,8 +164,8 @@ export function RepeatCallOption({ item, hasSessionEnded = false, isChecked = fa
         <span>
           Allow this tool for the rest of the session
           <small>
-            Until the session ends, the agent can call {escapeNonAscii(tool)} with any arguments without asking. Denying
-            rules still apply.
+            Until the session ends, the agent can use “{escapeNonAscii(nameToolInWords(tool))}” with any values, without
+            asking. Anything that the rules forbid stays blocked.
           </small>
         </span>
       )}

@@ -4,6 +4,7 @@ import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describePausedScope } from '../../policy/pause.ts';
@@ -94,8 +95,11 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
             )}
             {breakers.slice(0, MAX_SHOWN).map(({ tool }) => (
               <Alarm>
-                <b>Circuit breaker open: {escapeMisleadingCharacters(tool ?? 'all tools')}</b>, after repeated failures.{' '}
-                <a href="/limits">Show</a>
+                <b>
+                  On hold:{' '}
+                  {escapeMisleadingCharacters(tool ? nameToolInWords(tool.replace(/^tool:/, '')) : 'all tools')}
+                </b>
+                , after repeated failures. <a href="/limits">Show</a>
               </Alarm>
             ))}
             {revoked.slice(0, MAX_SHOWN).map(({ agent, revocation }) => (

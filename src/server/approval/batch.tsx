@@ -7,7 +7,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ActionView, hasMembers, RemainingMembers } from './action-view.tsx';
 import { Deadline, isDueSoon } from './deadline.tsx';
-import { RejectWithReasonButtons } from './decide-form.tsx';
+import { RejectWithReasonButtons } from './reject-sheets.tsx';
 import { findAgentNamedInRequest, getRequestIcon, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestTitle } from './request-title.tsx';
 import type { ShownItem } from './requests.tsx';
@@ -91,7 +91,7 @@ function BatchItemCheckbox({
           {isShort && <small>{escapeMisleadingCharacters(line.join(', '))}</small>}
         </span>
       </label>
-      <a class="link" href={requestPath(item.requestId)} aria-label={`Open ${item.title}`}>
+      <a class="link" href={requestPath(item.requestId)} aria-label={`Open ${summarizeRequest(item).sentence}`}>
         Open
       </a>
       {!isShort && own !== undefined && <RemainingMembers {...own} />}
@@ -155,8 +155,15 @@ function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
         </button>
       </p>
       {!needsReason && (
-        <div class="sheet" id={sheet} popover="auto" tabindex={-1} role="dialog" aria-label="Reject, because …">
-          <h2>Reject, because …</h2>
+        <div
+          class="sheet"
+          id={sheet}
+          popover="auto"
+          tabindex={-1}
+          role="dialog"
+          aria-label="Why are you rejecting these?"
+        >
+          <h2>Why are you rejecting these?</h2>
           <RejectWithReasonButtons />
           <label class="field">
             Or in your own words <textarea name="rejection" rows={2} required autofocus maxlength={10_000}></textarea>

@@ -36,9 +36,9 @@ export function Byline({ item, author, run, clock }: BylineProps): Html {
       {runId !== undefined && (
         <>
           {' '}
-          Part of {run?.isTask === true ? '' : 'the run '}
+          Part of {run?.isTask === false && 'the run '}
           <a href={runPath(runId)}>
-            {run?.isTask === true ? 'this task' : escapeMisleadingCharacters(run?.title ?? runId)}
+            {run?.isTask === true ? 'this task' : escapeMisleadingCharacters(run?.title ?? 'this run')}
           </a>
           .
         </>

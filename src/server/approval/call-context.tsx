@@ -1,12 +1,12 @@
 import type { FactChange, InboxItem } from '../../contract/approval/request.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
+import { writePath } from '../../judge/show.ts';
 import { listOutdatedFacts } from '../../policy/call/fact-rows.ts';
-import { toLabel } from '../../values/label.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { listFactRows } from '../../judge/display/shown-values.ts';
+import { listFactRows, formatForReader, labelFact } from '../../judge/display/shown-values.ts';
 import { FormattedValue, ValueRows } from './value-rows.tsx';
 import { Values, type Pair } from './values.tsx';
 
@@ -23,7 +23,7 @@ export function CallContext({ facts, ...shown }: ContextProps): Html {
   const outdated = listOutdatedFacts(facts);
   return (
     <>
-      <ChangedFacts changes={facts.changes ?? []} show={shown.show} />
+      <ChangedFacts facts={facts} {...shown} />
       <FactList heading={outdated.length === 0 ? 'Facts' : 'Latest facts'} facts={facts} {...shown} />
       {outdated.map((seen) => (
         <FactList heading={`Facts when ${seen.by} decided`} facts={seen} {...shown} />
@@ -32,28 +32,32 @@ export function CallContext({ facts, ...shown }: ContextProps): Html {
   );
 }
 
-/** Shows the old and the new value of each fact whose change has made the call ask. */
-function ChangedFacts({ changes, show }: { changes: readonly FactChange[]; show: readonly ShowField[] }): Html {
+/** Shows the old and the new value of each fact that has changed since the first request. */
+function ChangedFacts({ facts: { context, changes = [] }, input, show, clock }: ContextProps): Html {
   if (changes.length === 0) return <></>;
-  const pairs = changes.map(({ path, before, after }): Pair => {
-    const label = show.find((field) => field.path === `context.${path}`)?.label ?? toLabel(path.replaceAll('.', '_'));
-    return [
-      label,
-      <>
-        <del>{formatChanged(before)}</del> → <ins>{formatChanged(after)}</ins>
-      </>,
-    ];
-  });
+  const formatVersion = (change: FactChange, version: 'before' | 'after'): Html => {
+    // The currency may have changed along with the amount.
+    const then = changes.reduce<Json>(
+      (all, each) => writePath(all, each.path.split('.'), each[version] ?? null),
+      context,
+    );
+    const path = `context.${change.path}`;
+    const field = show.find((each) => each.path === path);
+    const text = field && formatForReader(field, { input, context: then as JsonObject }, clock.zone);
+    return <FormattedValue shown={{ label: '', path, value: change[version], text }} />;
+  };
+  const pairs = changes.map((change): Pair => [
+    labelFact(change.path, show),
+    <>
+      <del>{formatVersion(change, 'before')}</del> → <ins>{formatVersion(change, 'after')}</ins>
+    </>,
+  ]);
   return (
     <section class="changed-facts">
       <h2>Changed facts</h2>
       <ValueRows pairs={pairs} />
     </section>
   );
-}
-
-function formatChanged(value: Json | undefined): Html {
-  return value === undefined ? <b class="danger">missing</b> : <Values value={value} depth={1} />;
 }
 
 /** Shows the facts that help to decide, and folds the whole `context`. */

@@ -46,7 +46,7 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
         willBe: JSON.stringify(readField(field, now)),
         isFormatted,
       };
-    return { label: isFormatted ? field.label : field.name, was, willBe, isFormatted };
+    return { label: field.label, was, willBe, isFormatted };
   });
   return changes.filter(({ was, willBe }) => was !== willBe);
 }
@@ -70,7 +70,7 @@ export function PayloadChanges({ before, after, by, setting }: ChangesProps): Ht
                   ) ?? escapeMisleadingCharacters(willBe)}
               </pre>
             </Quote>
-            <Quote who={`${name}, proposed`}>
+            <Quote who={`${name}, as requested`}>
               <pre>
                 {parts
                   ?.filter(({ added }) => !added)

@@ -1,7 +1,10 @@
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { ShownCall, ShownWarning } from '../../contract/call/shown-call.ts';
 import type { Json } from '../../contract/json.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -9,12 +12,16 @@ import { RepeatCallOption, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { DecisionCommentField, HiddenDecisionFields, HiddenUnitFields, type FormProps } from './decide-form.tsx';
 import type { EditSetting } from './edit-fields.ts';
+import { FieldErrorText, markInvalid, type FieldError } from './field-error.tsx';
 import {
   countMissingApprovals,
   doesMandateExecuteAction,
   requestPath,
   type RequestSummary,
 } from './request-summary.ts';
+import { ValueRows } from './value-rows.tsx';
+import { Values } from './values.tsx';
+import { Warnings } from './warnings.tsx';
 
 interface ConfirmProps extends FormProps {
   readonly summary: RequestSummary;
@@ -25,7 +32,14 @@ interface ConfirmProps extends FormProps {
   readonly setting: EditSetting;
   /** The pause that delays the action after its approval. */
   readonly paused: string | undefined;
-  readonly notice?: Html | undefined;
+  /** With the viewer's changes. */
+  readonly call: ShownCall | undefined;
+  readonly warnings: readonly ShownWarning[];
+  /** The reason that the rule gives. */
+  readonly because: string | undefined;
+  readonly comment: string | undefined;
+  readonly typedWord: string | undefined;
+  readonly error: FieldError | undefined;
 }
 
 /** Shows the second step for irreversible actions, in which the approver types a word to confirm. */
@@ -38,7 +52,11 @@ export function ConfirmIrreversibleActionPage({
   typed,
   setting,
   paused,
-  notice,
+  call,
+  warnings,
+  because,
+  typedWord,
+  error,
 }: ConfirmProps): Html {
   const { action } = item;
   const offersSession = createAllowForSessionEdit(item) !== undefined;
@@ -51,7 +69,6 @@ export function ConfirmIrreversibleActionPage({
       place="Inbox"
       viewer={viewer}
       top={<BackLink href={requestPath(item.requestId)}>Back to the request</BackLink>}
-      notice={notice}
     >
       <form
         class="confirm"
@@ -69,16 +86,22 @@ export function ConfirmIrreversibleActionPage({
             </textarea>
           ))}
         <h1>
-          {readCodingAgentCall(item) === undefined ? (
+          {call === undefined || call.namedBy === 'title' ? (
             escapeMisleadingCharacters(`${summary.sentence}?`)
           ) : (
             <TextWithUnbrokenWords text={`${summary.sentence}?`} />
           )}
         </h1>
+        <Warnings item={item} warnings={warnings} />
         <p>
           {escapeMisleadingCharacters(approvalEffectText(item, paused))} <b class="danger">This cannot be undone.</b>{' '}
-          {summary.undo?.how}
+          {because === undefined
+            ? summary.undo?.how
+            : escapeMisleadingCharacters(ensureEndPunctuation(capitalizeFirstLetter(because)))}
         </p>
+        {call !== undefined && call.namedBy !== 'command' && (
+          <ValueRows pairs={call.values.map(({ label, text }) => [label, <Values value={text} />])} />
+        )}
         {isEdited && (
           <PayloadChanges
             before={action}
@@ -89,7 +112,7 @@ export function ConfirmIrreversibleActionPage({
         )}
         <RepeatCallOption item={item} isChecked={edits[ALLOWED_FOR] !== undefined} />
         <DecisionCommentField item={item} comment={comment} />
-        <ConfirmationField confirmation={summary.confirmation} />
+        <ConfirmationField confirmation={summary.confirmation} typedWord={typedWord} error={error} />
         <p class="buttons">
           <a class="button" href={requestPath(item.requestId)}>
             Back
@@ -104,15 +127,19 @@ export function ConfirmIrreversibleActionPage({
 }
 
 function approvalEffectText(item: InboxItem, paused: string | undefined): string {
-  if (countMissingApprovals(item.needs) > 1) return 'Other people also have to approve the action.';
-  if (readCodingAgentCall(item) !== undefined) return 'After your approval, the agent can run the call.';
-  if (!doesMandateExecuteAction(item)) return 'After your approval, the requesting program can perform the action.';
+  if (countMissingApprovals(item.needs) > 1) return 'This needs more approvals besides yours.';
+  if (readCodingAgentCall(item) !== undefined) return 'Once you approve, the agent can go ahead.';
+  if (!doesMandateExecuteAction(item)) return 'Once you approve, the requester can go ahead.';
   return paused === undefined
-    ? 'After your approval, the action is executed at once.'
-    : `After your approval, the action waits until an operator resumes ${paused}.`;
+    ? 'Once you approve, the action runs right away.'
+    : `Once you approve, the action waits until an operator resumes ${paused}.`;
 }
 
-function ConfirmationField({ confirmation }: Pick<RequestSummary, 'confirmation'>): Html {
+function ConfirmationField({
+  confirmation,
+  typedWord,
+  error,
+}: Pick<RequestSummary, 'confirmation'> & Pick<ConfirmProps, 'typedWord' | 'error'>): Html {
   return (
     <label class="field">
       To approve, type {escapeMisleadingCharacters(confirmation)}
@@ -124,7 +151,10 @@ function ConfirmationField({ confirmation }: Pick<RequestSummary, 'confirmation'
         autocomplete="off"
         autocapitalize="off"
         spellcheck={false}
+        value={typedWord}
+        {...markInvalid('confirmation', error)}
       />
+      <FieldErrorText field="confirmation" error={error} />
     </label>
   );
 }

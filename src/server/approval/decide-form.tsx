@@ -1,13 +1,18 @@
 import { randomBytes } from 'node:crypto';
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
+import { asText } from '../../values/own-value.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
 import { digestUnits, type EditSetting } from './edit-fields.ts';
 import { DECIDE_FORM } from './editable.tsx';
+import { FieldErrorText, markInvalid, type FieldError } from './field-error.tsx';
+import type { Form } from './form-edits.ts';
 import {
   doesMandateExecuteAction,
   countMissingApprovals,
@@ -19,8 +24,8 @@ import {
 export interface FormProps {
   readonly item: InboxItem;
   readonly viewer: Viewer;
-  /** The comment that the viewer typed before an error. */
-  readonly comment?: string | undefined;
+  /** The form that the viewer sent before an error. */
+  readonly entered?: Form | undefined;
 }
 
 /** Adds the hidden fields of each decision. Because of the decision's id, a form that is sent twice counts once. */
@@ -46,6 +51,7 @@ export function HiddenUnitFields({ setting }: { setting: EditSetting }): Html {
 }
 
 interface DecideProps extends FormProps {
+  readonly error: FieldError | undefined;
   readonly setting: EditSetting;
   readonly summary: RequestSummary;
   /** The pause that delays the action after its approval. */
@@ -60,7 +66,7 @@ interface DecideProps extends FormProps {
  * approves the text on the screen.
  */
 export function DecideForm(props: DecideProps): Html {
-  const { item, summary, viewer, comment, paused, hasSessionEnded, isUnreadable } = props;
+  const { item, summary, viewer, entered = {}, error, paused, hasSessionEnded, isUnreadable } = props;
   const isIrreversible = summary.undo?.possible === 'no';
   const path = requestPath(item.requestId);
   const hasApprovals = item.votes.some(({ verdict }) => verdict === 'approve');
@@ -68,12 +74,12 @@ export function DecideForm(props: DecideProps): Html {
     <form class="decide" id={DECIDE_FORM} method="post" action={path} autocomplete="off">
       <HiddenDecisionFields item={item} viewer={viewer} />
       <HiddenUnitFields setting={props.setting} />
-      <StandingApprovalOption item={item} />
-      <RepeatCallOption item={item} hasSessionEnded={hasSessionEnded} />
-      <DecisionCommentField item={item} comment={comment} />
+      <StandingApprovalOption item={item} isChecked={entered['again'] === 'on'} />
+      <RepeatCallOption item={item} hasSessionEnded={hasSessionEnded} isChecked={`edit.${ALLOWED_FOR}` in entered} />
+      <DecisionCommentField item={item} comment={asText(entered['reason'])} error={error} />
       <div class="decision-bar">
         <p class="bar-line small" aria-live="polite" data-live="bar-line">
-          <span data-edited={hasApprovals ? '. Earlier approvals no longer count' : ''}>
+          <span data-edited={hasApprovals ? '. Earlier approvals are cleared' : ''}>
             {isUnreadable ? (
               'You cannot approve, because the diff cannot be shown'
             ) : (
@@ -86,7 +92,7 @@ export function DecideForm(props: DecideProps): Html {
         </p>
         {item.review?.mayRequestChanges === true && (
           <p class="unsent-comments small" hidden>
-            Only “Request changes” sends your comments on lines.
+            Only “Request changes” sends your line comments.
           </p>
         )}
         <p class="buttons">
@@ -141,28 +147,28 @@ function ApproveButtonEffect({
 }
 
 function approveButtonEffectText(item: InboxItem, isIrreversible: boolean, paused: string | undefined): string {
-  const approves = item.editable.length > 0 ? 'Approves this text as shown' : 'Approves this action as shown';
+  const approves = 'Approves this as shown';
   if (isIrreversible) return 'Asks you to confirm, because the action cannot be undone';
   const approvals = item.votes.filter(({ verdict }) => verdict === 'approve').length;
   const total = approvals + countMissingApprovals(item.needs);
   if (total > 1) return `${approves}: ${approvals + 1} of ${total} approvals`;
   if (isAnswer(item)) return 'Accepts the answer, and ends the task';
-  if (readCodingAgentCall(item) !== undefined && paused === undefined) return 'Allows this call once, as shown';
+  if (readCodingAgentCall(item) !== undefined && paused === undefined) return 'Lets the agent do this once, as shown';
   if (!doesMandateExecuteAction(item)) return approves;
   return paused === undefined
-    ? `${approves}. The action is executed at once`
+    ? `${approves}. The action runs right away`
     : `${approves}. The action waits until an operator resumes ${paused}`;
 }
 
 /** Offers a standing approval for the rest of the run if one person may grant it and the action can be undone. */
-function StandingApprovalOption({ item }: { item: InboxItem }): Html {
+function StandingApprovalOption({ item, isChecked }: { item: InboxItem; isChecked: boolean }): Html {
   const scope = findRepeatScope(item);
   if (scope === undefined) return <></>;
   const { agents, targets } = scope;
   const where = targets.map((target) => Object.values(target).join(' ')).join('');
   return (
     <label class="check">
-      <input type="checkbox" name="again" />
+      <input type="checkbox" name="again" checked={isChecked} />
       <span>
         Allow the same for the rest of this run
         <small>
@@ -174,95 +180,28 @@ function StandingApprovalOption({ item }: { item: InboxItem }): Html {
   );
 }
 
-export function DecisionCommentField({ item, comment }: Pick<FormProps, 'item' | 'comment'>): Html {
+interface CommentProps {
+  readonly item: InboxItem;
+  readonly comment: string | undefined;
+  readonly error?: FieldError | undefined;
+}
+
+export function DecisionCommentField({ item, comment, error }: CommentProps): Html {
   const isRequired = item.needs['reason'] === true;
   return (
     <label class="field">
       {isRequired ? 'Your reason' : 'Comment (optional)'}
-      <textarea name="reason" rows={isRequired ? 2 : 1} required={isRequired} maxlength={10_000}>
+      <textarea
+        name="reason"
+        rows={isRequired ? 2 : 1}
+        required={isRequired}
+        maxlength={10_000}
+        {...markInvalid('reason', error)}
+      >
         {comment}
       </textarea>
+      <FieldErrorText field="reason" error={error} />
     </label>
-  );
-}
-
-const REASONS = ['Not now', 'Not this way', 'I will do this work myself'];
-
-/** Shows buttons that reject with a common reason. */
-export function RejectWithReasonButtons(): Html {
-  return (
-    <p class="reasons">
-      {REASONS.map((reason) => (
-        <button class="button" name="quick" value={reason} formnovalidate data-busy="Rejecting…">
-          {reason}
-        </button>
-      ))}
-    </p>
-  );
-}
-
-export function RejectSheet({ item, viewer }: FormProps): Html {
-  return (
-    <form
-      class="sheet"
-      id="reject"
-      popover="auto"
-      tabindex={-1}
-      method="post"
-      action={requestPath(item.requestId)}
-      aria-labelledby="reject-title"
-    >
-      <HiddenDecisionFields item={item} viewer={viewer} />
-      <input type="hidden" name="verdict" value="reject" />
-      <h2 id="reject-title">Reject, because …</h2>
-      <RejectWithReasonButtons />
-      <label class="field">
-        Or in your own words <textarea name="reason" rows={2} required autofocus maxlength={10_000}></textarea>
-      </label>
-      <p class="small">The requester and the agent see the reason.</p>
-      <p class="buttons">
-        <button class="button" type="button" popovertarget="reject">
-          Back
-        </button>
-        <button class="button button-danger" data-busy="Rejecting…">
-          Reject
-        </button>
-      </p>
-    </form>
-  );
-}
-
-/** Asks for the text with which the work returns to the agent. */
-export function ChangesSheet({ item, viewer }: FormProps): Html {
-  return (
-    <form
-      class="sheet"
-      id="changes"
-      popover="auto"
-      tabindex={-1}
-      method="post"
-      action={requestPath(item.requestId)}
-      aria-labelledby="changes-title"
-    >
-      <HiddenDecisionFields item={item} viewer={viewer} />
-      <input type="hidden" name="verdict" value="reject" />
-      <input type="hidden" name="comments" />
-      <h2 id="changes-title">{isAnswer(item) ? 'Reply' : 'Request changes'}</h2>
-      <ul class="comment-list small"></ul>
-      <label class="field">
-        {isAnswer(item) ? 'What should the agent do next?' : 'What should the agent change?'}{' '}
-        <textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
-      </label>
-      <p class="small">The work returns to the agent with your text. You decide again about its next version.</p>
-      <p class="buttons">
-        <button class="button" type="button" popovertarget="changes">
-          Back
-        </button>
-        <button class="button button-primary" data-busy="Sending…">
-          Send to the agent
-        </button>
-      </p>
-    </form>
   );
 }
 
@@ -282,7 +221,10 @@ export function AllowAskingAgainForm({ item, viewer }: FormProps): Html {
   return (
     <form class="decide" method="post" action={`${requestPath(item.requestId)}/ask-again`}>
       <input type="hidden" name="form" value={viewer.formToken} />
-      <p class="small">After your decision, the agent cannot propose the same action again in this run.</p>
+      <p class="small">
+        Because you rejected this, the agent can't ask for it again in this{' '}
+        {item.kind === TOOL_CALL ? 'session' : 'run'}.
+      </p>
       <p class="buttons">
         <button class="button">Let the agent ask again</button>
       </p>

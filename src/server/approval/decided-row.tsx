@@ -9,8 +9,8 @@ import { listVoters, rowAmountText } from '../../policy/request-row-text.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { CallTitle } from '../frame/call-name.tsx';
-import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
@@ -22,11 +22,11 @@ interface RowProps {
   readonly decided: ListedRequest;
   readonly call: ShownCall | undefined;
   readonly run: RunName | undefined;
-  readonly clock: Clock;
+  readonly viewer: Viewer;
 }
 
 /** Shows who decided, when, and the result. An action under a standing approval links to the request that gave it. */
-export function DecidedRow({ decided: { row, state }, call, run, clock }: RowProps): Html {
+export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowProps): Html {
   const item = state.question && toInboxItem(state, state.question);
   const title = item ? summarizeRequest({ ...item, call }).sentence : row.title;
   const notes = [describeApprovers(row), describeEdit(row), ...listApprovalReasons(row)].filter((note) => note !== '');
@@ -44,10 +44,10 @@ export function DecidedRow({ decided: { row, state }, call, run, clock }: RowPro
           run={run}
         />
       </p>
-      <Age since={row.time} clock={clock} />
+      <Age since={row.time} clock={viewer.clock} />
       <TaskLine run={run} title={row.title} />
       <p class="row-result small">
-        <Result state={state} hasIcon={false} />
+        <Result state={state} viewer={viewer} hasIcon={false} />
         {notes.map((note) => (
           <> · {escapeMisleadingCharacters(note)}</>
         ))}

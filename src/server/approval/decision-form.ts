@@ -4,30 +4,32 @@ import { MandateError } from '../../client/error.ts';
 import type { Mandate } from '../../client/mandate.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
+import type { Verdict } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { escapeControls } from '../../values/plain-text.ts';
+import { escapeControls, ensureEndPunctuation } from '../../values/plain-text.ts';
+import type { FieldError } from './field-error.tsx';
 import { normalizeLineBreaks, type Form, type FormEdits } from './form-edits.ts';
+import { verdictText } from './request-summary.ts';
 
 /** Returns the decision in a form, or an error text. */
 export function parseDecisionForm(
   form: Form,
   typed: Pick<FormEdits, 'edits' | 'problem'> = { edits: {} },
-): (IncomingDecision & { readonly digest: string }) | string {
+): (IncomingDecision & { readonly digest: string }) | FieldError | string {
   const { digest, decision: decisionId, quick, changes, comments, reason: written = changes } = form;
   // The buttons with a reason, and a request for changes, only reject.
   const verdict = (quick ?? changes) === undefined ? form['verdict'] : 'reject';
-  if (verdict !== 'approve' && verdict !== 'reject') return 'Choose to approve or to reject. Nothing was decided.';
+  if (verdict !== 'approve' && verdict !== 'reject') return 'Nothing was decided. Choose Approve or Reject.';
   if (typeof digest !== 'string' || typeof decisionId !== 'string')
-    return 'The form was incomplete. Nothing was decided. Reload the page and try again.';
+    return 'Nothing was decided, because the form was incomplete. Reload the page and try again.';
   const text = [quick, written, comments]
     .map((each) => (typeof each === 'string' ? normalizeLineBreaks(each).trim() : ''))
     .filter((each) => each !== '')
     .join(changes === undefined ? ': ' : '\n\n');
-  if (changes !== undefined && text === '') return 'The agent needs to know what to change. Nothing was decided.';
+  if (changes !== undefined && text === '') return 'Not sent: tell the agent what to change.';
   const reason = changes === undefined ? text : `${REQUEST_CHANGES} ${text}`;
   if (verdict === 'reject' && reason === '') {
-    return 'A rejection needs a reason. Nothing was decided. Enter a reason and reject again.';
+    return 'Not rejected: a rejection needs a reason.';
   }
   // Only an approval can change the action.
   if (verdict === 'approve' && typed.problem !== undefined) return typed.problem;
@@ -39,6 +41,10 @@ export function parseDecisionForm(
     ...(reason !== '' && { reason }),
     ...(Object.keys(edits).length > 0 && { edits }),
   };
+}
+
+export function isFormError(parsed: ReturnType<typeof parseDecisionForm>): parsed is FieldError | string {
+  return typeof parsed === 'string' || 'field' in parsed;
 }
 
 /**
@@ -56,30 +62,45 @@ export function isResentAcceptedForm(form: Form, sent: IncomingDecision, { quest
   );
 }
 
-/** Decides as the owner of the token. `problem` explains why the decision does not count, or not yet. */
+/** Decides as the owner of the token. `problem` explains why the decision wasn't accepted, or not yet. */
 export async function sendDecisionAsTokenOwner(
   token: string,
   requestId: string,
   decision: IncomingDecision & { readonly digest: string },
   mandate: Pick<Mandate, 'decide'>,
-): Promise<{ readonly answer?: DecisionOutcome; readonly problem?: string }> {
+): Promise<{ readonly answer?: DecisionOutcome; readonly problem?: string; readonly detail?: string }> {
   try {
     const answer = await mandate.decide(requestId, proveDecision(token, requestId, decision));
     if (answer.outcome === 'accepted') return { answer };
-    const kept =
-      'Your decision is saved, so you do not need to repeat it. It counts as soon as a worker of Mandate has processed it.';
-    if (answer.outcome === 'Recorded') return { answer, problem: kept };
-    const why = REFUSED[answer.outcome] ?? capitalizeFirstLetter(escapeControls(answer.message ?? answer.outcome));
-    return { answer, problem: `Your decision does not count. ${why}` };
+    if (answer.outcome === 'Recorded') return { answer, problem: SAVED };
+    return { answer, problem: explainRefusal(decision.verdict, answer) };
   } catch (error) {
     if (!(error instanceof MandateError)) throw error;
-    return { problem: error.message };
+    return { problem: UNCONFIRMED, detail: error.message };
   }
 }
 
+const SAVED = "Your decision is saved, but Mandate hasn't processed it yet. You don't need to decide again.";
+const UNCONFIRMED =
+  "Mandate couldn't confirm your decision. Check the request in a moment, and decide again if it's still open.";
+
 /** Short reasons, because the page shows the details. */
 const REFUSED: Readonly<Partial<Record<DecisionOutcome['outcome'], string>>> = {
-  AlreadyDecided: 'The request was already closed and needs no decision.',
-  TooLate: 'The deadline of the request had passed. If you still want to approve, ask the requester for a new request.',
-  DigestMismatch: 'The action has changed since you saw it. Check the current version below and decide again.',
+  AlreadyDecided: 'the request was already closed.',
+  TooLate: 'the deadline has passed. If this is still needed, ask for a new request.',
+  DigestMismatch: 'the request has changed since you saw it. Check the current version and decide again.',
+  NotAnApprover: "you aren't currently an approver of this request.",
+  SelfApproval: "you can't decide your own request.",
+  AlreadyVoted: "you've already decided this request.",
+  Frozen: 'an operator has stopped everything.',
 };
+
+function explainRefusal(
+  verdict: Verdict,
+  { outcome, message = '' }: { readonly outcome: DecisionOutcome['outcome']; readonly message?: string },
+): string {
+  const reason = REFUSED[outcome];
+  // "Not approved" would be untrue if a colleague approved first.
+  if (reason !== undefined) return `Your decision wasn't accepted: ${reason}`;
+  return `Not ${verdictText(verdict)}: ${ensureEndPunctuation(escapeControls(message || outcome))}`;
+}

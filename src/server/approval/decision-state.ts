@@ -17,9 +17,7 @@ function isClosedByDeadline({ status, deadline, onTimeout }: InboxItem, { clock 
 }
 
 export function missingApprovalsText(missing: number): string {
-  return missing === 1
-    ? '1 more person has to approve the request.'
-    : `${missing} more people have to approve the request.`;
+  return missing === 1 ? 'It needs 1 more approval.' : `It needs ${missing} more approvals.`;
 }
 
 /** Returns why the viewer cannot decide: who decided and when, or who can decide. */
@@ -37,10 +35,10 @@ export function cannotDecideReasonText(item: InboxItem, decidedAt: string | unde
     const missing = countMissingApprovals(item.needs);
     return `You ${verdictText(own.verdict)} this request at ${clock.formatDateTime(own.at)}. ${missingApprovalsText(missing)}`;
   }
-  if (areDecisionsStopped) return 'Everything is stopped. An operator has to allow decisions again.';
+  if (areDecisionsStopped) return 'Everything is stopped. You can decide once an operator allows it again.';
   if (isAuditor) return 'Auditors have read-only access. Only the approvers of the request can decide.';
   if (isClosedByDeadline(item, viewer))
-    return `The deadline of the request passed at ${clock.formatDateTime(item.deadline)}, so no more decisions are accepted. Reload the page to see the result.`;
+    return `The deadline passed at ${clock.formatDateTime(item.deadline)}. Reload the page to see the result.`;
   if (barred.includes(person)) return 'You cannot decide your own request. Another approver has to decide.';
   const voted = new Set(votes.map(({ by }) => by));
   const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));

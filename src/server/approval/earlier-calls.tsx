@@ -31,6 +31,7 @@ const MAX_VALUES = 5;
 export async function readEarlierCalls(
   { requestId }: InboxItem,
   { callLog, requests }: Pick<Store, 'callLog' | 'requests'>,
+  _clock: Clock,
 ): Promise<EarlierCalls | undefined> {
   const found = await callLog.listSeries(requestId, MAX_CALLS + 1);
   if (found === undefined) return undefined;

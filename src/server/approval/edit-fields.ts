@@ -146,7 +146,7 @@ function toPlainEditor(
   if (setting.show.some(({ currency }) => currency === INPUT + name) && readCurrency(value) !== undefined)
     return { ...plain, kind: 'word', parse: (text) => parseCurrency(text, value) };
   if (isFormatted && /^[^\n]*\d[^\n]*$/.test(value)) {
-    const hint = `The tool gets this as you type it. The agent wrote ${quoteInvalidValue(value)}.`;
+    const hint = `This is sent exactly as you type it. The agent wrote ${quoteInvalidValue(value)}.`;
     return { ...plain, kind: 'word', hint, parse: (text) => parseLikeOriginal(text.trim(), value, named) };
   }
   // Browsers send the same line breaks for all texts, but programs on Windows may need theirs.
@@ -167,7 +167,7 @@ function parseNumberAsText(text: string): Typed<string> {
 function parseLikeOriginal(text: string, before: string, { format }: ShowField): Typed<string> {
   const toPattern = (each: string): string => each.replaceAll(/\d/g, '0');
   if (format !== 'date' || /\p{L}/u.test(before) || toPattern(text) === toPattern(before)) return { value: text };
-  return { problem: `${quoteInvalidValue(text)} has another format than the tool takes. Type it like ${before}.` };
+  return { problem: `${quoteInvalidValue(text)} is in the wrong format. Type it like ${before}.` };
 }
 
 function parseBoolean(text: string): Typed<boolean> {

@@ -1,15 +1,17 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
+import type { FieldError } from './field-error.tsx';
 import type { FormEdits } from './form-edits.ts';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */
 export const DECIDE_FORM = 'decide';
 
-/** The fields that the viewer may edit, with the text that she typed before an error or a preview. */
+/** The fields that the viewer may edit, with the text that they typed before an error or a preview. */
 export interface EditableFields extends FormEdits {
   /** The address that reads the form without deciding. */
   readonly previewPath: string;
+  readonly error: FieldError | undefined;
 }
 
 interface EditableProps {
@@ -23,7 +25,8 @@ export function ValueWithOptionalEditField({ name, edits, children }: PropsWithC
   if (edits === undefined || field === undefined) return <>{children}</>;
   const { before, kind, unit, hint } = field;
   const text = edits.typed.get(name) ?? before;
-  const note = edits.notes.get(name);
+  const error = edits.error?.field === `edit.${name}` ? edits.error : undefined;
+  const note = error === undefined ? edits.notes.get(name) : { text: error.text, isProblem: true };
   const isShort = kind !== 'text' && kind !== 'json';
   const noteId = `note-${edits.fields.indexOf(field)}`;
   return (
@@ -37,7 +40,8 @@ export function ValueWithOptionalEditField({ name, edits, children }: PropsWithC
             <textarea
               form={DECIDE_FORM}
               name={`edit.${name}`}
-              aria-label={name}
+              aria-label={field.label}
+              autofocus={error !== undefined}
               aria-describedby={noteId}
               aria-invalid={note?.isProblem === true ? 'true' : undefined}
               rows={Math.min(Math.max(text.split('\n').length, isShort ? 1 : 2), 16)}

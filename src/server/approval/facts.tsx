@@ -6,9 +6,9 @@ import { isOpen, type RequestState } from '../../policy/approval/request-state.t
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
+import { getRequestOutcome } from '../record/outcome.ts';
 import { DeadlineWithEffect } from './deadline.tsx';
 import { summarizeNames } from './decision-state.ts';
-import { Result } from './result.tsx';
 import { countMissingApprovals, type RequestSummary } from './request-summary.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -44,14 +44,20 @@ export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html
           <dd>{escapeMisleadingCharacters(risk)}</dd>
         </>
       )}
-      <dt>{isOpen(item) ? 'Decides' : 'Decided'}</dt>
+      <dt>{isOpen(item) ? 'Approvers' : 'Decision'}</dt>
       <dd>
         <Votes item={item} person={viewer.person} />
       </dd>
       <dt>{isOpen(item) ? 'Deadline' : 'Result'}</dt>
-      <dd>{isOpen(item) ? <DeadlineWithEffect item={item} clock={viewer.clock} /> : <Result state={state} />}</dd>
+      <dd>{isOpen(item) ? <DeadlineWithEffect item={item} clock={viewer.clock} /> : <Verdict state={state} />}</dd>
     </dl>
   );
+}
+
+/** The top of the page gives the reason. */
+function Verdict({ state }: { state: RequestState }): Html {
+  const { group, text } = getRequestOutcome(state);
+  return <b class={`verdict is-${group}`}>{text}</b>;
 }
 
 function Votes({ item, person }: { item: InboxItem; person: string }): Html {

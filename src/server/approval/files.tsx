@@ -102,7 +102,7 @@ export async function FilePage({ viewer, requestId, file, bytes }: FileProps): P
           <pre>{escapeMisleadingCharacters(text)}</pre>
         </CollapsibleText>
       )}
-      {archived === undefined && text === undefined && <p>This file is not text. Download it to look at it.</p>}
+      {archived === undefined && text === undefined && <p>This isn't a text file. Download it to view it.</p>}
     </Frame>
   );
 }

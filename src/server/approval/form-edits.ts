@@ -1,10 +1,13 @@
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../values/money.ts';
 import { digestUnits, listEditFields, readValues, type EditField, type EditSetting } from './edit-fields.ts';
+import type { FieldError } from './field-error.tsx';
 
 export type Form = Readonly<Record<string, unknown>>;
 
@@ -23,11 +26,11 @@ export interface FormEdits {
   /** The changed arguments, as the tool takes them. */
   readonly edits: JsonObject;
   /** Set if the form must not approve. */
-  readonly problem?: string | undefined;
+  readonly problem?: FieldError | string | undefined;
 }
 
 const OTHER_UNITS =
-  'The way in which this request shows its values has changed. Nothing was decided. Check the values below and decide again.';
+  'Not approved: the unit or currency of a value has changed. Check the values below and decide again.';
 
 /** Reads the fields of a form. The preview and the decision both use this, so that they cannot differ. */
 export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
@@ -55,8 +58,18 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
     if (note !== undefined) notes.set(field.name, note);
   }
   const wrong = fields.find(({ name }) => notes.get(name)?.isProblem);
-  const problem = wrong && `${wrong.label}: ${notes.get(wrong.name)?.text} Nothing was decided.`;
+  const problem = wrong && { field: `edit.${wrong.name}`, text: `Not approved. ${notes.get(wrong.name)?.text}` };
   return { fields, typed, notes, edits: findChanges(before.input, after.input) ?? {}, problem };
+}
+
+/** Places a refusal at the field that it starts with, as in `amount: …`, or else at the first edited one. */
+export function placeEditRefusal(reason: string, { fields, typed }: FormEdits): FieldError | string {
+  const edited = fields.filter((field) => field.name !== ALLOWED_FOR && isTouched(field, typed.get(field.name)));
+  const named = edited.find(({ name }) => reason.startsWith(`${name}: `));
+  const text = explainEditRefusal(named === undefined ? reason : reason.slice(`${named.name}: `.length));
+  // Most rules limit the amount.
+  const field = named ?? edited.find(({ kind }) => kind === 'money') ?? edited[0];
+  return field === undefined ? text : { field: `edit.${field.name}`, text };
 }
 
 /** A part of an argument is written into the edited whole, and an amount needs its edited currency. */
@@ -131,7 +144,7 @@ function refuseCurrency(
     const [source, argument = ''] = field.path?.split('.') ?? [];
     const isFixed = source === 'input' && !item.editable.includes(argument);
     if (isFixed && countDecimals(was) !== countDecimals(is))
-      return `${formatField(field, before, zone)} would become ${formatField(field, after, zone)}, and the amount cannot be edited. Reject the call instead.`;
+      return `${formatField(field, before, zone)} would become ${formatField(field, after, zone)}, and the amount can't be edited. Reject the request instead.`;
   }
   return undefined;
 }

@@ -7,8 +7,10 @@ import { nameAgent } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { explainStoredError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
 import type { EditSetting } from './edit-fields.ts';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
@@ -64,12 +66,22 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting, attem
             <dt>{clock.formatDateTime(time)}</dt>
             <dd>
               Attempt {number} {ATTEMPT_ENDS[outcome]}
-              {error !== null && <>: {escapeMisleadingCharacters(error)}</>}
+              {error !== null && <AttemptError error={error} />}
             </dd>
           </>
         ))}
       </dl>
     </section>
+  );
+}
+
+function AttemptError({ error }: { error: string }): Html {
+  const { reason, detail } = explainStoredError(error);
+  return (
+    <>
+      {reason !== undefined && <>: {escapeMisleadingCharacters(reason)}</>}
+      {detail !== undefined && <Fold>{escapeMisleadingCharacters(detail)}</Fold>}
+    </>
   );
 }
 

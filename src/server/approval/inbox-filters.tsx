@@ -2,6 +2,7 @@ import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { REQUEST_RESULTS } from '../../contract/request-table.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -96,7 +97,7 @@ export function FilterMenus({ selection, choices, clock }: MenusProps): Html {
     { field: 'person', label: 'Person', all: 'Anyone', values: listValues('person'), show: String },
     { field: 'project', label: 'Project', all: 'All projects', values: listValues('project'), show: String },
     { field: 'agent', label: 'Agent', all: 'All agents', values: listValues('agent'), show: nameAgent },
-    { field: 'tool', label: 'Tool', all: 'All tools', values: listValues('tool'), show: String },
+    { field: 'tool', label: 'Tool', all: 'All tools', values: listValues('tool'), show: nameToolInWords },
     {
       field: 'only',
       label: isDecided ? 'Result' : 'Urgency',

@@ -4,6 +4,7 @@ import type { InboxQuery } from '../../contract/read-activities.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
+import { asText } from '../../values/own-value.ts';
 import { toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -14,12 +15,12 @@ import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import { listDecided, listDecidedChoices, sendDecidedCsv } from './decided-list.ts';
-import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
+import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm, isFormError } from './decision-form.ts';
 import { inboxPath, listOpenChoices, readSelection } from './inbox-filters.tsx';
 import { InboxPage } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, loadItems, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
+import { findApprovalRequest, loadItems, ROWS_PER_PAGE, type FoundRequest, type ShownItem } from './requests.tsx';
 import { batchDecisionKey } from './similar-requests.ts';
 
 // The filters offer the projects and agents of this many requests.
@@ -38,12 +39,12 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const found = all.flatMap((each) => each ?? []);
     const items = found.map(({ item }) => item);
     if (chosen.length === 0) {
-      return showInboxTab(context, <Notice isBad>Select at least one request. Nothing was decided.</Notice>, 400);
+      return showInboxTab(context, <Notice isBad>Nothing was decided. Select at least one request.</Notice>, 400);
     }
     const keys = new Set(items.map(batchDecisionKey));
     const areSimilar = keys.size === 1 && !keys.has(undefined);
     if (!areSimilar || items.length < chosen.length || chosen.length > ROWS_PER_PAGE) {
-      const text = `These requests cannot be decided together. Nothing was decided. Select at most ${ROWS_PER_PAGE} requests that the inbox shows as similar.`;
+      const text = `Nothing was decided, because these requests cannot be decided together. Select up to ${ROWS_PER_PAGE} requests that the inbox shows as similar.`;
       return showInboxTab(context, <Notice isBad>{text}</Notice>, 400);
     }
     // An approval does not include the reason that was entered for a rejection.
@@ -59,7 +60,7 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
         digest,
         decision: typeof pressed === 'string' && `${pressed}-${index}`,
       });
-      if (typeof decision === 'string') return { problem: decision };
+      if (isFormError(decision)) return { problem: typeof decision === 'string' ? decision : decision.text };
       if (isResentAcceptedForm(form, decision, state)) return {};
       return sendDecisionAsTokenOwner(context.get('session').token, item.requestId, decision, mandate);
     };
@@ -80,15 +81,8 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
         <>
           {count > 0 && `You ${verdictText(verdict)} ${count} of ${items.length} requests. `}
           {saved > 0 &&
-            `Mandate has saved ${countText(saved, 'decision')}, and continues as soon as a worker is running. You do not need to decide again.`}
-          {failed.map(({ item, problem }) => (
-            <span class="danger">
-              <br />
-              <a href={requestPath(item.requestId)}>
-                {escapeMisleadingCharacters(summarizeRequest(item).sentence)}
-              </a>: {problem}
-            </span>
-          ))}
+            `Mandate has saved ${countText(saved, 'decision')}, but processing is delayed. You don't need to decide again.`}
+          <RefusedDecisions failed={failed} reason={asText(reason)} />
         </>
       </Notice>
     );
@@ -162,6 +156,35 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const { rows, next } = await readInboxPage(store, { ...filters, waitingFirst: true, limit: ROWS_PER_PAGE }, after);
     return { rows, end: next };
   }
+}
+
+interface RefusedProps {
+  readonly failed: readonly { readonly item: ShownItem; readonly problem: string }[];
+  readonly reason: string | undefined;
+}
+
+/** States each problem once, after the requests that it affects. The batch may be gone, so this keeps the typed reason. */
+function RefusedDecisions({ failed, reason = '' }: RefusedProps): Html {
+  const problems = [...new Set(failed.map(({ problem }) => problem))];
+  return (
+    <>
+      {problems.map((problem) => (
+        <span class="danger">
+          <br />
+          {failed
+            .filter((each) => each.problem === problem)
+            .map(({ item }, index) => (
+              <>
+                {index > 0 && ', '}
+                <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>
+              </>
+            ))}
+          . {problem}
+        </span>
+      ))}
+      {problems.length > 0 && reason.trim() !== '' && <> You wrote: “{escapeMisleadingCharacters(reason)}”</>}
+    </>
+  );
 }
 
 interface PageOfRequests {

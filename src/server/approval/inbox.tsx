@@ -102,7 +102,7 @@ export function InboxPage(props: InboxProps): Html {
                 decided={each}
                 call={props.calls.get(each.row.requestId)}
                 run={runs.get(each.state.question?.subject.run ?? '')}
-                clock={viewer.clock}
+                viewer={viewer}
               />
             ))}
           </ul>
@@ -114,7 +114,7 @@ export function InboxPage(props: InboxProps): Html {
       {!viewer.isOperator && tab !== 'decided' && <UnknownOutcomesHint viewer={viewer} />}
       {rows.length > 0 && (
         <p class="small hint">
-          A request that is not decided in time expires, unless its label says otherwise.{' '}
+          Requests expire at their deadline, unless they're labelled otherwise.{' '}
           <button class="link" type="button" data-notify hidden>
             Notify me in this browser
           </button>
@@ -148,7 +148,7 @@ const EMPTY = {
   decided: ['No decisions yet', 'Requests appear here once they are approved, rejected or expired.'],
 } as const;
 
-function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): Html {
+function NoRequests({ selection, hasDecided, viewer: { counts, isOperator } }: InboxProps): Html {
   const { tab, q: search = '', only, allowed: _allowed, ...filters } = selection;
   const isFiltered = Object.values(filters).some((value) => value !== undefined);
   if (search !== '' || only !== undefined || isFiltered) {
@@ -163,13 +163,19 @@ function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): 
           </>
         }
       >
+        {search !== '' &&
+          "Search doesn't cover facts, such as a customer's name. Try a word from the request's title. "}
         <a href={`/inbox?tab=${tab}`}>Show all</a>
       </Empty>
     );
   }
   const [title, text] = EMPTY[tab];
   return (
-    <Empty icon="inbox" title={title} commands={hasDecided || counts.all > 0 ? undefined : FIRST_COMMANDS}>
+    <Empty
+      icon="inbox"
+      title={title}
+      commands={!isOperator || hasDecided || counts.all > 0 ? undefined : FIRST_COMMANDS}
+    >
       {text} {tab === 'mine' && counts.all > 0 && <a href="/inbox?tab=all">See other people’s requests</a>}
     </Empty>
   );

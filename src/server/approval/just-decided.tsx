@@ -49,7 +49,7 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
         You {hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict)}{' '}
         <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>.{' '}
         {isOpen(item) && missingApprovalsText(missing)}
-        {item.status === 'approved' && state.draft !== undefined && <Result state={state} />}
+        {item.status === 'approved' && state.draft !== undefined && <Result state={state} viewer={viewer} />}
         {repetitions > 0 && (
           <>
             <br />

@@ -16,11 +16,12 @@ export function addRequestFileRoutes(app: Page, { store, artifacts }: ServerOpti
     const file = found && (await listRequestFiles(found.item.action, artifacts)).find((each) => each.digest === digest);
     const bytes = file && (await artifacts?.read(digest));
     if (file === undefined || bytes === undefined) {
+      const { isOperator, operators } = context.get('viewer');
+      const remedy = isOperator
+        ? `On the agents' machine, run: mandate artifact ${file?.digest ?? 'DIGEST'}`
+        : `Ask ${operators} for a copy.`;
       return context.html(
-        <MessagePage
-          title="Not found"
-          text={`This file is not on the server of this page. Print the file on the machine of the agents, with: mandate artifact ${file?.digest ?? 'DIGEST'}`}
-        />,
+        <MessagePage title="Not found" text={`This file isn't available on this server. ${remedy}`} />,
         404,
       );
     }

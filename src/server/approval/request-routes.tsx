@@ -1,15 +1,22 @@
 import type { Context } from 'hono';
+import { refuseCallEdit } from '../../activities/approval/call-edit.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
-import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
-import { readFormEdits, type Form } from './form-edits.ts';
-import { Notice, runOrderWithNotice } from '../frame/message.tsx';
-import { ordersOf } from '../orders.ts';
+import type { IncomingDecision } from '../../contract/approval/decision.ts';
+import { readEditRefusal } from '../../judge/display/refused-edit.ts';
+import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { Fold } from '../frame/fold.tsx';
+import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm, isFormError } from './decision-form.ts';
+import { mayDecide } from './decision-state.ts';
+import type { FieldError } from './field-error.tsx';
+import { readFormEdits, type Form, placeEditRefusal } from './form-edits.ts';
+import { Notice } from '../frame/message.tsx';
 import { findApprovalRequest, findPlaceInInbox, type FoundRequest } from './requests.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { requestPath, summarizeRequest } from './request-summary.ts';
 import { addRequestFileRoutes } from './request-file-routes.tsx';
 import { grantStandingApprovalForRun } from './allow-for-run.tsx';
 import { readEditSetting, showConfirmation, showRequest, showRequestNotFound } from './show-request.tsx';
+import { addUndoRoutes } from './undo-routes.tsx';
 
 /** Adds the pages of single requests, where people decide them. */
 export function addRequestRoutes(app: Page, options: ServerOptions): void {
@@ -27,17 +34,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   app.post('/requests/:id/confirm', (context) => handleForm(context, options, context.req.param('id'), confirm));
   app.post('/requests/:id', (context) => handleForm(context, options, context.req.param('id'), decide));
 
-  app.post('/requests/:id/ask-again', async (context) => {
-    const id = context.req.param('id');
-    const orders = ordersOf(context.get('session'), options);
-    return showRequest(context, options, id, await runOrderWithNotice(() => orders.askAgain({ requestId: id })));
-  });
-
-  app.post('/requests/:id/take-back', async (context) => {
-    const id = context.req.param('id');
-    const orders = ordersOf(context.get('session'), options);
-    return showRequest(context, options, id, await runOrderWithNotice(() => orders.takeBack({ requestId: id })));
-  });
+  addUndoRoutes(app, options);
 }
 
 /** A form that was sent about a request. */
@@ -71,36 +68,57 @@ async function preview(submission: Submission): Promise<Response> {
 /** Shows the second step, which repeats the edits and the comment. */
 async function confirm(submission: Submission): Promise<Response> {
   const { context, options, found, form } = submission;
-  const decision = parseDecisionForm(form, await readEdits(submission));
-  if (typeof decision === 'string') return showProblem(submission, decision, 400);
+  const typed = await readEdits(submission);
+  const decision = parseDecisionForm(form, typed);
+  if (isFormError(decision)) return showProblem(submission, decision, 400);
+  const refusal = await findEditRefusal(submission, decision);
+  if (refusal !== undefined) return showProblem(submission, placeEditRefusal(refusal, typed), 409);
   return showConfirmation(context, options, found, decision, { form });
+}
+
+/** Spares the approver from confirming an edit that the rules would refuse anyway. */
+async function findEditRefusal(
+  { options, found: { item, state } }: Submission,
+  { edits, digest }: IncomingDecision,
+): Promise<string | undefined> {
+  if (edits === undefined || digest !== item.digest) return undefined;
+  const facts = await options.store.callLog.getFacts(item.requestId);
+  return refuseCallEdit(state.draft, applyEditsToPayload(item.action, edits), facts?.context);
 }
 
 async function decide(submission: Submission): Promise<Response> {
   const { context, options, id, found, form } = submission;
-  const decision = parseDecisionForm(form, await readEdits(submission));
-  if (typeof decision === 'string') return showProblem(submission, decision, 400);
+  const typed = await readEdits(submission);
+  const decision = parseDecisionForm(form, typed);
+  if (isFormError(decision)) return showProblem(submission, decision, 400);
   if (isResentAcceptedForm(form, decision, found.state)) return redirectAfterDecision(submission, undefined);
 
   if (decision.verdict === 'approve') {
     const patches = await readPatches(found.item.action, options.artifacts);
     if (findPatchProblem(patches) !== undefined)
-      return showProblem(submission, 'The diff cannot be shown. Nothing was decided.', 409);
+      return showProblem(submission, 'Not approved: the diff cannot be shown.', 409);
+    if (found.item.needs['reason'] === true && decision.reason === undefined)
+      return showProblem(submission, { field: 'reason', text: 'Not approved: this request needs a reason.' }, 400);
     const word = findMissingConfirmation(submission);
     if (word !== undefined) {
-      const notice = <Notice isBad>{`To approve, type ${word}. Nothing was decided.`}</Notice>;
-      return showConfirmation(context, options, found, decision, { form, notice });
+      const error = { field: 'confirmation', text: `Not approved: type “${word}” exactly.` };
+      return showConfirmation(context, options, found, decision, { form, error });
     }
   }
 
-  const { answer, problem } = await sendDecisionAsTokenOwner(
-    context.get('session').token,
-    id,
-    decision,
-    options.mandate,
-  );
+  const {
+    answer,
+    problem = '',
+    detail,
+  } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, options.mandate);
   if (answer?.outcome !== 'accepted') {
-    const notice = <Notice isBad={answer?.outcome !== 'Recorded'}>{problem ?? ''}</Notice>;
+    const refusal = answer?.outcome === 'Invalid' ? readEditRefusal(answer.message ?? '') : undefined;
+    if (refusal !== undefined) return showProblem(submission, placeEditRefusal(refusal, typed), 409);
+    const notice = (
+      <Notice isBad={answer?.outcome !== 'Recorded'} action={detail !== undefined && <Fold>{detail}</Fold>}>
+        {problem}
+      </Notice>
+    );
     return showRequest(context, options, id, { notice, status: answer === undefined ? 400 : 409, entered: form });
   }
 
@@ -122,7 +140,13 @@ function findMissingConfirmation({ found, form: { confirmation: typed } }: Submi
   return typeof typed === 'string' && typed.trim() === confirmation.trim() ? undefined : confirmation;
 }
 
-function showProblem({ context, options, id, form }: Submission, text: string, status: 400 | 409): Promise<Response> {
+function showProblem(submission: Submission, problem: FieldError | string, status: 400 | 409): Promise<Response> {
+  const { context, options, id, found, form } = submission;
+  // A closed request has no fields.
+  if (typeof problem !== 'string' && mayDecide(found.item, context.get('viewer')))
+    return showRequest(context, options, id, { error: problem, status, entered: form });
+  const text =
+    typeof problem === 'string' ? problem : "Your decision wasn't accepted: you can't decide this request now.";
   return showRequest(context, options, id, { notice: <Notice isBad>{text}</Notice>, status, entered: form });
 }
 

@@ -60,7 +60,7 @@ export function getRequestIcon(item: InboxItem): IconName {
 /** Summarizes a request. Unknown properties are left out. */
 export function summarizeRequest(item: ShownItem): RequestSummary {
   const { title, action, context, risk, call } = item;
-  const undo = findReversibilityForSummary(item);
+  const undo = findActionReversibility(item);
   if (call !== undefined) return { sentence: call.name, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
   const read = parseActionWithItsKind(action);
   if (read.ok) {
@@ -75,12 +75,6 @@ export function summarizeRequest(item: ShownItem): RequestSummary {
   const { titledBy, summary } = context;
   const sentence = titledBy !== undefined && typeof summary === 'string' ? summary : title;
   return { sentence, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
-}
-
-function findReversibilityForSummary(item: InboxItem): Reversibility | undefined {
-  const undo = findActionReversibility(item);
-  // All calls of coding agents are declared irreversible, so the explanation would say nothing.
-  return undo !== undefined && readCodingAgentCall(item)?.isFromHook === true ? { ...undo, how: '' } : undo;
 }
 
 /** Returns whether the action cannot be undone. The kind takes precedence over the requester's declaration. */

@@ -1,60 +1,57 @@
 import { findPatchProblem, type Patch } from '../../activities/review/read-patches.ts';
-import { mayTakeBack } from '../../activities/order/take-back.ts';
-import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
-import type { AgentSessionView } from '../../contract/agent/session.ts';
+import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
-import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { findEdits } from '../../policy/call/call-request.ts';
-import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
-import { ActionView } from './action-view.tsx';
-import { OtherCalls, RequestedCall, WhyItAsks } from './agent-call.tsx';
+import { RequestedCall, WhyItAsks } from './agent-call.tsx';
 import { Byline } from './byline.tsx';
 import { CallContext } from './call-context.tsx';
-import { PayloadChanges } from './changes.tsx';
+import { ClosedRequest } from './closed-request.tsx';
 import { Deadline } from './deadline.tsx';
-import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet, TakeBackForm } from './decide-form.tsx';
+import { AllowAskingAgainForm, DecideForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { EarlierCallsSection, type EarlierCalls } from './earlier-calls.tsx';
 import type { EditSetting } from './edit-fields.ts';
-import type { EditableFields } from './editable.tsx';
-import { readFormEdits } from './form-edits.ts';
+import type { FieldError } from './field-error.tsx';
+import { readFormEdits, type Form } from './form-edits.ts';
 import { RequestFacts } from './facts.tsx';
 import { RequestFiles, type RequestFile } from './files.tsx';
 import { DecisionHistory } from './history.tsx';
-import { CollapsibleText } from './long-text.tsx';
-import { Markdown } from './markdown.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest, findAuthor, isAgentText, requestPath, summarizeRequest } from './request-summary.ts';
+import { OtherCalls, type RequestSession } from './other-calls.tsx';
+import { ChangesSheet, RejectSheet } from './reject-sheets.tsx';
+import { AgentExplanation, EditedValues, RequestedAction, TechnicalDetails } from './request-sections.tsx';
+import { findAgentNamedInRequest, findAuthor, requestPath, summarizeRequest } from './request-summary.ts';
 import { RequestHeading, RequestTitle } from './request-title.tsx';
 import type { RequestRules } from './rule-line.ts';
 import { listArgumentRows } from '../../judge/display/shown-values.ts';
-import { Result } from './result.tsx';
 import type { RequestPlace, ShownItem } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
-import { UnusedApprovalNote } from './unused-note.tsx';
 import { Warnings } from './warnings.tsx';
-import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 export interface RequestProps {
   readonly viewer: Viewer;
   readonly item: ShownItem;
   readonly state: RequestState;
   readonly rules: RequestRules;
+  readonly warnings: readonly ShownWarning[];
+  /** Why its call needs approval. */
+  readonly why: string | undefined;
   readonly setting: EditSetting;
   readonly earlierCalls?: EarlierCalls | undefined;
   /** The record of its agent. */
   readonly earlier?: EarlierWork | undefined;
   readonly run?: RunName | undefined;
   /** The session of its call. */
-  readonly session?: AgentSessionView | undefined;
+  readonly session?: RequestSession | undefined;
   readonly files: readonly RequestFile[];
   readonly patches?: readonly Patch[];
   readonly attempts: readonly CallAttempt[];
@@ -68,35 +65,38 @@ export interface RequestProps {
   readonly mayAskAgain: boolean;
   readonly notice?: Html | undefined;
   /** The form that the viewer sent before an error. */
-  readonly entered?: Readonly<Record<string, unknown>> | undefined;
-}
-
-function Continuation({ state }: { readonly state: RequestState }): Html {
-  return (
-    <p>
-      <a href={requestPath(state.requestId)}>Tried again</a>: <Result state={state} />
-    </p>
-  );
+  readonly entered?: Form | undefined;
+  readonly error?: FieldError | undefined;
 }
 
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
   const { viewer, item, state, earlier, run, session, files, place, paused, mayAskAgain, notice, entered } = props;
-  const { patches = [], rules, setting, earlierCalls, attempts } = props;
+  const {
+    patches = [],
+    rules,
+    setting,
+    earlierCalls,
+    attempts,
+    warnings,
+    why = '',
+    unused,
+    continuation,
+    error,
+  } = props;
   const summary = summarizeRequest(item);
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
   const previewPath = `${requestPath(item.requestId)}/preview`;
-  const edits = isMine ? { ...readFormEdits(entered ?? {}, setting), previewPath } : undefined;
+  const edits = isMine ? { ...readFormEdits(entered ?? {}, setting), previewPath, error } : undefined;
   // How long an approval lasts is stored as an edit, but changes no argument.
   const isArgumentEdited = Object.keys((state.draft && findEdits(state.draft)) ?? {}).some(
     (name) => name !== ALLOWED_FOR,
   );
   const editor =
     call?.isFromHook === true || (call?.isForSession === true && !isArgumentEdited) ? undefined : findEditor(item);
-  const comment = entered?.['reason'];
   const takesComments = isMine && item.review?.mayRequestChanges === true;
   const author = findAuthor(state);
   const { requestId } = item;
@@ -128,17 +128,8 @@ export function RequestPage(props: RequestProps): Html {
             <Byline item={item} author={author} run={run} clock={clock} />{' '}
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>
-          <Warnings item={item} />
-          {isOpen(item) || (
-            <div class="closed-request" data-live="result">
-              <p>
-                <Result state={state} />
-              </p>
-              {props.continuation !== undefined && <Continuation state={props.continuation} />}
-              <UnusedApprovalNote state={state} unused={props.unused} clock={clock} />
-              {mayTakeBack(state, viewer.person) && <TakeBackForm item={item} viewer={viewer} />}
-            </div>
-          )}
+          <Warnings item={item} warnings={warnings} />
+          {isOpen(item) || <ClosedRequest {...{ item, state, viewer, unused, continuation }} />}
         </header>
         <div class="request-body">
           {item.review !== undefined && <EvidenceSections review={item.review} title={summary.sentence} />}
@@ -148,14 +139,14 @@ export function RequestPage(props: RequestProps): Html {
           ) : (
             <RequestedCall {...{ call, rows, edits, editor, clock }} endedAt={session?.endedAt} />
           )}
-          {editor !== undefined && <Changes {...{ item, state, editor, setting }} />}
+          {editor !== undefined && <EditedValues {...{ item, state, editor, setting }} />}
           {item.facts !== undefined && (
             <CallContext facts={item.facts} input={values.input} show={rules.show} clock={clock} />
           )}
           {call !== undefined && earlierCalls !== undefined && (
             <EarlierCallsSection earlier={earlierCalls} tool={call.tool} rules={rules} clock={clock} />
           )}
-          {call !== undefined && <WhyItAsks call={call} context={item.context} rules={rules} />}
+          {call !== undefined && <WhyItAsks call={call} why={why} rules={rules} />}
           <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
@@ -172,7 +163,7 @@ export function RequestPage(props: RequestProps): Html {
           <DecisionHistory {...{ item, state, viewer, setting, attempts }} />
           <div>
             {session !== undefined && isSessionFolded && <OtherCalls {...{ session, requestId, clock }} isFolded />}
-            <ExactActionDetails item={item} />
+            <TechnicalDetails item={item} advice={state.draft?.call?.warning} />
           </div>
         </div>
         <div class="request-side">
@@ -183,7 +174,8 @@ export function RequestPage(props: RequestProps): Html {
               setting={setting}
               summary={summary}
               viewer={viewer}
-              comment={typeof comment === 'string' ? comment : undefined}
+              entered={entered}
+              error={error}
               paused={paused}
               isUnreadable={findPatchProblem(patches) !== undefined}
               hasSessionEnded={session?.endedAt !== undefined}
@@ -195,8 +187,8 @@ export function RequestPage(props: RequestProps): Html {
           <UpNext items={place.upNext} clock={clock} />
         </div>
       </article>
-      {isMine && <RejectSheet item={item} viewer={viewer} />}
-      {takesComments && <ChangesSheet item={item} viewer={viewer} />}
+      {isMine && <RejectSheet item={item} viewer={viewer} entered={entered} />}
+      {takesComments && <ChangesSheet item={item} viewer={viewer} entered={entered} />}
     </Frame>
   );
 }
@@ -278,107 +270,4 @@ function UpNext({ items, clock }: { items: readonly ShownItem[]; clock: Clock })
 /** Returns the approver who has changed the action. */
 function findEditor({ digest, digests, votes }: ShownItem): string | undefined {
   return digest === digests[0] ? undefined : (votes.find(({ verdict }) => verdict === 'approve')?.by ?? 'an approver');
-}
-
-interface RequestedProps {
-  readonly item: ShownItem;
-  readonly author: string | undefined;
-  readonly editor: string | undefined;
-  readonly edits: EditableFields | undefined;
-}
-
-function RequestedAction({ item, author, editor, edits }: RequestedProps): Html {
-  return (
-    <section>
-      <h2>
-        {isAgentText(item) ? capitalizeFirstLetter(item.kind) : 'Details'}{' '}
-        {editor !== undefined && <small>edited by {escapeMisleadingCharacters(editor)}</small>}
-      </h2>
-      <ActionView
-        action={withoutShownFiles(item)}
-        who={editor ?? nameAgent(author ?? findAgentNamedInRequest(item) ?? item.requester)}
-        isEdited={editor !== undefined}
-        isMarkdown={isAgentText(item)}
-        edits={edits}
-      />
-    </section>
-  );
-}
-
-function Changes({
-  item,
-  state,
-  editor,
-  setting,
-}: Pick<RequestProps, 'item' | 'state' | 'setting'> & { editor: string }): Html {
-  const before = state.question?.approval.terms.action;
-  if (before === undefined) return <></>;
-  return (
-    <section>
-      <h2>What was changed</h2>
-      <PayloadChanges before={before} after={item.action} by={editor} setting={setting} />
-    </section>
-  );
-}
-
-/** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
-function withoutShownFiles(item: ShownItem): Action {
-  const { action, review, editable, runId } = item;
-  // Only the requests of runs have evidence, so Mandate has written or checked these members.
-  const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
-  const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
-  // The byline links to the run of a plan or an answer.
-  const target = isAgentText(item) && action.target['run'] === runId ? omitRun(action.target) : action.target;
-  return { ...action, target, payload: Object.fromEntries(rest) };
-}
-
-function omitRun({ run: _run, stage: _stage, agent: _agent, ...others }: Action['target']): Action['target'] {
-  return others;
-}
-
-function listFieldsShownAsFiles(kind: string): readonly string[] {
-  if (kind === 'gate' || kind === 'budget') return ['artifacts'];
-  return findBuiltIn(kind) === 'git_push' ? ['bundle', 'diff'] : [];
-}
-
-/** Shows the title and the reason that the agent wrote. */
-function AgentExplanation({ item }: { item: ShownItem }): Html {
-  const { reason, titledBy } = item.context;
-  const agent = findAgentNamedInRequest(item);
-  const texts = [titledBy === undefined ? undefined : item.title, reason].filter((each) => typeof each === 'string');
-  if (agent === undefined || texts.length === 0) return <></>;
-  const text = texts.join('\n\n');
-  return (
-    <section>
-      <h2>What the agent says</h2>
-      <Quote who={nameAgent(agent)}>
-        <CollapsibleText text={text}>
-          <Markdown text={text} />
-        </CollapsibleText>
-      </Quote>
-    </section>
-  );
-}
-
-function ExactActionDetails({ item: { action, digest, digests } }: { item: ShownItem }): Html {
-  return (
-    <details class="more">
-      <summary>
-        <Icon name="right" tone="arrow" /> The exact action, as recorded
-      </summary>
-      <div>
-        <pre>
-          <code>{escapeMisleadingCharacters(JSON.stringify(action, null, 2))}</code>
-        </pre>
-        <p class="small">
-          Your decision applies only to the action with this digest: <span class="digest">{digest}</span>
-        </p>
-        {digests.length > 1 && (
-          <p class="small">
-            Digest before it was edited: <span class="digest">{digests[0]}</span>
-          </p>
-        )}
-      </div>
-    </details>
-  );
 }

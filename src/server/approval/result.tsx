@@ -1,11 +1,18 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { getRequestOutcome, outcomeText } from '../record/outcome.ts';
 
+interface ResultProps {
+  readonly state: RequestState;
+  readonly viewer: Viewer;
+  readonly hasIcon?: boolean;
+}
+
 /** Shows the result of a request: `Executing`, `Done` with a link to the effect, or `Failed` with the reason. */
-export function Result({ state, hasIcon = true }: { state: RequestState; hasIcon?: boolean }): Html {
+export function Result({ state, viewer, hasIcon = true }: ResultProps): Html {
   const outcome = getRequestOutcome(state);
   const { group, text } = outcome;
   const url = state.draft?.receipt?.['url'];
@@ -20,7 +27,7 @@ export function Result({ state, hasIcon = true }: { state: RequestState; hasIcon
           <a href={url}>See it</a>
         </>
       )}
-      {group === 'unknown' && (
+      {group === 'unknown' && viewer.isOperator && (
         <>
           {' '}
           <a href="/unknown">Record the outcome</a>

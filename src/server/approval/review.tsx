@@ -49,7 +49,9 @@ export function EvidenceSections({ review: { stages, leftOut, task, command }, t
         </div>
       ))}
       {command !== undefined && stages.length === 0 && <TryCommand command={command} />}
-      {leftOut > 0 && <p class="small">Not shown: {countText(leftOut, 'earlier stage')}. The run has them all.</p>}
+      {leftOut > 0 && (
+        <p class="small">Not shown: {countText(leftOut, 'earlier stage')}. Open the run to see them all.</p>
+      )}
     </section>
   );
 }
@@ -220,7 +222,7 @@ export function PatchSections({ patches, requestId }: { patches: readonly Patch[
           <h2>
             {patches.length === 1 ? 'Files changed' : escapeMisleadingCharacters(`Changes in ${name}`)}{' '}
             <small class="comment-hint" hidden>
-              Press a line to comment
+              Select a line to comment
             </small>
           </h2>
           {problem === undefined ? (

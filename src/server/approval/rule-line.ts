@@ -1,10 +1,10 @@
 import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
+import { weighTool } from '../../judge/tool-rules.ts';
 import { readJudgingRules } from '../../rules/judging-rules.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findSeriesExpression } from '../../judge/series.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -19,8 +19,8 @@ export interface RequestRules {
   /** The lines that count, the deciding one first. */
   readonly lines: readonly WrittenLine[];
   readonly show: readonly ShowField[];
-  /** Why the call asks, in a sentence. */
-  readonly explanation?: string | undefined;
+  /** The `because` of the rule that makes the call irreversible, or else of the one that requires approval. */
+  readonly irreversibleBecause?: string | undefined;
   /** The `by` of the tool's budget. */
   readonly by?: string | undefined;
 }
@@ -30,19 +30,24 @@ export async function readRequestRules(
   item: InboxItem,
   state: RequestState,
   store: Pick<Store, 'rules'>,
-  approvalRules?: MinimumApprovalRules,
 ): Promise<RequestRules> {
   const { line, rulesVersion, lineText } = item.context;
   const number = typeof line === 'number' ? line : undefined;
-  const judging = await readJudgingRules(item, state, store, { approvalRules, seesFacts: true });
+  const judging = await readJudgingRules(item, state, store, { seesFacts: true });
   if (judging === undefined)
     return { lines: typeof lineText === 'string' ? [{ number, text: lineText }] : [], show: [] };
-  const { text, rules, show, explanation } = judging;
+  const { text, rules, show } = judging;
   const stored = state.draft?.call;
   const others = stored?.rulesVersion === rulesVersion ? (stored?.lines ?? []) : [];
   const numbers = number === undefined ? [] : [...new Set([number, ...others])];
-  const by = findSeriesExpression(rules, readCodingAgentCall(item)?.tool ?? '');
-  return { lines: quoteRuleLines(text, numbers), show, by, explanation };
+  const { tool = '', input = {} } = readCodingAgentCall(item) ?? {};
+  const cited = rules.lines.filter((each) => each.line !== undefined && numbers.includes(each.line));
+  const matching = [...cited, ...weighTool({ tool, input, context: item.facts?.context }, rules).asking];
+  const explained = matching.filter(({ because }) => because !== undefined);
+  const cause =
+    explained.find(({ isIrreversible }) => isIrreversible) ?? explained.find(({ verdict }) => verdict === 'ask');
+  const by = findSeriesExpression(rules, tool);
+  return { lines: quoteRuleLines(text, numbers), show, by, irreversibleBecause: cause?.because };
 }
 
 /** Returns the entries of allow, ask and deny that begin in these lines of a file, each with all its lines of YAML. */

@@ -1,27 +1,31 @@
 import type { Context } from 'hono';
-import { viewCodingAgentSession } from '../../agent-runtime/view-agent-session.ts';
 import { listActionAttempts } from '../../activities/dispatch/attempt-log.ts';
 import { readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { describeEdit } from '../../activities/approval/edited-title.ts';
-import { readCurrentContext, readShownFacts } from '../../activities/approval/shown-facts.ts';
+import { readShownFacts } from '../../activities/approval/shown-facts.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { ShownCallRequest } from '../../contract/call/shown-call.ts';
+import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { listStoredWarnings, showCallRequest } from '../../rules/display/show-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { isOpen } from '../../policy/approval/request-state.ts';
+import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
+import { asText } from '../../values/own-value.ts';
 import type { TypingPlace } from '../../values/typed-date.ts';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { mayDecide } from './decision-state.ts';
 import type { EditSetting } from './edit-fields.ts';
+import type { FieldError } from './field-error.tsx';
 import { readFormEdits, type Form } from './form-edits.ts';
 import { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage, Notice } from '../frame/message.tsx';
 import { readEarlierCalls } from './earlier-calls.tsx';
+import { readOtherCalls } from './other-calls.tsx';
 import { readRequestRules } from './rule-line.ts';
 import { listRequestFiles } from './files.tsx';
 import { RequestPage } from './request.tsx';
@@ -30,9 +34,6 @@ import { findApprovalRequest, findPlaceInInbox, extractInboxRows, type FoundRequ
 import type { PageEnv, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
-
-// Enough entries for the few calls that a request lists, of which each can have two.
-const RECENT_CALLS = 14;
 
 export async function readEditSetting(
   context: Context<PageEnv>,
@@ -51,34 +52,42 @@ export async function showConfirmation(
   options: ServerOptions,
   found: FoundRequest,
   { digest, edits, reason }: ShownAction,
-  { form = {}, notice }: { readonly form?: Form; readonly notice?: Html } = {},
+  { form = {}, error }: { readonly form?: Form; readonly error?: FieldError } = {},
 ): Promise<Response> {
   const { item, state } = found;
   if (!mayDecide(item, context.get('viewer'))) return showRequest(context, options, item.requestId, { status: 409 });
   if (digest !== item.digest) {
     const text =
-      'The action may have changed since you saw it. Nothing was decided. Check the current version below and decide again.';
-    return showRequest(context, options, item.requestId, { notice: <Notice isBad>{text}</Notice>, status: 409 });
+      'Not approved: the request may have changed since you saw it. Check the current version below and decide again.';
+    return showRequest(context, options, item.requestId, {
+      notice: <Notice isBad>{text}</Notice>,
+      status: 409,
+      entered: { reason },
+    });
   }
-  // The approver confirms the call as she has changed it: "Refund 60.00 EUR (edited)?"
-  const edited = { ...item.action, payload: { ...item.action.payload, ...edits } };
-  const isEditedCall = edits !== undefined && item.kind === TOOL_CALL;
-  const subject = isEditedCall && state.question ? describeEdit(state.question, state.draft, edited) : undefined;
   const setting = await readEditSetting(context, found, form, options);
+  // The approver confirms the call with their changes: "Refund 60.00 EUR (edited)?"
+  const asked = { ...item, ...setting.item };
+  const edited = { ...asked, action: applyEditsToPayload(item.action, edits ?? {}) };
+  const { call, warnings } = await explainRequest(edited, state, setting.zone, options);
   const page = (
     <ConfirmIrreversibleActionPage
       item={item}
-      summary={{ ...summarizeRequest(item), ...(subject && { sentence: subject.title }) }}
+      call={call}
+      warnings={warnings}
+      because={(await readRequestRules(asked, state, options.store)).irreversibleBecause}
+      typedWord={asText(form['confirmation'])}
+      summary={summarizeRequest({ ...item, call })}
       viewer={context.get('viewer')}
       edits={edits}
       typed={readFormEdits(form, setting).typed}
       setting={setting}
       comment={reason}
       paused={describePauseDelayingAction(item, await options.store.pauses.list())}
-      notice={notice}
+      error={error}
     />
   );
-  return context.html(page, notice === undefined ? 200 : 400);
+  return context.html(page, error === undefined ? 200 : 400);
 }
 
 interface Reply {
@@ -86,13 +95,14 @@ interface Reply {
   readonly status?: 200 | 400 | 409;
   /** What the viewer has typed, to show it again. */
   readonly entered?: Form;
+  readonly error?: FieldError;
 }
 
 export async function showRequest(
   context: Context<PageEnv>,
   options: ServerOptions,
   id: string,
-  { notice, status = 200, entered }: Reply = {},
+  { notice, status = 200, entered, error }: Reply = {},
 ): Promise<Response> {
   const { store, artifacts } = options;
   const found = await findApprovalRequest(store, id, context.get('viewer').clock);
@@ -110,18 +120,18 @@ export async function showRequest(
     listRequestFiles(item.action, artifacts),
     store.pauses.list(),
     createDecisionNotice(context, store),
-    sessionId === undefined ? undefined : viewCodingAgentSession(sessionId, store, RECENT_CALLS),
+    sessionId === undefined ? undefined : readOtherCalls(sessionId, store, viewer.clock),
     readReview(item, store),
     readPatches(item.action, artifacts),
   ]);
-  const [facts, current, earlierCalls, attempts] = await Promise.all([
+  const [facts, earlierCalls, attempts] = await Promise.all([
     readShownFacts(state, store),
-    readCurrentContext(item, state, store),
-    sessionId === undefined ? undefined : readEarlierCalls(item, store),
+    sessionId === undefined ? undefined : readEarlierCalls(item, store, viewer.clock),
     state.draft?.begunAtMs === undefined ? [] : listActionAttempts({ id: item.requestId, kind: item.kind }, store),
   ]);
-  const shown = { ...item, context: current, ...omitUndefined({ review, facts }) };
-  const rules = await readRequestRules(shown, state, store, options.approvalRules ?? {});
+  const shown = { ...item, ...omitUndefined({ review, facts }) };
+  const rules = await readRequestRules(shown, state, store);
+  const { warnings, why } = await explainRequest(shown, state, viewer.clock.zone, options);
   // An open page asks again after each change in the ledger, and keeps its diffs.
   const isUpdate = context.req.header('X-Live-Update') !== undefined;
   return context.html(
@@ -131,6 +141,9 @@ export async function showRequest(
       viewer={viewer}
       item={shown}
       rules={rules}
+      warnings={warnings}
+      why={why}
+      error={error}
       setting={{ item: shown, show: rules.show, ...findTypingPlace(context, entered ?? {}) }}
       earlierCalls={earlierCalls}
       attempts={attempts}
@@ -148,6 +161,17 @@ export async function showRequest(
     />,
     status,
   );
+}
+
+/** Returns the warnings of any request, and for a call also its name and why it needs approval. */
+async function explainRequest(
+  item: InboxItem,
+  state: RequestState,
+  zone: string | undefined,
+  { store, approvalRules = {} }: ServerOptions,
+): Promise<Partial<ShownCallRequest> & Pick<ShownCallRequest, 'warnings'>> {
+  const shown = await showCallRequest(item, state, store, { zone, seesFacts: true, approvalRules });
+  return shown ?? { warnings: listStoredWarnings(item, state, zone) };
 }
 
 /** Loads the record of the agent that proposed the action. */

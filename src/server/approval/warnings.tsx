@@ -1,47 +1,74 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { splitConcern } from '../../policy/approval/agent-call-request.ts';
+import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { parseDiff } from '../../policy/review/diff.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { Diff } from './diff.tsx';
 
+interface WarningsProps {
+  readonly item: InboxItem;
+  readonly warnings: readonly ShownWarning[];
+}
+
 /** Shows findings, missing attestations and failed notifications in a red box. */
-export function Warnings({ item }: { item: InboxItem }): Html {
-  const { concern, found, nonDelegable } = item.context;
-  const findings = [concern, found, item.undelivered].filter((each) => typeof each === 'string');
+export function Warnings({ item, warnings }: WarningsProps): Html {
+  const { nonDelegable } = item.context;
   const scopes = Array.isArray(nonDelegable) ? nonDelegable.map(String) : [];
-  if (findings.length + scopes.length === 0) return <></>;
+  if (warnings.length + scopes.length === 0 && item.undelivered === undefined) return <></>;
   return (
     <section class="warnings" aria-label="Warnings">
       <ul>
-        {findings.map(splitConcern).map(({ sentence, diff }) => (
+        {warnings.map((warning) => (
           <Warning>
-            <p>{escapeMisleadingCharacters(capitalizeFirstLetter(sentence))}</p>
-            {diff !== '' && <Diff files={parseDiff(diff)} />}
+            <WarningText warning={warning} />
+            {warning.diff !== undefined && <Diff files={parseDiff(warning.diff)} />}
           </Warning>
         ))}
-        {scopes.length > 0 && (
+        {item.undelivered !== undefined && (
           <Warning>
-            <p>
-              <b>Approval alone is not enough:</b> {scopes.join(', ').replaceAll('_', ' ')}.
-              {isOpen(item) &&
-                ' A founder (a person with a key in MANDATE_FOUNDER_KEYS) must sign an exception with this command, or the action is refused:'}
-            </p>
-            {isOpen(item) &&
-              scopes.map((scope) => (
-                <p>
-                  <code>
-                    mandate attest --digest {item.digest} --scope {scope} --evidence ... --key ...
-                  </code>
-                </p>
-              ))}
+            <p>Mandate couldn't notify every approver about this request.</p>
+            <Fold>{escapeMisleadingCharacters(item.undelivered)}</Fold>
           </Warning>
         )}
+        {scopes.length > 0 && <RestrictedWarning item={item} scopes={scopes} />}
       </ul>
     </section>
+  );
+}
+
+function WarningText({ warning: { text, link } }: { warning: ShownWarning }): Html {
+  if (link === undefined) return <p>{escapeMisleadingCharacters(text)}</p>;
+  const start = text.indexOf(`“${link.name}”`) + 1;
+  return (
+    <p>
+      {text.slice(0, start)}
+      <a href={link.path}>{escapeMisleadingCharacters(link.name)}</a>
+      {text.slice(start + link.name.length)}
+    </p>
+  );
+}
+
+function RestrictedWarning({ item, scopes }: { item: InboxItem; scopes: readonly string[] }): Html {
+  return (
+    <Warning>
+      <p>
+        <b>Approval alone is not enough:</b> {scopes.join(', ').replaceAll('_', ' ')}.
+        {isOpen(item) && " A founder must also sign an exception, or the action won't run."}
+      </p>
+      {isOpen(item) && (
+        <Fold>
+          <p>A founder is anyone with a key in MANDATE_FOUNDER_KEYS. They sign with:</p>
+          {scopes.map((scope) => (
+            <code>
+              mandate attest --digest {item.digest} --scope {scope} --evidence ... --key ...
+            </code>
+          ))}
+        </Fold>
+      )}
+    </Warning>
   );
 }
 

@@ -27,6 +27,12 @@ for (const sheet of document.querySelectorAll('#reject, #changes')) {
   });
 }
 
+// Browsers accept spaces in a required field. Catching that here keeps the sheet open, with the message at its field.
+document.addEventListener('input', ({ target: field }) => {
+  if (field.matches('textarea[name]:required') && field.name !== 'changes')
+    field.setCustomValidity(/^\s+$/.test(field.value) ? 'Enter a reason.' : '');
+});
+
 const line = () => document.querySelector('[data-edited]');
 let asShown = line()?.textContent;
 const edited = [...document.querySelectorAll('[data-before]')];
@@ -66,9 +72,10 @@ let latestPreview = 0;
 
 /** Asks the server what the typed values mean, because it reads them in the same way for the decision. */
 function schedulePreview(changed) {
-  if (changed.dataset.kind === 'text') return;
   // The result of the previous text must not pass for that of this one.
   noteOf(changed).classList.add('is-outdated');
+  changed.ariaInvalid = null;
+  if (changed.dataset.kind === 'text') return;
   const number = (latestPreview += 1);
   clearTimeout(previewTimer);
   previewTimer = setTimeout(() => void showPreview(number), PREVIEW_DELAY_MS);
@@ -119,7 +126,8 @@ if (!document.querySelector('.confirm')) {
   const isSame =
     decide?.action === draft.get('address') &&
     ['digest', 'zone', 'units'].every((name) => decide?.elements[name]?.value === draft.get(name));
-  if (decide && isSame) restore(draft);
+  // After an error, the page already has what was typed, and a new preview would replace the error.
+  if (decide && isSame && !document.querySelector('[aria-invalid]')) restore(draft);
 }
 
 function restore(draft) {

@@ -33,10 +33,17 @@ async function update() {
   for (const part of document.querySelectorAll('[data-live]')) {
     const other = fresh.querySelector(`[data-live="${part.dataset.live}"]`);
     if (part.dataset.live === 'rows') showNew(part, other);
-    else if (other && !other.isEqualNode(part)) part.replaceWith(other);
+    else if (other) replacePart(part, other);
   }
   lockDecided(fresh);
   void notify(fresh);
+}
+
+function replacePart(part, fresh) {
+  const folds = part.querySelectorAll('details.more');
+  for (const [index, fold] of fresh.querySelectorAll('details.more').entries())
+    fold.open = folds[index]?.open ?? fold.open;
+  if (!fresh.isEqualNode(part)) part.replaceWith(fresh);
 }
 
 // These are enabled again if the viewer can decide again, for example after a global stop.
@@ -63,7 +70,7 @@ function lockDecided(fresh) {
   link.textContent = 'Show the new version';
   const bar = document.querySelector('[data-live=bar-line]');
   if (isOpen) bar?.replaceChildren('This request has changed. ', link);
-  else bar?.append(' It was changed first. ', link);
+  else bar?.append(' It was edited before that. ', link);
 }
 
 function showNew(rows, fresh) {
@@ -105,7 +112,7 @@ async function notify(fresh) {
   waiting = waitingIn(fresh);
   if (more <= 0 || !document.hidden || !canNotify || Notification.permission !== 'granted') return;
   const registration = await navigator.serviceWorker.getRegistration(WORKER);
-  const title = waiting === 1 ? '1 request waits for you' : `${waiting} requests wait for you`;
+  const title = waiting === 1 ? '1 request is waiting for you' : `${waiting} requests are waiting for you`;
   // Several open pages show one notification.
   await registration?.showNotification(title, { tag: 'requests' });
 }

@@ -3,7 +3,7 @@ import type { AgentTotals, Period } from '../../store/agent/actions.ts';
 import type { Store } from '../../store/open.ts';
 import { runPath } from '../run/run-text.ts';
 import { actionTitle } from './action-title.ts';
-import { decisionSourceText, getDraftOutcome, getRequestOutcome, outcomeText, type OutcomeGroup } from './outcome.ts';
+import { decisionSourceText, getDraftOutcome, readRequestOutcome, outcomeText, type OutcomeGroup } from './outcome.ts';
 import type { ResultCount } from './result-counts.tsx';
 
 const PAGE = 500;
@@ -51,7 +51,7 @@ export async function* listActionCsvRows(
         // A link, because spreadsheets would round the id of a run.
         origin + runPath(draft?.request.run ?? ''),
         decisionSourceText(state),
-        outcomeText(getRequestOutcome(state)),
+        outcomeText(readRequestOutcome(state)),
         findUrlInReceipt(draft?.receipt) ?? '',
       ];
     }

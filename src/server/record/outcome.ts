@@ -8,16 +8,15 @@ import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
 import { rejectionReasonsText } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { explainDeferral, explainStoredError, type OutcomeReason } from './outcome-reason.ts';
 
 /** The state of an action or a request. `idle`: it was withdrawn or replaced. */
 export type OutcomeGroup = 'done' | 'failed' | 'rejected' | 'expired' | 'idle' | 'unknown' | 'open';
 
-export interface ShownOutcome {
+export interface ShownOutcome extends OutcomeReason {
   readonly group: OutcomeGroup;
   /** One to three words, such as `Failed`. */
   readonly text: string;
-  /** Details, such as the error. */
-  readonly reason?: string;
 }
 
 const CHANGES: ShownOutcome = { group: 'rejected', text: 'Changes requested' };
@@ -49,16 +48,22 @@ export function needsAttention(group: OutcomeGroup): boolean {
   return group === 'failed' || group === 'unknown';
 }
 
-export function getDraftOutcome({
-  status,
-  default: applied,
-  error,
-}: {
+interface EndedDraft {
   readonly status: DraftStatus;
   /** The timeout option that was applied, if the deadline passed without a decision. */
   readonly default?: string | undefined;
   readonly error?: string | undefined;
-}): ShownOutcome {
+}
+
+export function getDraftOutcome(draft: EndedDraft): ShownOutcome {
+  return rewordOutcome(readDraftOutcome(draft));
+}
+
+function rewordOutcome({ reason, ...outcome }: ShownOutcome): ShownOutcome {
+  return reason === undefined ? outcome : { ...outcome, ...explainStoredError(reason) };
+}
+
+function readDraftOutcome({ status, default: applied, error }: EndedDraft): ShownOutcome {
   if (status === 'expired' && applied !== undefined) return getApprovalOutcome({ status });
   return withReason({ group: GROUPS[status], text: actionLabel(status) }, error);
 }
@@ -86,10 +91,19 @@ export function getApprovalOutcome({
 }
 
 /** Returns the result of a request: that of its action, or of the approval if it has none. */
-export function getRequestOutcome({ question, draft }: RequestState): ShownOutcome {
+export function getRequestOutcome(state: RequestState): ShownOutcome {
+  const { draft } = state;
+  const outcome = readRequestOutcome(state);
+  if (draft?.call === undefined || draft.status !== 'approved') return rewordOutcome(outcome);
+  if (draft.restoredFrom !== undefined) return rewordOutcome({ ...outcome, text: STATUS_LABELS.approved });
+  return { ...outcome, text: STATUS_LABELS.waits_for_agent, ...(draft.deferred && explainDeferral(draft.deferred)) };
+}
+
+/** Returns the same with its stored error. CSV exports contain these texts, so they must not change. */
+export function readRequestOutcome({ question, draft }: RequestState): ShownOutcome {
   const asked = question && getApprovalOutcome(question.approval);
   if (draft?.call !== undefined && draft.status === 'approved')
-    return withReason({ group: 'open', text: STATUS_LABELS.waits_for_agent }, draft.deferred?.reason);
+    return withReason({ group: 'open', text: 'Approved, waits for the agent' }, draft.deferred?.reason);
   if (draft?.call?.isInterrupted && draft.call.isWithdrawnByAgent)
     return { group: 'idle', text: STATUS_LABELS.cancelled };
   if (draft?.call?.retryAtMs !== undefined) {
@@ -103,7 +117,7 @@ export function getRequestOutcome({ question, draft }: RequestState): ShownOutco
     return { group: 'done', text: STATUS_LABELS.allowed };
   if (draft !== undefined) {
     // While approvers are asked, the state of the approval is more exact.
-    return draft.status === 'pending' && asked !== undefined ? asked : getDraftOutcome(draft);
+    return draft.status === 'pending' && asked !== undefined ? asked : readDraftOutcome(draft);
   }
   if (asked === undefined || question === undefined) return getDraftOutcome({ status: 'pending' });
   const reason = rejectionReasonsText(question.approval);

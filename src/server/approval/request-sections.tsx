@@ -1,0 +1,122 @@
+import type { Action } from '../../contract/action.ts';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { nameAgent } from '../../policy/display-names.ts';
+import { Fold } from '../frame/fold.tsx';
+import { ActionView } from './action-view.tsx';
+import { PayloadChanges } from './changes.tsx';
+import type { EditSetting } from './edit-fields.ts';
+import type { EditableFields } from './editable.tsx';
+import { CollapsibleText } from './long-text.tsx';
+import { Markdown } from './markdown.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { findAgentNamedInRequest, isAgentText } from './request-summary.ts';
+import type { ShownItem } from './requests.tsx';
+import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+
+interface RequestedProps {
+  readonly item: ShownItem;
+  readonly author: string | undefined;
+  readonly editor: string | undefined;
+  readonly edits: EditableFields | undefined;
+}
+
+export function RequestedAction({ item, author, editor, edits }: RequestedProps): Html {
+  return (
+    <section>
+      <h2>
+        {isAgentText(item) ? capitalizeFirstLetter(item.kind) : 'Details'}{' '}
+        {editor !== undefined && <small>edited by {escapeMisleadingCharacters(editor)}</small>}
+      </h2>
+      <ActionView
+        action={withoutShownFiles(item)}
+        who={editor ?? nameAgent(author ?? findAgentNamedInRequest(item) ?? item.requester)}
+        isEdited={editor !== undefined}
+        isMarkdown={isAgentText(item)}
+        edits={edits}
+      />
+    </section>
+  );
+}
+
+interface EditedProps {
+  readonly item: ShownItem;
+  readonly state: RequestState;
+  readonly setting: EditSetting;
+  readonly editor: string;
+}
+
+export function EditedValues({ item, state, editor, setting }: EditedProps): Html {
+  const before = state.question?.approval.terms.action;
+  if (before === undefined) return <></>;
+  return (
+    <section>
+      <h2>What was changed</h2>
+      <PayloadChanges before={before} after={item.action} by={editor} setting={setting} />
+    </section>
+  );
+}
+
+/** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
+function withoutShownFiles(item: ShownItem): Action {
+  const { action, review, editable, runId } = item;
+  // Only the requests of runs have evidence, so Mandate has written or checked these members.
+  const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
+  const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
+  // The byline links to the run of a plan or an answer.
+  const target = isAgentText(item) && action.target['run'] === runId ? omitRun(action.target) : action.target;
+  return { ...action, target, payload: Object.fromEntries(rest) };
+}
+
+function omitRun({ run: _run, stage: _stage, agent: _agent, ...others }: Action['target']): Action['target'] {
+  return others;
+}
+
+function listFieldsShownAsFiles(kind: string): readonly string[] {
+  if (kind === 'gate' || kind === 'budget') return ['artifacts'];
+  return findBuiltIn(kind) === 'git_push' ? ['bundle', 'diff'] : [];
+}
+
+/** Shows the title and the reason that the agent wrote. */
+export function AgentExplanation({ item }: { item: ShownItem }): Html {
+  const { reason, titledBy } = item.context;
+  const agent = findAgentNamedInRequest(item);
+  const texts = [titledBy === undefined ? undefined : item.title, reason].filter((each) => typeof each === 'string');
+  if (agent === undefined || texts.length === 0) return <></>;
+  const text = texts.join('\n\n');
+  return (
+    <section>
+      <h2>What the agent says</h2>
+      <Quote who={nameAgent(agent)}>
+        <CollapsibleText text={text}>
+          <Markdown text={text} />
+        </CollapsibleText>
+      </Quote>
+    </section>
+  );
+}
+
+/** Folds the raw action, and any `advice` for the developer. */
+export function TechnicalDetails({ item, advice }: { item: ShownItem; advice: string | undefined }): Html {
+  const { action, digest, digests } = item;
+  const rule = readCodingAgentCall(item)?.why;
+  return (
+    <Fold label="Technical details">
+      {advice !== undefined && <p class="small">{escapeMisleadingCharacters(advice)}</p>}
+      {rule !== undefined && <p class="small">Recorded reason: {escapeMisleadingCharacters(rule)}</p>}
+      <pre>
+        <code>{escapeMisleadingCharacters(JSON.stringify(action, null, 2))}</code>
+      </pre>
+      <p class="small">
+        Your decision applies only to the action with this digest: <span class="digest">{digest}</span>
+      </p>
+      {digests.length > 1 && (
+        <p class="small">
+          Digest before it was edited: <span class="digest">{digests[0]}</span>
+        </p>
+      )}
+    </Fold>
+  );
+}
