@@ -28,7 +28,7 @@ describe('show', () => {
     [', currency: HUF, cents: true', 12_990, '129.90 HUF'],
     [', currency: KWD, cents: true', 12_990, '12.990 KWD'],
     [', currency: input.other', 5, '5.00'],
-    [', currency: input.other, cents: true', 500, undefined],
+    [', currency: input.other, cents: true', 500, "500 (in the currency's smallest unit)"],
     [', cents: true', 129.9, undefined],
     ['', '1,250', undefined],
     ['', [5], undefined],

@@ -4,6 +4,7 @@ import type { Action } from '../../contract/action.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { listFirstFilesInArchive, type ArchiveListing } from './archive.ts';
@@ -42,7 +43,10 @@ export function RequestFiles({ files, requestId }: { files: readonly RequestFile
           <li>
             {size === undefined ? (
               <>
-                {escapeMisleadingCharacters(name)} <small>on another machine: mandate artifact {digest}</small>
+                {escapeMisleadingCharacters(name)} <small>is on another machine</small>
+                <Fold>
+                  <code>mandate artifact {digest}</code>
+                </Fold>
               </>
             ) : (
               <>

@@ -34,7 +34,10 @@ export function addRequestFileRoutes(app: Page, { store, artifacts }: ServerOpti
     const patch = found && (await readPatches(found.item.action, artifacts)).find((each) => each.digest === digest);
     const file = parseDiff(patch?.text ?? '')[Number(index)];
     if (found === undefined || file === undefined) {
-      return context.html(<MessagePage title="Not found" text={patch?.problem ?? 'The diff has no such file.'} />, 404);
+      return context.html(
+        <MessagePage title="Not found" text="This file isn't available. Go back to the request." />,
+        404,
+      );
     }
     const from = Math.max(Number.parseInt(context.req.query('from') ?? '', 10) || 0, 0);
     const viewer = context.get('viewer');

@@ -4,6 +4,7 @@ import { truncate } from '../../contract/text.ts';
 import { parseDiff } from '../../policy/review/diff.ts';
 import { causeText, checkText, countText, denialText, NOT_SANDBOXED, usageText } from '../../policy/review/phrases.ts';
 import { escapeMisleadingCharacters, escapeNonAscii, Quote } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { Diff } from './diff.tsx';
@@ -235,7 +236,10 @@ export function PatchSections({ patches, requestId }: { patches: readonly Patch[
               </p>
             </>
           ) : (
-            <p class="warnings">{problem}</p>
+            <div class="warnings">
+              <p>The changes can't be shown, so this request can't be approved here.</p>
+              <Fold>{problem}</Fold>
+            </div>
           )}
         </section>
       ))}

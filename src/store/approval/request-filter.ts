@@ -3,10 +3,9 @@ import type { RequestResult, RequestRow } from '../../contract/request-table.ts'
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { nameTool } from '../../policy/display-names.ts';
 import { findAllowedProject, isAllowed } from '../../policy/request-row.ts';
-import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Tables } from '../database/tables.ts';
 import { listMatchingKeys, toKey, toStorableName } from './request-keys.ts';
-import { listSummaryTexts, type SummaryFilter } from './request-lists.ts';
+import { type SummaryFilter, listSearchSpellings, listSummaryConditions } from './request-lists.ts';
 
 /** A request must match all filters. For requests with keys, an index serves all but `search` and `project`. */
 export interface RowFilter extends Omit<SummaryFilter, 'agent'> {
@@ -53,9 +52,10 @@ export function matchesAllowed(row: RequestRow, state: RequestState, filter: Row
   if (!listFilterKeys(filter).every((key) => keys.has(key))) return false;
   const project = findAllowedProject(state);
   if (filter.project !== undefined && filter.project !== project) return false;
-  const search = filter.search?.toLowerCase();
+  if (filter.search === undefined) return true;
+  const spellings = listSearchSpellings(filter.search.toLowerCase());
   const texts = [row.title, row.tool, row.agent, row.requester, row.requestId, project];
-  return search === undefined || texts.some((text) => text?.toLowerCase().includes(search));
+  return texts.some((text) => spellings.some((spelling) => text?.toLowerCase().includes(spelling)));
 }
 
 /** Returns the conditions on `request_keys as listed`, apart from the period. */
@@ -71,8 +71,8 @@ export async function listKeyConditions(db: Kysely<Tables>, filter: RowFilter): 
         sql`(select 1 from request_keys as also 
           where also.key = ${key} and also.time = listed.time and also.request_id || '' = listed.request_id) = 1`,
     ),
-    ...listSummaryTexts({ search, project }).map(
-      (text) => sql`(select ${sqlContainsIgnoringCase(sql`summary`, text)} from requests where id = listed.request_id)`,
+    ...listSummaryConditions(sql`summary`, { search, project }).map(
+      (condition) => sql`(select ${condition} from requests where id = listed.request_id)`,
     ),
     ...(ids === undefined ? [] : [sqlIsAmong('request_id', ids)]),
     ...(isClosed === true ? [sql`is_open = 0`] : []),

@@ -1,4 +1,4 @@
-import { sql, type Kysely } from 'kysely';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
@@ -41,13 +41,22 @@ export function toGroupKey(name: string): string {
 
 export type SummaryFilter = Pick<InboxQuery, 'search' | 'project' | 'agent'>;
 
-/** Returns the texts that the summary of a matching request contains. In JSON, no text can imitate a field. */
-export function listSummaryTexts({ search, project, agent }: SummaryFilter): string[] {
+/** Returns conditions on the summary of a request. In JSON, no text can imitate a field. */
+export function listSummaryConditions(
+  summary: RawBuilder<unknown>,
+  { search, project, agent }: SummaryFilter,
+): RawBuilder<boolean>[] {
+  const contains = (text: string): RawBuilder<boolean> => sqlContainsIgnoringCase(summary, text);
   const fields = Object.entries(omitUndefined({ project, agent }));
-  return [
-    ...(search === undefined ? [] : [search]),
-    ...fields.map(([name, value]) => `"${name}":${JSON.stringify(value)}`),
-  ];
+  const conditions = fields.map(([name, value]) => contains(`"${name}":${JSON.stringify(value)}`));
+  if (search === undefined) return conditions;
+  return [sql<boolean>`(${sql.join(listSearchSpellings(search).map(contains), sql` or `)})`, ...conditions];
+}
+
+/** People read "Issue voucher", but the stored title has `issue_voucher` or `issueVoucher`. */
+export function listSearchSpellings(search: string): string[] {
+  const isToolName = /^[a-z]+(?: [a-z]+)+$/i.test(search);
+  return isToolName ? [' ', '_', '-', ''].map((joiner) => search.replaceAll(' ', joiner)) : [search];
 }
 
 // Literal conditions, because databases do not use a partial index for parameters.
@@ -118,10 +127,10 @@ export function createRequestListQueries(database: Database) {
         }
         if (ids !== undefined) query = query.where('asked.requestId', 'in', ids);
         if (priority !== undefined) query = query.where('asked.priority', '=', priority);
-        for (const search of listSummaryTexts(texts)) {
+        for (const condition of listSummaryConditions(sql`found.summary`, texts)) {
           // A subquery for each row, as above. Otherwise PostgreSQL would sort all matching rows.
           query = query.where(
-            sql<boolean>`(select ${sqlContainsIgnoringCase(sql`found.summary`, search)} from requests as found where found.id = asked.request_id)`,
+            sql<boolean>`(select ${condition} from requests as found where found.id = asked.request_id)`,
           );
         }
         const waits = await readWaits(db);

@@ -96,7 +96,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.getByRole('button', { name: /^Approve/ }).click();
     await page.getByText('You approved').waitFor();
     await page.goto(`${world.url}/requests/${await until('the approval', findApproved)}`);
-    expect(await read(page)).toMatch(/Approved, waits for the agent.*What was changed/s);
+    expect(await read(page)).toMatch(/Approved, not carried out yet.*What was changed/s);
 
     await refund({ order: 'A-3', amount: 80 });
     await page.getByRole('link', { name: `support in ${session}` }).click();
@@ -118,14 +118,14 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.getByText('The rule', { exact: true }).click();
     const text = await read(page);
     expect(text).toMatch(
-      /Cancel order A-9.*Order status\s+shipped.*tool: cancel, when: context\.order\.status != 'open'.*Decides/s,
+      /Cancel order A-9.*Order status\s+shipped.*tool: cancel, when: context\.order\.status != 'open'.*Approvers/s,
     );
     expect(text).not.toContain('fragile');
     await page.getByText('All facts').click();
     expect(await read(page)).toContain('<i>fragile</i>');
     await page.getByRole('button', { name: /^Approve/ }).click();
     await page.getByRole('button', { name: 'Take back the approval' }).click();
-    await page.getByText('Took back the approval').waitFor();
+    await page.getByText('You took back your approval').waitFor();
 
     expect(await world.call(call)).toMatchObject({ status: 'rejected' });
     await page.goto(`${world.url}/ledger?q=A-9`);
@@ -150,7 +150,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await type(page, 'amount', '1,500');
     await page.getByText('1,500 is ambiguous').waitFor();
     await page.getByRole('button', { name: /^Approve/ }).click();
-    await page.getByText('Nothing was decided').waitFor();
+    await page.getByText('Not approved').waitFor();
     expect(await page.getByRole('textbox', { name: 'amount' }).inputValue()).toBe('1,500');
     await type(page, 'amount', '$19.99');
     await page.getByText('Will be 19.99 USD instead of 129.90 USD').waitFor();
@@ -192,10 +192,10 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.keyboard.press('Enter');
     await page.getByText('Will be 99.90 EUR instead of 129.90 EUR').waitFor();
     await page.getByText('Edit', { exact: true }).last().click();
-    await type(page, 'validUntil', 'soon');
+    await type(page, 'Valid until', 'soon');
     await page.getByRole('button', { name: 'Undo changes' }).last().click();
     await page.getByText('Edit', { exact: true }).last().click();
-    await type(page, 'validUntil', '12. März, 14 Uhr');
+    await type(page, 'Valid until', '12. März, 14 Uhr');
     await page.getByText('Will be 12 Mar 2021, 14:00 CET').waitFor();
     await page.getByRole('button', { name: /^Approve/ }).click();
     await page.getByLabel('To approve, type').pressSequentially('approve');
@@ -247,7 +247,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
 
     await page.goto(`${world.url}/unknown`);
     expect(await read(page)).toMatch(/3 attempts by.*no balance for ….*nothingHappened/s);
-    await page.getByRole('checkbox', { name: /user 4/ }).uncheck();
+    await page.getByRole('checkbox', { name: /User 4/ }).uncheck();
     await page.getByRole('button', { name: 'They did not happen' }).click();
     await page.getByText('Recorded 2 outcomes.').waitFor();
     const drafts = await Promise.all(ids.slice(1).map((id) => world.client.draft(id)));

@@ -11,6 +11,8 @@ import type { Channel } from '../../../src/notifications/channel.ts';
 import { prepareDeliveryMessage } from '../../../src/notifications/compose-message.ts';
 import { toInboxItem } from '../../../src/policy/approval/inbox-item.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
+import { showCallRequest } from '../../../src/rules/display/show-request.ts';
+import { Clock } from '../../../src/server/frame/clock.ts';
 import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
 import { readEarlierCalls } from '../../../src/server/approval/earlier-calls.tsx';
 import { readRequestRules } from '../../../src/server/approval/rule-line.ts';
@@ -104,7 +106,13 @@ it('promises nothing about smaller amounts if a line restricts the call by its a
     const { id = '' } = await world.call(aCall('gift', { input: { amount: 90 }, ...(alias && { alias }) }));
     const { store } = world.mandate;
     const item = await readItem(id);
-    return (await readRequestRules(item, (await store.requests.get(id))!.state, store, {})).explanation;
+    return (
+      await showCallRequest(item, (await store.requests.get(id))!.state, store, {
+        zone: 'UTC',
+        seesFacts: true,
+        approvalRules: {},
+      })
+    )?.why;
   };
 
   expect(await explain()).toContain('up to 50 needs no approval');
@@ -136,7 +144,7 @@ it("shows the edited amount as money, with the other calls for the customer, and
     lines: [{ text: expect.stringMatching(/^- tool: payout\n.*Customer: context.customer.name$/s) }],
     show: [{ label: 'Amount' }, { label: 'Customer' }],
   });
-  expect(await readEarlierCalls(item, store)).toMatchObject({
+  expect(await readEarlierCalls(item, store, new Clock(Date.now(), 'UTC'))).toMatchObject({
     isOfSession: false,
     calls: [{ call: { input: { amount: 11 } }, state: { draft: { status: 'pending' } } }],
   });

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { citeRejection } from '../../../src/policy/approval/earlier-rejection.ts';
+import { TEMPORAL_AWAY } from '../../../src/policy/call/temporal-away.ts';
+import { UNSTARTED } from '../../../src/policy/call/unstarted.ts';
+import { explainStoredError } from '../../../src/server/record/outcome-reason.ts';
+
+it.each(['The card was declined.', 'Rejected by ana: 24900 is too much for a worker'])('shows "%s"', (error) => {
+  expect(explainStoredError(error)).toEqual({ reason: error });
+});
+
+it.each(['amount 24900 exceeds the balance', 'TypeError: x is undefined', '{"code":7}'])('folds "%s"', (error) => {
+  expect(explainStoredError(error)).toEqual({ detail: error });
+});
+
+it.each([TEMPORAL_AWAY, UNSTARTED, 'connect ETIMEDOUT 192.0.2.1:443'])('summarizes and folds "%s"', (error) => {
+  expect(explainStoredError(error)).toEqual({ reason: expect.stringMatching(/^[\w' ]+$/), detail: error });
+});
+
+it('leaves the ID out of an earlier rejection', () => {
+  const { reason } = explainStoredError(`Rejected by ana: ${citeRejection('too much', 'Sa2zp')}`);
+
+  expect(reason).toBe('Rejected by ana: too much (in an earlier request)');
+});
