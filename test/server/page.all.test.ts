@@ -386,7 +386,7 @@ describeOnEachDatabase('the page', (fresh) => {
     const id = await world.ask({ ...ASKED, action, context: { agent: 'packer\u202e' } });
 
     const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
-    const [shown = ''] = page.replaceAll(/<[^>]*>/g, '').split('The exact action, as recorded');
+    const [shown = ''] = page.replaceAll(/<[^>]*>/g, '').split('Technical details');
 
     for (const text of [
       'packerU+202E wants to run',
@@ -405,7 +405,7 @@ describeOnEachDatabase('the page', (fresh) => {
     const id = await world.ask({ ...ASKED, action });
 
     const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
-    const [shown = ''] = page.split('The exact action, as recorded');
+    const [shown = ''] = page.split('Technical details');
 
     for (const text of ['build-7', 'make', 'rm -r cache']) expect(shown).toContain(text);
   });
@@ -512,9 +512,9 @@ describeOnEachDatabase('the page', (fresh) => {
     await world.store.pauses.pause({ scope: 'tool', tool: 'webhook' }, order);
     const paused = await step(proposed);
 
-    expect(ofProgram).toContain('the requesting program can perform the action. <b');
-    expect(ofProgram).toContain('This cannot be undone.</b> The requester says so.');
-    expect(executed).toContain('the action is executed at once.');
+    expect(ofProgram).toContain('the requester can go ahead. <b');
+    expect(ofProgram).toContain('This cannot be undone.</b>');
+    expect(executed).toContain('the action runs right away.');
     expect(paused).toContain('the action waits until an operator resumes');
   });
 

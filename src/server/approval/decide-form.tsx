@@ -222,7 +222,7 @@ export function AllowAskingAgainForm({ item, viewer }: FormProps): Html {
     <form class="decide" method="post" action={`${requestPath(item.requestId)}/ask-again`}>
       <input type="hidden" name="form" value={viewer.formToken} />
       <p class="small">
-        Because you rejected this, the agent can't ask for it again in this{' '}
+        After your decision, the agent can't ask for the same thing again in this{' '}
         {item.kind === TOOL_CALL ? 'session' : 'run'}.
       </p>
       <p class="buttons">

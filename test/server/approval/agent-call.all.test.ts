@@ -34,14 +34,14 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
       'npm publish --access public',
       '/srv/shop',
       'Claude Code in shop',
-      '(rule publish)',
       'The release is ready.',
+      '(rule publish)',
     ];
     const positions = parts.map((part) => text.indexOf(part, text.indexOf('Details')));
     expect(positions).toEqual(positions.toSorted((one, other) => one - other));
     expect(positions).not.toContain(-1);
     expect(page).toContain('href="/sessions/claude/3f2a1b9c-7d4e"');
-    expect(text.split('The exact action, as recorded')[0]).not.toContain('allowed_for');
+    expect(text.split('Technical details')[0]).not.toContain('allowed_for');
   });
 
   it('allows the call for its session after the second step, once for a form that is sent twice', async () => {

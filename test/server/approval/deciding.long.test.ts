@@ -267,7 +267,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       await page.getByRole('heading', { name: 'Same mail' }).waitFor();
       await edit('Something else');
       await page.getByRole('button', { name: 'Undo changes' }).click();
-      await page.getByText('Approves this text as shown').waitFor();
+      await page.getByText('Approves this as shown').waitFor();
       await approve(page);
       await page.waitForURL('**/inbox?**');
 
@@ -304,10 +304,10 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
 
       await page.getByLabel('Comment (optional)').fill('wait for the audit');
       await page.getByRole('button', { name: 'Reject…' }).click();
-      await page.getByRole('button', { name: 'Not now' }).click();
+      await page.getByRole('button', { name: 'Not needed' }).click();
       await page.waitForURL('**/inbox?**');
 
-      expect((await requestOf(id)).votes).toMatchObject([{ reason: 'Not now: wait for the audit' }]);
+      expect((await requestOf(id)).votes).toMatchObject([{ reason: 'Not needed: wait for the audit' }]);
     });
 
     it('keeps changes and the comment when returning from the confirmation page', async () => {

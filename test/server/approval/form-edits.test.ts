@@ -86,8 +86,8 @@ it.each<[Record<string, string>, JsonObject]>([
 });
 
 it.each<[Record<string, string>, RegExp]>([
-  [{ amount: '1,500' }, /^Amount: 1,500 is ambiguous.* Nothing was decided.$/],
-  [{ count: '1,500' }, /^Count: 1,500 is ambiguous/],
+  [{ amount: '1,500' }, /^Not approved\. 1,500 is ambiguous/],
+  [{ count: '1,500' }, /1,500 is ambiguous/],
   [{ amount: '99.90', currency: 'JPY' }, /JPY is a whole number/],
   [{ currency: 'XYZ' }, /not a known currency/],
   [{ items: '[{"price": 1.25}]' }, /items.0.price: 1.25 is a fraction of a cent/],
@@ -95,7 +95,7 @@ it.each<[Record<string, string>, RegExp]>([
   [{ on: '12 Jan' }, /Type it like 05.01.2021/],
   [{ isUrgent: 'maybe' }, /neither true nor false/],
 ])('refuses %j', (typed, problem) => {
-  expect(send(typed).problem).toMatch(problem);
+  expect(send(typed).problem).toEqual({ field: `edit.${Object.keys(typed)[0]}`, text: expect.stringMatching(problem) });
 });
 
 it('says what an amount in a list will be, if the list is edited as a whole', () => {
@@ -124,7 +124,9 @@ it('keeps a currency that is a fact out of a refusal, which the ledger records',
 });
 
 it('refuses a currency that would multiply an amount that cannot be edited', () => {
-  expect(send({ currency: 'JPY' }, toSetting(['currency'])).problem).toContain('120.00 EUR would become 12,000 JPY');
+  expect(send({ currency: 'JPY' }, toSetting(['currency'])).problem).toMatchObject({
+    text: expect.stringContaining('120.00 EUR would become 12,000 JPY'),
+  });
 });
 
 it('refuses a form that was shown in other units, and drops its text', () => {

@@ -39,6 +39,6 @@ describe.skipIf(inject('chromium') === '')('notifications of the browser', () =>
     await mandate.ask(aRequest({ approvers: [{ id: 'ana' }] }));
 
     await until('the notification', () => page.evaluate('window.hasShown'));
-    expect(await titles()).toEqual(['1 request waits for you']);
+    expect(await titles()).toEqual(['1 request is waiting for you']);
   });
 });

@@ -49,7 +49,8 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     page = await browser.newPage({ ...DESK, timezoneId: 'Europe/Berlin' });
     page.setDefaultTimeout(60_000);
     await page.goto(`${world.url}/sign-in#${await createOneTimeSignInToken('ana', world.mandate.store)}`);
-    await press('Sign in');
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.waitForURL('**/inbox');
   });
   afterAll(async () => {
     await browser.close();
