@@ -13,6 +13,8 @@ import { createApiRoutes } from './api/api.ts';
 import { authenticateCaller } from './api/caller.ts';
 import { ASSETS } from './assets.ts';
 import { addLedgerChangeStreamRoute } from './events.ts';
+import type { Viewer } from './frame/frame.tsx';
+import type { Html } from './frame/icon.tsx';
 import { addGithubWebhook } from './github-events.ts';
 import { addInboxRoutes } from './approval/inbox-routes.tsx';
 import { addLedgerRoutes } from './record/ledger-routes.tsx';
@@ -28,13 +30,14 @@ import { addRulesRoutes } from './rules/rules-routes.tsx';
 import { addRunRoutes } from './run/run-routes.tsx';
 import { addGlobalStopRoutes } from './run/global-stop.tsx';
 import { createInstallationId } from './sign-in/session.ts';
+import { createUnsentFormPage } from './sign-in/unsent-form.tsx';
 import { addSlackRoute } from './slack-requests.ts';
 import { addAccountRoutes, addSignInRoutes } from './sign-in/sign-in-routes.tsx';
 import { FailedCalls } from './failed-calls.ts';
 import { addHealthRoutes, createReadiness } from './health.ts';
 import { addStatusRoute } from './status.tsx';
 import { createRateGuard, type RateGuard } from './sign-in/rate-guard.ts';
-import { limitSignIns, requireLogin } from './sign-in/require-login.tsx';
+import { limitSignIns, requireLogin, createReturnLink } from './sign-in/require-login.tsx';
 
 // Fits the longest reason and edit, even if each character is percent-encoded.
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -190,21 +193,29 @@ function addPageRoutes(app: Page, options: ServerOptions, readReadiness: ReadRea
 
 function addErrorPages(app: Page, { log = logToStderr }: ServerOptions): void {
   app.notFound((context) =>
-    context.html(
-      <MessagePage title="Not found" text="This page does not exist. Use the menu, or check the address." />,
-      404,
-    ),
+    context.html(<MessagePage title="Not found" text="This page doesn't exist. Check the address." />, 404),
   );
-  app.onError((error, context) => {
+  app.onError(async (error, context) => {
     // Exceptions of middleware contain a response.
     if (error instanceof HTTPException) return error.getResponse();
     const { method, path } = context.req;
     log({ level: 'ERROR', message: `the page ${path} failed to load`, method, path, error: error.stack });
-    const advice =
-      'If you sent a form, it may still have taken effect: go back and reload the page before you send the form again.';
-    const text = explainMissingServer(error, advice)?.message ?? `The page failed to load. ${advice}`;
-    return context.html(<MessagePage title="Error" text={text} />, 503);
+    return context.html(await createErrorPage(error, context), 503);
   });
+}
+
+async function createErrorPage(error: Error, context: Context<PageEnv>): Promise<Html> {
+  // The error may have happened before the viewer was identified.
+  const viewer = context.get('viewer') as Viewer | undefined;
+  const isForm = context.req.method === 'POST';
+  const advice = isForm
+    ? 'What you sent may still have taken effect, so check before you send it again.'
+    : 'Try again in a moment.';
+  const cause = viewer?.isOperator ? explainMissingServer(error, advice) : undefined;
+  const why = cause?.message ?? `The page failed to load. ${advice}`;
+  const title = 'Something went wrong';
+  if (!isForm || viewer === undefined) return <MessagePage title={title} text={why} />;
+  return createUnsentFormPage(context, { title, why, link: createReturnLink(context) });
 }
 
 /** Checks the origin of a form from browsers that do not send `Sec-Fetch-Site`. */

@@ -3,7 +3,8 @@ import { Priority } from '../contract/notification.ts';
 import { WAIT_REASONS, type Backlog, type Status, type WaitReason } from '../store/operations/status.ts';
 import { countPollers } from '../temporal/pollers.ts';
 import { formatRoughDuration } from './frame/clock.ts';
-import { Frame } from './frame/frame.tsx';
+import { FoldIf } from './frame/fold.tsx';
+import { Frame, isOnlyApprover, type Viewer } from './frame/frame.tsx';
 import type { Html } from './frame/icon.tsx';
 import { ResultIcon } from './frame/result.tsx';
 import type { Readiness } from './health.ts';
@@ -23,10 +24,10 @@ const CHECKS: Readonly<Record<string, string>> = {
   writes: 'Writes',
   disk: 'Disk space',
   temporal: 'Temporal',
-  calls: 'Calls of agents',
+  calls: 'Agent calls',
 };
 
-const ROLES = { worker: 'Workers', agents: 'Workers for agents', executor: 'Executors' } as const;
+const ROLES = { worker: 'Workers', agents: 'Agent workers', executor: 'Executors' } as const;
 
 type Part = readonly [name: string, state: string, isFine: boolean];
 
@@ -51,14 +52,22 @@ export function addStatusRoute(
     return context.html(
       <Frame title="Status" place="Status" viewer={viewer}>
         <UnusedApprovalsAlarm unused={unused} clock={viewer.clock} />
-        <PartsTable parts={parts} />
-        <BacklogTable status={status} />
+        {isOnlyApprover(viewer) && <p>{summarizeParts(parts, viewer)}</p>}
+        <FoldIf when={isOnlyApprover(viewer)}>
+          <PartsTable parts={parts} />
+          <BacklogTable status={status} />
+        </FoldIf>
         <p class="hint">
           <a href="/limits">Limits and pauses</a>
         </p>
       </Frame>,
     );
   });
+}
+
+function summarizeParts(parts: readonly Part[], { operators }: Viewer): string {
+  if (parts.every(([, , isFine]) => isFine)) return 'Mandate is running.';
+  return `Part of Mandate isn't running, so some work may be delayed. If something is stuck, tell ${operators}.`;
 }
 
 function describeRoles({ connection, namespace }: NonNullable<ServerOptions['temporal']>): Promise<Part[]> {
@@ -102,7 +111,7 @@ function BacklogTable({ status }: { readonly status: Status }): Html {
     ['Undelivered notifications', status.undelivered],
   ];
   const open = rows.filter(([, { count }]) => count > 0);
-  if (open.length === 0) return <p class="hint">No request, action, run or notification is open.</p>;
+  if (open.length === 0) return <p class="hint">Nothing is waiting or in progress.</p>;
   return (
     <table class="records status">
       <thead>

@@ -26,6 +26,11 @@ export interface Viewer {
   readonly areDecisionsStopped: boolean;
 }
 
+/** Operators and auditors work with IDs, errors and the state of the servers. Approvers don't. */
+export function isOnlyApprover({ isOperator, isAuditor }: Viewer): boolean {
+  return !isOperator && !isAuditor;
+}
+
 export type MenuItem =
   'Overview' | 'Inbox' | 'Runs' | 'Agents' | 'Rules' | 'Standing approvals' | 'Limits' | 'Ledger' | 'Status';
 
@@ -62,9 +67,9 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         {link('Rules', '/rules', 'rules')}
         {link('Runs', '/runs', 'play')}
         {link('Standing approvals', '/mandates', 'item')}
-        {link('Limits', '/limits', 'gauge')}
+        {!isOnlyApprover(viewer) && link('Limits', '/limits', 'gauge')}
         {link('Ledger', '/ledger', 'ledger')}
-        {link('Status', '/status', 'pulse')}
+        {!isOnlyApprover(viewer) && link('Status', '/status', 'pulse')}
         <hr />
         {viewer.isOperator && (
           <a class="nav-stop" href="/stop">
@@ -84,8 +89,8 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
             <p>
               <b class="danger">Everything is stopped.</b>{' '}
               {viewer.areDecisionsStopped
-                ? 'Requests cannot be decided until an operator starts Mandate again.'
-                : 'Requests can be decided, but some work stays on hold until an operator starts it again.'}
+                ? 'Nobody can approve or reject requests until an operator starts Mandate again.'
+                : 'Approvals are open again, but some work stays on hold until an operator resumes it.'}
             </p>
             <a class="button" href="/stop">
               Show
@@ -101,7 +106,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         {notice}
         {children}
       </main>
-      <KeyboardShortcuts />
+      <KeyboardShortcuts canDecide={!viewer.isAuditor} />
     </Document>
   );
 }
@@ -158,15 +163,21 @@ export function ShowMoreButton({ next }: { next: string | undefined }): Html {
   );
 }
 
-function KeyboardShortcuts(): Html {
-  const keys: readonly (readonly [readonly string[], string])[] = [
+type Shortcut = readonly [keys: readonly string[], purpose: string];
+
+const DECISION_SHORTCUTS: readonly Shortcut[] = [
+  [['a'], 'Select Approve, then confirm with Enter'],
+  [['r'], 'Reject, with a reason'],
+  [['↑', '↓'], 'Select a line of a diff, then comment with Enter'],
+];
+
+function KeyboardShortcuts({ canDecide }: { canDecide: boolean }): Html {
+  const keys: readonly Shortcut[] = [
     [['j', 'k'], 'Next or previous request'],
     [['Enter'], 'Open the selected request'],
-    [['a'], 'Select Approve, then confirm with Enter'],
-    [['r'], 'Reject, with a reason'],
-    [['↑', '↓'], 'Select a line of a diff, then comment with Enter'],
+    ...(canDecide ? DECISION_SHORTCUTS : []),
     [['/'], 'Search'],
-    [['Esc'], 'Use these keys again after typing other text'],
+    [['Esc'], 'Turn shortcuts back on after typing'],
     [['?'], 'Show this list'],
   ];
   return (

@@ -1,5 +1,7 @@
 import { MandateError } from '../../client/error.ts';
 import { isTaken } from '../../contract/orders.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { escapeMisleadingCharacters } from './escape-text.tsx';
 import { Document } from './frame.tsx';
 import type { Html } from './icon.tsx';
 
@@ -11,7 +13,7 @@ export function MessagePage({ title, text }: { title: string; text: string }): H
           <h1>{title}</h1>
           <p>{text}</p>
           <p>
-            <a href="/inbox">To the inbox</a>
+            <a href="/inbox">Go to the inbox</a>
           </p>
         </section>
       </main>
@@ -38,9 +40,16 @@ export function Notice({ children, isBad = false, liveUpdateName: live, action }
   );
 }
 
-/** Returns the reason in a form, or `from the page` if there is none. */
+const NO_REASON = 'from the page';
+
+/** Returns the reason in a form. Every order needs one, so an empty field gets a placeholder. */
 export function readReason(given: unknown): string {
-  return typeof given === 'string' && given.trim() !== '' ? given.trim() : 'from the page';
+  return typeof given === 'string' && given.trim() !== '' ? given.trim() : NO_REASON;
+}
+
+/** Returns the end of a sentence about an order: its reason, or a full stop if the form had none. */
+export function endWithReason(reason: string): Html {
+  return escapeMisleadingCharacters(reason === NO_REASON ? '.' : `: ${ensureEndPunctuation(reason)}`);
 }
 
 /** The notice of a page, and its HTTP status. */
@@ -52,7 +61,7 @@ export interface PageNotice {
 }
 
 export const INCOMPLETE: PageNotice = {
-  notice: <Notice isBad>The form was incomplete. Nothing was changed. Reload the page and try again.</Notice>,
+  notice: <Notice isBad>The form was incomplete, so nothing was changed. Reload the page and try again.</Notice>,
   status: 400,
 };
 

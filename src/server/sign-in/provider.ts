@@ -22,9 +22,12 @@ export interface SignInProvider {
 export class SignInFault extends Error {
   override readonly name = 'SignInFault';
   readonly isProviderDown: boolean;
+  /** What an operator needs to know to fix it. */
+  readonly detail: string | undefined;
 
-  constructor(message: string, isProviderDown: boolean, cause?: unknown) {
+  constructor(message: string, isProviderDown: boolean, { cause, detail }: { cause?: unknown; detail?: string }) {
     super(message, { cause });
+    this.detail = detail;
     this.isProviderDown = isProviderDown;
   }
 }
@@ -128,13 +131,14 @@ function requireAllowedIdentity(
   const { idClaim, groupsClaim, requiredClaims } = settings;
   for (const [claim, value] of Object.entries(requiredClaims)) {
     if ([claims[claim]].flat().some((each) => String(each) === value)) continue;
-    throw new SignInFault(
-      `This account may not sign in: your sign-in provider must send ${claim} = ${value} for it. Sign in with another account.`,
-      false,
-    );
+    const detail = `The sign-in provider must send ${claim} = ${value} for this account.`;
+    throw new SignInFault("This account doesn't have access. Sign in with another account.", false, { detail });
   }
   const groups = groupsClaim === undefined ? undefined : readGroups(claims, groupsClaim);
-  if (typeof groups === 'string') throw new SignInFault(groups, false);
+  if (typeof groups === 'string')
+    throw new SignInFault("Mandate couldn't read which groups you belong to. Ask an operator for help.", false, {
+      detail: groups,
+    });
   const email = isEmailVerified(claims) ? EmailAddress.safeParse(claims['email']).data : undefined;
   return {
     issuer,
@@ -156,12 +160,14 @@ function isEmailVerified({
 function toSignInFault(error: unknown, providerName: string): SignInFault {
   if (error instanceof SignInFault) return error;
   if (error instanceof openId.AuthorizationResponseError) {
-    return new SignInFault(`${providerName} refused the sign-in. Try again, or use another account.`, false, error);
+    return new SignInFault(`${providerName} refused the sign-in. Try again, or use another account.`, false, {
+      cause: error,
+    });
   }
   const isRefused =
     (error instanceof openId.ResponseBodyError && error.error === 'invalid_grant') ||
     (error instanceof openId.ClientError && /CLAIM|INVALID_RESPONSE|INVALID_REQUEST/.test(error.code ?? ''));
   return isRefused
-    ? new SignInFault('This sign-in has expired or was already used. Sign in again.', false, error)
-    : new SignInFault(`${providerName} did not answer correctly. Try again in a few minutes.`, true, error);
+    ? new SignInFault('This sign-in has expired or was already used. Sign in again.', false, { cause: error })
+    : new SignInFault(`${providerName} isn't responding properly. Try again in a few minutes.`, true, { cause: error });
 }

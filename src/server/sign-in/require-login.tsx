@@ -32,7 +32,7 @@ export function requireLogin(app: Page, options: ServerOptions, applyRateLimit: 
   function sendRefusal(context: Context<PageEnv>, { person }: LoginSession, why: string): Response | Promise<Response> {
     const { method, path } = context.req;
     log({ level: 'WARN', message: 'refused', person, method, path, why });
-    return sendMessage(context, 'Refused', why, 403);
+    return sendMessage(context, 'Not allowed', why, 403);
   }
 
   app.use(async (context, next) => {
@@ -43,14 +43,14 @@ export function requireLogin(app: Page, options: ServerOptions, applyRateLimit: 
     if (session === undefined) {
       const href = `/sign-in?next=${encodeURIComponent(getPagePath(context))}`;
       if (context.req.method !== 'POST' || context.req.path === '/sign-out') return context.redirect(href, 303);
-      const why = 'Your sign-in has ended, so nothing was changed. Sign in, and send the form again.';
+      const why = 'You were signed out, so nothing was changed. Sign in and try again.';
       return context.html(await createUnsentFormPage(context, { why, link: { href, label: 'Sign in' } }), 401);
     }
     if (context.req.method === 'POST' && !isOwnForm(session, (await context.req.parseBody())['form'])) {
       return sendRefusal(
         context,
         session,
-        'This form is invalid or has expired. Nothing was changed. Open the page again, and send the form once more.',
+        'This form is invalid or has expired, so nothing was changed. Reopen the page and try again.',
       );
     }
     const role = roleOf({ ...session, id: session.person }, options);
@@ -95,9 +95,13 @@ function sendTooManyRequests(context: Context<PageEnv>, text: string): Response 
 /** Sends a page with a message. For a form, it has the text that the person typed. */
 async function sendMessage(context: Context, title: string, why: string, status: 403 | 429): Promise<Response> {
   const isForm = context.req.method === 'POST' && context.req.path !== '/sign-in';
-  const link = { href: getPagePath(context), label: 'Open the page again' };
+  const link = createReturnLink(context);
   const page = isForm ? await createUnsentFormPage(context, { why, link }) : <MessagePage title={title} text={why} />;
   return context.html(page, status);
+}
+
+export function createReturnLink(context: Context): { readonly href: string; readonly label: string } {
+  return { href: getPagePath(context), label: 'Reopen the page' };
 }
 
 /** Returns the path of the page that a person was on. The address of a form can differ from its page. */

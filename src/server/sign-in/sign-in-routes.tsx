@@ -2,6 +2,7 @@ import type { Context } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import { getRememberLimit } from '../../config/page.ts';
 import type { Identified, Identity } from '../../store/approval/identities.ts';
+import { Clock } from '../frame/clock.ts';
 import { PendingSignIn, createSignInProvider, createPendingSignIn, SignInFault } from './provider.ts';
 import type { PageEvent } from '../log.ts';
 import { readClientAddress } from './rate-limits.ts';
@@ -16,7 +17,7 @@ import {
   getCookiePrefix,
   signInOwnerOfToken,
 } from './session.ts';
-import { MePage, SignInPage, WelcomePage } from './sign-in.tsx';
+import { MePage, SignInPage, WelcomePage, type SignInProblem } from './sign-in.tsx';
 
 const BEGUN = 'mandate_sign_in';
 // Enough time to find a password.
@@ -35,7 +36,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
 
   const reportSignInFault = async (
     context: Context<PageEnv>,
-    fault: string,
+    fault: SignInProblem,
     next: string,
     why: string,
     isProviderDown = false,
@@ -64,7 +65,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     if (signedIn === undefined)
       return reportSignInFault(
         context,
-        'This token or link is invalid, used or expired. Ask an operator for a new one.',
+        { text: 'This token or link is invalid, used or expired. Ask an operator for a new one.', isAboutToken: true },
         to,
         'token',
       );
@@ -77,7 +78,8 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       by: 'token',
     });
     if (issued === undefined) return context.redirect(to, 303);
-    return context.html(<WelcomePage {...{ person, issued, rememberLimit, isChosen }} next={to} />);
+    const clock = new Clock(Date.now(), getCookie(context, 'zone'));
+    return context.html(<WelcomePage {...{ clock, person, issued, rememberLimit, isChosen }} next={to} />);
   });
 
   if (provider === undefined) return;
@@ -104,8 +106,8 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     const begun = parsePendingSignIn(getCookie(context, getCookieName(context, BEGUN), getCookiePrefix(context)));
     deleteCookie(context, getCookieName(context, BEGUN), getCookieOptions(context));
     if (begun === undefined) {
-      const fault = 'This sign-in has expired or was started in another browser. Sign in again.';
-      return reportSignInFault(context, fault, getSafeNextPath(undefined), 'nothing begun');
+      const text = 'This sign-in has expired or was started in another browser. Sign in again.';
+      return reportSignInFault(context, { text }, getSafeNextPath(undefined), 'nothing begun');
     }
     const next = getSafeNextPath(begun.next);
     try {
@@ -136,7 +138,8 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
 
   function handleSignInError(context: Context<PageEnv>, error: unknown, next: string): Response | Promise<Response> {
     if (!(error instanceof SignInFault)) throw error;
-    return reportSignInFault(context, error.message, next, formatErrorWithoutTokens(error), error.isProviderDown);
+    const fault = { text: error.message, detail: error.detail };
+    return reportSignInFault(context, fault, next, formatErrorWithoutTokens(error), error.isProviderDown);
   }
 }
 
@@ -163,22 +166,35 @@ export function addAccountRoutes(app: Page, { store }: ServerOptions): void {
 function explainUnidentifiedAccount(
   outcome: Exclude<Identified['outcome'], 'identified'>,
   { id, subject }: Identity,
-): string {
-  const link = `mandate people link ${id ?? 'PERSON'} ${subject}`;
+): SignInProblem {
+  const link = `To link the account, run: mandate people link ${id ?? 'PERSON'} ${subject}`;
   switch (outcome) {
     case 'unknown':
       if (id === undefined)
-        return `Your sign-in provider sent no verified e-mail address, so Mandate does not know who you are. Ask an operator to run: ${link}`;
-      return `You have no account in Mandate yet. Ask an operator to run: mandate people add ${id} --email ADDRESS`;
+        return {
+          text: "Your account has no verified e-mail address, so Mandate can't identify you. Ask an operator to link it.",
+          detail: link,
+        };
+      return {
+        text: "You don't have a Mandate account yet. Ask an operator to add you.",
+        detail: `To add the account, run: mandate people add ${id} --email ADDRESS`,
+      };
     case 'id_taken':
-      return `The id ${id} belongs to another account. If both are yours, ask an operator to run: ${link}`;
+      return {
+        text: `The name ${id} belongs to another account. If both are yours, ask an operator to link them.`,
+        detail: link,
+      };
     case 'disabled':
-      return 'Your account is deactivated. Ask an operator to find your id with "mandate people list", and then to run: mandate people enable ID';
+      return {
+        text: 'Your account is deactivated. Ask an operator to reactivate it.',
+        detail: 'Find its ID with "mandate people list", then run: mandate people enable ID',
+      };
   }
 }
 
 /** Returns only the causes of an error, because the rest of the provider's answer may contain tokens. */
 function formatErrorWithoutTokens(error: unknown): string {
+  if (error instanceof SignInFault && error.detail !== undefined) return error.detail;
   if (error instanceof Error)
     return [error.message, formatErrorWithoutTokens(error.cause)].filter((part) => part !== '').join(': ');
   return /"error":"(\w+)"/.exec(JSON.stringify(error) ?? '')?.[1] ?? '';

@@ -1,12 +1,23 @@
 import { countText } from '../../policy/review/phrases.ts';
 import { getSessionEnd, type OpenLoginSession } from '../../store/approval/login-sessions.ts';
+import type { Clock } from '../frame/clock.ts';
+import { INVALID_FIELD, InvalidFieldNote } from '../frame/field-error.tsx';
+import { Fold } from '../frame/fold.tsx';
 import { Document, Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { IssuedToken } from './session.ts';
 
+/** Why a sign-in failed. */
+export interface SignInProblem {
+  readonly text: string;
+  /** The cause or the fix, in an operator's terms. */
+  readonly detail?: string | undefined;
+  readonly isAboutToken?: boolean;
+}
+
 interface SignInProps {
-  readonly fault?: string | undefined;
+  readonly fault?: SignInProblem | undefined;
   readonly next: string;
   /** The name of the configured provider. */
   readonly provider: string | undefined;
@@ -14,7 +25,7 @@ interface SignInProps {
   readonly sendsLink?: boolean;
   /** For how many seconds a device can be remembered. */
   readonly rememberLimit: number;
-  /** Set if the browser is signed in, for example when its owner opens her used invitation again. */
+  /** Set if the browser is signed in, for example when its owner opens their used invitation again. */
   readonly person: string | undefined;
 }
 
@@ -25,10 +36,15 @@ export function SignInPage({ fault, next, provider, rememberLimit, person, sends
       <main id="main" class="sign-in">
         <Icon name="shield" tone="logo" />
         <h1>Sign in to Mandate</h1>
-        {fault !== undefined && (
+        {fault !== undefined && !fault.isAboutToken && (
           <p class="notice danger" role="alert">
-            {escapeMisleadingCharacters(fault)}
+            {escapeMisleadingCharacters(fault.text)}
           </p>
+        )}
+        {fault?.detail !== undefined && (
+          <Fold label="Details for your operator">
+            <p class="small">{escapeMisleadingCharacters(fault.detail)}</p>
+          </Fold>
         )}
         {person !== undefined && (
           <p>
@@ -55,15 +71,21 @@ export function SignInPage({ fault, next, provider, rememberLimit, person, sends
               autocomplete="current-password"
               aria-describedby="token-hint"
               data-from-link={sendsLink ? 'send' : ''}
+              {...(fault?.isAboutToken && INVALID_FIELD)}
             />
           </label>
+          {fault?.isAboutToken && <InvalidFieldNote text={fault.text} />}
           <p class="small" id="token-hint">
-            No token? Ask the person who runs Mandate to invite you with <code>mandate people invite</code>. If that is
-            you, run <code>mandate open</code>.
+            No token? Ask the person who runs Mandate for an invitation.
           </p>
           <RememberChoice seconds={rememberLimit} isChosen={false} />
           <button class={provider === undefined ? 'button button-primary' : 'button'}>Sign in</button>
         </form>
+        <Fold label="Do you run Mandate yourself?">
+          <p class="small">
+            Run <code>mandate open</code> to sign in, or <code>mandate people invite</code> to invite someone.
+          </p>
+        </Fold>
       </main>
     </Document>
   );
@@ -77,13 +99,14 @@ function RememberChoice({ seconds, isChosen }: { readonly seconds: number; reado
       <input type="checkbox" name="remember" value="yes" checked={isChosen} />
       <span>
         Remember this device for {hours % 24 === 0 ? countText(hours / 24, 'day') : countText(hours, 'hour')}
-        <small>Anyone who uses this browser can then decide as you.</small>
+        <small>Anyone who uses this browser can approve requests in your name.</small>
       </span>
     </label>
   );
 }
 
 interface WelcomeProps {
+  readonly clock: Clock;
   readonly rememberLimit: number;
   /** Whether the person has chosen to have the device remembered. */
   readonly isChosen: boolean;
@@ -99,6 +122,7 @@ export function WelcomePage({
   next,
   rememberLimit,
   isChosen,
+  clock,
 }: WelcomeProps): Html {
   return (
     <Document title="Welcome">
@@ -117,8 +141,8 @@ export function WelcomePage({
             </textarea>
           </label>
           <p class="small" id="token-hint">
-            Save it in your password manager: it is shown only now. It signs you in on any device until{' '}
-            {expiresAt.slice(0, 10)}.
+            Save it in your password manager, because you won't see it again. It signs you in on any device until{' '}
+            {clock.formatDateTime(expiresAt)}.
           </p>
           <button class="button" type="button" data-copy={token} aria-live="polite" hidden>
             Copy the token
@@ -148,8 +172,8 @@ export function MePage({ viewer, sessions, here }: MeProps): Html {
         <input type="hidden" name="form" value={formToken} />
         <p class="byline">
           You are signed in as <b>{person}</b>
-          {role}. A browser that is not remembered is signed out after an hour without activity, or after 12 hours at
-          the latest.
+          {role}. Unless you chose to remember a device, you're signed out after an hour of inactivity, or 12 hours
+          after signing in.
         </p>
         <ul class="rows sessions">
           {sessions.map((session) => (
@@ -157,7 +181,7 @@ export function MePage({ viewer, sessions, here }: MeProps): Html {
               <span>
                 {session.token === here ? <b>This browser</b> : 'Another browser'}
                 <small>
-                  since {clock.formatDateTime(session.createdAt)}, last used {clock.formatDateTime(session.usedAt)}
+                  Signed in {clock.formatDateTime(session.createdAt)}, last used {clock.formatDateTime(session.usedAt)}
                   {session.rememberedSeconds !== null &&
                     `, remembered until ${clock.formatDateTime(getSessionEnd(session))}`}
                 </small>

@@ -1,25 +1,35 @@
 import type { Context } from 'hono';
+import { toLabel } from '../../values/label.ts';
+import { ownValue } from '../../values/own-value.ts';
 import { Document } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 
-// The fields in which people type.
-const TYPED = /^(?:reason|rejection|quick|changes|plan|url|edit\.(.*))$/s;
+// The fields in which people type, apart from edited arguments.
+const LABELS: Readonly<Record<string, string>> = {
+  reason: 'Your reason',
+  rejection: 'Your reason',
+  quick: 'Your reason',
+  changes: 'The changes you asked for',
+  plan: 'Your plan',
+  url: 'Your link',
+};
 
 interface Props {
+  /** By default, the title says that the form had no effect. */
+  readonly title?: string;
   /** Why the form had no effect, and what to do. */
   readonly why: string;
   readonly link: { readonly href: string; readonly label: string };
 }
 
 /** Tells a person that their form had no effect, and shows what they typed, so that they can send it again. */
-export async function createUnsentFormPage({ req }: Context, { why, link }: Props): Promise<Html> {
+export async function createUnsentFormPage({ req }: Context, props: Props): Promise<Html> {
   const form = await req.parseBody().catch(() => ({}));
-  const title = 'verdict' in form ? 'Your decision was not recorded' : 'Your form was not sent';
+  const defaultTitle = 'verdict' in form ? 'Your decision was not recorded' : 'Your form was not sent';
+  const { title = defaultTitle, why, link } = props;
   const typed = Object.entries(form).flatMap(([name, text]) => {
-    const [field, edited] = TYPED.exec(name) ?? [];
-    return field === undefined || typeof text !== 'string' || text.trim() === ''
-      ? []
-      : [{ name: edited ?? field, text }];
+    const label = labelField(name);
+    return label === undefined || typeof text !== 'string' || text.trim() === '' ? [] : [{ label, text }];
   });
   return (
     <Document title={title}>
@@ -28,9 +38,9 @@ export async function createUnsentFormPage({ req }: Context, { why, link }: Prop
         <p class="notice danger" role="alert">
           {why}
         </p>
-        {typed.map(({ name, text }) => (
+        {typed.map(({ label, text }) => (
           <label class="field">
-            Your text ({name})
+            {label}
             <textarea readonly rows={4}>
               {text}
             </textarea>
@@ -43,4 +53,8 @@ export async function createUnsentFormPage({ req }: Context, { why, link }: Prop
       </main>
     </Document>
   );
+}
+
+function labelField(name: string): string | undefined {
+  return name.startsWith('edit.') ? toLabel(name.slice('edit.'.length)) : ownValue(LABELS, name);
 }

@@ -139,7 +139,7 @@ describeOnSqlite('signing in with a provider', (fresh) => {
     expect(await (await world.get('/me', cookieOf(ben))).text()).toContain('<b>ben</b>');
     // People choose these names themselves.
     expect(mallory.status).toBe(403);
-    expect(await mallory.text()).toContain('The id ana belongs to another account');
+    expect(await mallory.text()).toContain('The name ana belongs to another account');
   });
 
   it.each<[string, object, string, string]>([
@@ -148,14 +148,14 @@ describeOnSqlite('signing in with a provider', (fresh) => {
       'has an account of another domain',
       { requiredClaims: { hd: 'example.org' } },
       's-ana',
-      'your sign-in provider must send hd = example.org',
+      'sign-in provider must send hd = example.org',
     ],
     ['has an invalid group', {}, 's-odd', 'an invalid group name in the claim groups'],
     [
       'is of an unknown person, where new people are not allowed',
       { newPeople: false },
       's-ana',
-      'You have no account in Mandate yet',
+      'have a Mandate account yet',
     ],
     ['has more groups than the provider lists', {}, 's-many', 'configure the provider to send fewer'],
     ['is of a deactivated person', {}, 's-ana', 'Your account is deactivated'],
@@ -223,7 +223,7 @@ describeOnSqlite('signing in with a provider', (fresh) => {
     for (const answer of [away, misconfigured]) {
       const page = await answer.text();
       expect(answer.status).toBe(503);
-      expect(page).toContain('did not answer correctly');
+      expect(page).toContain('responding properly');
       expect(page).toContain('Your personal token');
     }
     // The log has more details than the page.

@@ -28,6 +28,18 @@ describeOnSqlite('a session of the page', (fresh) => {
     expect(await world.votesOn(id)).toEqual([]);
   });
 
+  it('keeps the text of a form when the server fails', async () => {
+    // This world can't reach Temporal, so it can't record an outcome.
+    const world = await open();
+    const cookie = await world.signIn('ana');
+    const [, form = ''] = /name="form" value="([^"]*)"/.exec(await (await world.get('/me', cookie)).text()) ?? [];
+
+    const answer = await world.send('/unknown/a1', { form, outcome: 'happened', reason: 'Bank statement' }, cookie);
+
+    expect(answer.status).toBe(503);
+    expect(await answer.text()).toMatch(/may still have taken effect.*>Bank statement<\/textarea>/s);
+  });
+
   it('has a cookie of its own for each installation', async () => {
     const worlds = [await open(), await open()];
     const cookies = await Promise.all(worlds.map((world) => world.signIn('ana')));
