@@ -1,11 +1,12 @@
 import type { RunState, RunView, StageResult } from '../../contract/run/run.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
-import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { FoldIf } from '../frame/fold.tsx';
+import { type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { RunResult } from './run-result.ts';
 import { runPath, stagePagePath } from './run-text.ts';
+import { summarizeStageError, splitStageError } from './stage-error.tsx';
 
 interface FailureProps {
   readonly run: RunView;
@@ -27,20 +28,24 @@ export function RunFailureNotice({
   const { status, endedAt } = run;
   if (endedAt === undefined || status === 'completed') return <></>;
   const [stage, ...others] = listInnermostFailedStages(run);
-  const { reason, details } = stage === undefined ? { reason: '', details: '' } : splitFailureReason(stage);
+  const { reason, details } = stage === undefined ? { reason: '', details: '' } : splitFailureReason(stage, viewer);
   return (
     <section class="failure" aria-labelledby="failure">
       <h2 id="failure">
         {label} {stage !== undefined && !isTask && `at ${stage.name}`}
       </h2>
       <p class="failure-reason">{escapeMisleadingCharacters(reason)}</p>
-      {details !== '' && <p class="small">{escapeMisleadingCharacters(details)}</p>}
+      {details !== '' && (
+        <FoldIf when={isOnlyApprover(viewer)}>
+          <p class="small">{escapeMisleadingCharacters(details)}</p>
+        </FoldIf>
+      )}
       {others.length > 0 && (
         <ul class="small">
           {others.map((other) => (
             <li>
               {other.agentId === undefined ? other.name : <a href={stageLogPagePath(run, other)}>{other.name}</a>}:{' '}
-              {escapeMisleadingCharacters(splitFailureReason(other).reason)}
+              {escapeMisleadingCharacters(splitFailureReason(other, viewer).reason)}
             </li>
           ))}
         </ul>
@@ -97,7 +102,7 @@ function RerunFromIncompleteStageForm({
           : `This starts a new run at ${first.name}, with the same pipeline and inputs.`}
         {earlier.length > 0 && ` The new run reuses the results of ${earlier.join(', ')}.`}
         {run.effects.some(({ status }) => status === 'completed') &&
-          ' Agents may ask again for actions that have already happened, so approve only what should happen twice.'}
+          ' Agents may repeat actions that already ran, so check for duplicates before you approve.'}
       </p>
     </form>
   );
@@ -107,8 +112,7 @@ function RerunFromIncompleteStageForm({
 export function EarlierRunLink({ earlierRunId, firstStage }: { earlierRunId: string; firstStage: string }): Html {
   return (
     <p class="small">
-      Started again from {escapeMisleadingCharacters(firstStage)} of run{' '}
-      <a href={runPath(earlierRunId)}>{escapeNonAscii(earlierRunId)}</a>.
+      Started again from {escapeMisleadingCharacters(firstStage)} of <a href={runPath(earlierRunId)}>an earlier run</a>.
     </p>
   );
 }
@@ -121,11 +125,15 @@ export function listInnermostFailedStages({ stages }: RunState): StageResult[] {
     .toSorted((a, b) => (a.endedAt ?? '').localeCompare(b.endedAt ?? ''));
 }
 
-/** Splits the error of a stage into the reason that the agent or a person gave, and how the program ended. */
-export function splitFailureReason({ error = 'The stage failed without a reason. Check its log.' }: StageResult): {
+/** Returns why a stage failed, in the viewer's terms, and the technical details. */
+export function splitFailureReason(
+  { error = 'The stage failed without a reason. Check its log.' }: StageResult,
+  viewer: Viewer,
+): {
   readonly reason: string;
   readonly details: string;
 } {
-  const [reason = '', ...details] = error.split(/ (?=[A-Z]+ failed: )/);
-  return { reason: capitalizeFirstLetter(reason.replace(/^[A-Z]+ failed: /, '')), details: details.join(' ') };
+  if (!isOnlyApprover(viewer)) return splitStageError(error);
+  const reason = summarizeStageError(error);
+  return { reason, details: reason === error ? '' : error };
 }

@@ -2,21 +2,30 @@ import type { Context } from 'hono';
 import pLimit from 'p-limit';
 import { GlobalStopStep, type RunStopProgress, type GlobalStopView } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
-import { describePausedScope } from '../../policy/pause.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { INCOMPLETE, Notice, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
+import {
+  INCOMPLETE,
+  Notice,
+  runOrderWithNotice,
+  readReason,
+  type PageNotice,
+  endWithReason,
+} from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { PauseList } from './pause-list.tsx';
 import { runPath } from './run-text.ts';
 import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { loadRunTitles } from './run-titles.ts';
 
 const STEP_CHANGED: PageNotice = {
-  notice: <Notice isBad>That step is no longer the next one. Nothing was changed.</Notice>,
+  notice: <Notice isBad>That step is no longer the next one, so nothing was changed.</Notice>,
   status: 409,
 };
 
@@ -46,8 +55,12 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
     { notice, status = 200 }: PageNotice = {},
   ): Promise<Response> {
     const [view, pauses] = await Promise.all([store.globalStops.readGlobalStopView(), store.pauses.list()]);
-    const names = await store.runs.readNames(view.standstill === undefined ? [] : view.runs.map(({ runId }) => runId));
-    const its = { viewer: context.get('viewer'), view, names, pauses, notice };
+    const stoppedRuns = view.standstill === undefined ? [] : view.runs.map(({ runId }) => runId);
+    const names = await store.runs.readNames([...stoppedRuns, ...pauses.flatMap(({ run = [] }) => run)]);
+    const viewer = context.get('viewer');
+    const started = view.runs.flatMap(({ begun }) => begun.map(({ draftId }) => draftId));
+    const titles = await loadRunTitles(started, store, viewer.clock);
+    const its = { viewer, view, names, titles, pauses, notice };
     return context.html(
       view.standstill === undefined ? <StopEverythingPage {...its} /> : <EverythingStoppedPage {...its} />,
       status,
@@ -59,12 +72,14 @@ interface Props {
   readonly viewer: Viewer;
   readonly view: GlobalStopView;
   readonly names: ReadonlyMap<string, RunName>;
+  /** The titles of the actions that have started. */
+  readonly titles: ReadonlyMap<string, string>;
   readonly pauses: readonly PauseView[];
   readonly notice?: Html | undefined;
 }
 
 /** Shows the effects of a global stop, and the button for it. */
-export function StopEverythingPage({ viewer, view, pauses, notice }: Props): Html {
+export function StopEverythingPage({ viewer, view, names, pauses, notice }: Props): Html {
   const begun = view.runs.flatMap((run) => run.begun);
   return (
     <Frame title="Stop everything" viewer={viewer} top={<BackLink href="/inbox">Inbox</BackLink>} notice={notice}>
@@ -72,7 +87,9 @@ export function StopEverythingPage({ viewer, view, pauses, notice }: Props): Htm
         <input type="hidden" name="form" value={viewer.formToken} />
         <input type="hidden" name="order" value="stop" />
         <h1>Stop everything</h1>
-        <p>All agents stop within seconds, and no new action starts. You can start again at any time, step by step.</p>
+        <p>
+          All agents stop within seconds, and no new actions start. An operator can resume at any time, step by step.
+        </p>
         <dl class="pairs">
           <dt>
             <b>{countText(view.runs.length, 'run')}</b>
@@ -81,13 +98,13 @@ export function StopEverythingPage({ viewer, view, pauses, notice }: Props): Htm
           <dt>
             <b>{countText(viewer.counts.all, 'request')}</b>
           </dt>
-          <dd>will wait, and cannot be decided</dd>
+          <dd>will be put on hold</dd>
           {begun.length > 0 && (
             <>
               <dt>
                 <b>{countText(begun.length, 'action')}</b>
               </dt>
-              <dd>already started, and cannot be stopped</dd>
+              <dd>already started and can't be stopped</dd>
             </>
           )}
         </dl>
@@ -104,7 +121,7 @@ export function StopEverythingPage({ viewer, view, pauses, notice }: Props): Htm
           <p>To stop everything, ask {escapeMisleadingCharacters(viewer.operators)}.</p>
         )}
       </form>
-      <PauseList pauses={pauses} viewer={viewer} />
+      <PauseList names={names} pauses={pauses} viewer={viewer} />
     </Frame>
   );
 }
@@ -116,7 +133,7 @@ const STEPS: Readonly<Record<GlobalStopStep, string>> = {
 };
 
 /** Shows the stopped runs, and the next step to resume. */
-export function EverythingStoppedPage({ viewer, view, names, pauses, notice }: Props): Html {
+export function EverythingStoppedPage({ viewer, view, names, titles, pauses, notice }: Props): Html {
   const { standstill: globalStop, runs } = view;
   const next = globalStop?.still[0] ?? 'runs';
   const going = runs.filter(({ working, begun }) => working.length + begun.length > 0);
@@ -130,7 +147,7 @@ export function EverythingStoppedPage({ viewer, view, names, pauses, notice }: P
     >
       <header class="head" data-live="standstill">
         <h1>
-          {stopped.length} of {countText(runs.length, 'run')} stopped
+          {runs.length === 0 ? 'Work is on hold' : `${stopped.length} of ${countText(runs.length, 'run')} stopped`}
           {going.length > 0 && (
             <>
               , <span class="danger">{going.length} not stopped</span>
@@ -139,8 +156,8 @@ export function EverythingStoppedPage({ viewer, view, names, pauses, notice }: P
         </h1>
         {globalStop !== undefined && (
           <p>
-            {escapeNonAscii(globalStop.by)} stopped everything at {viewer.clock.formatDateTime(globalStop.since)}:{' '}
-            {escapeMisleadingCharacters(globalStop.reason)}
+            {escapeNonAscii(globalStop.by)} stopped everything at {viewer.clock.formatDateTime(globalStop.since)}
+            {endWithReason(globalStop.reason)}
           </p>
         )}
       </header>
@@ -153,24 +170,26 @@ export function EverythingStoppedPage({ viewer, view, names, pauses, notice }: P
               </h2>
               <ul class="not-stopped">
                 {going.map((run) => (
-                  <NotStopped run={run} names={names} />
+                  <NotStopped run={run} names={names} titles={titles} viewer={viewer} />
                 ))}
               </ul>
             </section>
           )}
-          <section class="group">
-            <h2>
-              Stopped <span class="count">{stopped.length}</span>
-            </h2>
-            <ul class="rows stopped">
-              {stopped.map(({ runId, pipeline }) => (
-                <li>
-                  <ResultIcon kind="done" />{' '}
-                  <a href={runPath(runId)}>{escapeMisleadingCharacters(names.get(runId)?.title ?? pipeline)}</a>
-                </li>
-              ))}
-            </ul>
-          </section>
+          {stopped.length > 0 && (
+            <section class="group">
+              <h2>
+                Stopped <span class="count">{stopped.length}</span>
+              </h2>
+              <ul class="rows stopped">
+                {stopped.map(({ runId, pipeline }) => (
+                  <li>
+                    <ResultIcon kind="done" />{' '}
+                    <a href={runPath(runId)}>{escapeMisleadingCharacters(names.get(runId)?.title ?? pipeline)}</a>
+                  </li>
+                ))}
+              </ul>
+            </section>
+          )}
         </div>
         <section class="group">
           <h2>Start again, step by step</h2>
@@ -201,45 +220,17 @@ export function EverythingStoppedPage({ viewer, view, names, pauses, notice }: P
           </p>
         </section>
       </div>
-      <PauseList pauses={pauses.filter(({ scope }) => scope !== 'everything')} viewer={viewer} />
+      <PauseList names={names} pauses={pauses.filter(({ scope }) => scope !== 'everything')} viewer={viewer} />
     </Frame>
-  );
-}
-
-/** Lists all pauses, like `mandate paused`. */
-function PauseList({ pauses, viewer }: Pick<Props, 'pauses' | 'viewer'>): Html | null {
-  if (pauses.length === 0) return null;
-  return (
-    <section class="group">
-      <h2>
-        Paused <span class="count">{pauses.length}</span>
-      </h2>
-      <ul>
-        {pauses.map((pause) => (
-          <li class="pause">
-            <p>
-              <b>{escapeMisleadingCharacters(describePausedScope(pause))}</b>, by {escapeNonAscii(pause.by)} since{' '}
-              {viewer.clock.formatDateTime(pause.since)}: {escapeMisleadingCharacters(pause.reason)}
-            </p>
-            <p class="small">
-              Resume with <code>{escapeMisleadingCharacters(pause.resume)}</code>
-            </p>
-            {pause.goesOn.map((each) => (
-              <p class="small">
-                <b class="danger">Not stopped:</b> {escapeMisleadingCharacters(each)}
-              </p>
-            ))}
-          </li>
-        ))}
-      </ul>
-    </section>
   );
 }
 
 function NotStopped({
   run: { runId, pipeline, working, begun },
   names,
-}: { run: RunStopProgress } & Pick<Props, 'names'>): Html {
+  titles,
+  viewer,
+}: { run: RunStopProgress } & Pick<Props, 'names' | 'titles' | 'viewer'>): Html {
   return (
     <li>
       <h3>
@@ -247,14 +238,14 @@ function NotStopped({
       </h3>
       {working.map(({ agent, where }) => (
         <p>
-          <b class="danger">No answer yet</b> from {escapeNonAscii(nameAgent(agent))}. If it does not stop, end its
-          process yourself: {escapeNonAscii(where)}
+          <b class="danger">No answer yet</b> from {escapeNonAscii(nameAgent(agent))}.{' '}
+          {viewer.isOperator && <>If it doesn't stop, end its process yourself: {escapeNonAscii(where)}</>}
         </p>
       ))}
       {begun.map(({ draftId, kind }) => (
         <p>
-          <b class="danger">Already started, cannot be stopped:</b>{' '}
-          <a href={requestPath(draftId)}>{kind.replaceAll('_', ' ')}</a>
+          <b class="danger">Already started and can't be stopped:</b>{' '}
+          <a href={requestPath(draftId)}>{escapeMisleadingCharacters(titles.get(draftId) ?? nameToolInWords(kind))}</a>
         </p>
       ))}
     </li>

@@ -1,5 +1,6 @@
 import type { DecisionRecord, RunReport } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
@@ -7,7 +8,8 @@ import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { FoldIf } from '../frame/fold.tsx';
+import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import {
@@ -17,11 +19,21 @@ import {
   outcomeText,
   type ShownOutcome,
 } from '../record/outcome.ts';
+import { ActionErrorDetail } from './action-error.tsx';
 import { getRunResult, STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
+import { StageError } from './stage-error.tsx';
+
+interface ReportProps {
+  readonly viewer: Viewer;
+  readonly report: RunReport;
+  readonly name: RunName;
+  /** The titles of its requests and actions, by ID. */
+  readonly titles: ReadonlyMap<string, string>;
+}
 
 /** Shows the report of a run, to read and to print. */
-export function ReportPage({ viewer, report, name }: { viewer: Viewer; report: RunReport; name: RunName }): Html {
+export function ReportPage({ viewer, report, name, titles }: ReportProps): Html {
   const { runId, requester, startedAt, endedAt, inputs, ledgerHead } = report;
   const { clock } = viewer;
   const result = getRunResult(
@@ -49,9 +61,11 @@ export function ReportPage({ viewer, report, name }: { viewer: Viewer; report: R
           <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started by {escapeNonAscii(requester)},{' '}
           {clock.formatDateTime(startedAt)} to {clock.formatDateTime(endedAt)} ({took}).
         </p>
-        <p class="small">
-          Run {escapeNonAscii(runId)}. Hash of its last ledger entry: <span class="digest">{ledgerHead}</span>
-        </p>
+        <FoldIf when={isOnlyApprover(viewer)}>
+          <p class="small">
+            Run {escapeNonAscii(runId)}. Hash of its last ledger entry: <span class="digest">{ledgerHead}</span>
+          </p>
+        </FoldIf>
       </header>
       {Object.keys(inputs).length > 0 && (
         <section class="group">
@@ -59,29 +73,31 @@ export function ReportPage({ viewer, report, name }: { viewer: Viewer; report: R
           <Values value={inputs} />
         </section>
       )}
-      {createReportSections(report, clock).map(({ title, head, rows }) => (
+      {createReportSections(report, titles, viewer).map(({ title, head, rows, isTechnical = false }) => (
         <section class="group">
           <h2>{title}</h2>
-          <table class="records">
-            <thead>
-              <tr>
-                {head.map((name) => (
-                  <th scope="col">{name}</th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {rows.map((cells) => (
+          <FoldIf when={isTechnical && isOnlyApprover(viewer)}>
+            <table class="records">
+              <thead>
                 <tr>
-                  {cells.map((cell, column) => (
-                    <td {...(column === 0 && { class: 'title' })} data-label={head[column]}>
-                      {cell}
-                    </td>
+                  {head.map((name) => (
+                    <th scope="col">{name}</th>
                   ))}
                 </tr>
-              ))}
-            </tbody>
-          </table>
+              </thead>
+              <tbody>
+                {rows.map((cells) => (
+                  <tr>
+                    {cells.map((cell, column) => (
+                      <td {...(column === 0 && { class: 'title' })} data-label={head[column]}>
+                        {cell}
+                      </td>
+                    ))}
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </FoldIf>
         </section>
       ))}
     </Frame>
@@ -89,12 +105,13 @@ export function ReportPage({ viewer, report, name }: { viewer: Viewer; report: R
 }
 
 interface Section {
+  readonly isTechnical?: boolean;
   readonly title: string;
   readonly head: readonly string[];
   readonly rows: readonly (readonly Html[])[];
 }
 
-function createReportSections(report: RunReport, clock: Clock): Section[] {
+function createReportSections(report: RunReport, titles: ReportProps['titles'], viewer: Viewer): Section[] {
   const { stages, approvals, effects } = report;
   // The other tables have the same text as on the command line.
   const others = createReportTables({ ...report, approvals: [], effects: [] }).filter(
@@ -104,30 +121,25 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
     {
       title: 'Stages',
       head: ['Stage', 'By', 'Result'],
-      rows: stages.map(({ name, kind, agentId = kind, status, note, error = note }) => [
+      rows: stages.map(({ name, kind, agentId = kind, status, note, error }) => [
         escapeMisleadingCharacters(name),
         escapeNonAscii(nameAgent(agentId)),
-        <span class={status === 'failed' ? 'danger' : ''}>
-          <ResultIcon kind={STAGE_KINDS[status]} />{' '}
-          {escapeMisleadingCharacters(
-            outcomeText({
-              group: 'open',
-              text: capitalizeFirstLetter(status),
-              ...(error !== undefined && { reason: error }),
-            }),
-          )}
-        </span>,
+        <div class={status === 'failed' ? 'danger' : ''}>
+          <ResultIcon kind={STAGE_KINDS[status]} /> {capitalizeFirstLetter(status)}
+          {error === undefined && note && <>: {escapeMisleadingCharacters(note)}</>}
+          <StageError error={error} viewer={viewer} />
+        </div>,
       ]),
     },
     {
       title: 'Decisions',
       head: ['Request', 'Result', 'Decided by'],
       rows: approvals.map(({ requestId, title, decisions, ...approval }) => [
-        <a href={requestPath(requestId)}>{escapeMisleadingCharacters(title)}</a>,
-        outcomeHtml(getApprovalOutcome({ ...approval, votes: decisions })),
+        <a href={requestPath(requestId)}>{escapeMisleadingCharacters(titles.get(requestId) ?? title)}</a>,
+        outcomeHtml(getApprovalOutcome({ ...approval, votes: decisions }), viewer),
         <>
           {decisions.map((decision) => (
-            <p>{decisionHtml(decision, clock)}</p>
+            <p>{decisionHtml(decision, viewer.clock)}</p>
           ))}
         </>,
       ]),
@@ -137,15 +149,18 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
       head: ['Action', 'Result', 'Link'],
       rows: effects.map(({ kind, receipt, mandate, ...draft }) => [
         <>
-          {escapeMisleadingCharacters(kind.replaceAll('_', ' '))}
-          {mandate !== undefined && <small> under standing approval {escapeNonAscii(mandate)}</small>}
+          {escapeMisleadingCharacters(titles.get(draft.draftId) ?? nameToolInWords(kind))}
+          {mandate !== undefined && (
+            <small> under a standing approval {!isOnlyApprover(viewer) && <>({escapeNonAscii(mandate)})</>}</small>
+          )}
         </>,
-        outcomeHtml(getDraftOutcome(draft)),
+        outcomeHtml(getDraftOutcome(draft), viewer),
         optionalLink(receipt?.['url']),
       ]),
     },
     ...others.map(({ title, head, rows }) => ({
       title,
+      isTechnical: title !== 'Cost',
       head: head.map(capitalizeFirstLetter),
       rows: rows.map((cells) => cells.map(escapeMisleadingCharacters)),
     })),
@@ -153,11 +168,12 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
   return sections.filter(({ rows }) => rows.length > 0);
 }
 
-function outcomeHtml(outcome: ShownOutcome): Html {
+function outcomeHtml(outcome: ShownOutcome, viewer: Viewer): Html {
   return (
-    <span class={needsAttention(outcome.group) ? 'danger' : ''}>
+    <div class={needsAttention(outcome.group) ? 'danger' : ''}>
       <ResultIcon kind={outcome.group} /> {escapeMisleadingCharacters(outcomeText(outcome))}
-    </span>
+      <ActionErrorDetail outcome={outcome} viewer={viewer} />
+    </div>
   );
 }
 

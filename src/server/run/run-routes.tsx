@@ -7,15 +7,14 @@ import { RunContinuation, type RunState } from '../../contract/run/run.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
 import { nameRun, type RunName } from '../../policy/display-names.ts';
 import { createCursor, splitCursor, RUNS_ORDER } from '../cursor.ts';
-import { summarizeRequest } from '../approval/request-summary.ts';
-import { loadItems, showItems } from '../approval/requests.tsx';
+import { loadItems } from '../approval/requests.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
-import { actionTitle } from '../record/action-title.ts';
 import { loadEntryNames } from '../record/ledger-rows.ts';
 import { ordersOf } from '../orders.ts';
 import { addCodingAgentSessionRoutes } from '../session/session-routes.tsx';
 import { ReportPage } from './report.tsx';
+import { loadRunTitles } from './run-titles.ts';
 import { RunPage } from './run.tsx';
 import { runPath } from './run-text.ts';
 import { RunsPage } from './runs.tsx';
@@ -61,9 +60,16 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
 
   app.get('/runs/:id/report', async (context) => {
     const report = await reads.readReport({ runId: context.req.param('id') });
-    if (report === null) return context.html(<MessagePage title="Not found" text="Run not found." />, 404);
+    if (report === null)
+      return context.html(<MessagePage title="Not found" text="This run doesn't exist. Check the address." />, 404);
     if (report.endedAt === '') return context.redirect(runPath(report.runId), 303);
-    return context.html(<ReportPage viewer={context.get('viewer')} report={report} name={await readName(report)} />);
+    const viewer = context.get('viewer');
+    const ids = [
+      ...report.approvals.map(({ requestId }) => requestId),
+      ...report.effects.map(({ draftId }) => draftId),
+    ];
+    const titles = await loadRunTitles(ids, store, viewer.clock);
+    return context.html(<ReportPage {...{ viewer, report, titles }} name={await readName(report)} />);
   });
 
   app.post('/runs/:id', async (context) => {
@@ -100,7 +106,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const run = await store.runs.getState(runId);
     const stage = run?.stages.find((each) => each.name === name);
     if (run === undefined || stage === undefined) {
-      return context.html(<MessagePage title="Not found" text="Stage not found." />, 404);
+      return context.html(<MessagePage title="Not found" text="This stage doesn't exist. Check the address." />, 404);
     }
     const [outputs, log, recorded] = await Promise.all([
       store.outputs.list({ run: runId, stage: name }),
@@ -132,8 +138,14 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const digest = context.req.param('digest');
     const bytes = await artifacts?.read(digest);
     if (bytes === undefined) {
-      const text = `This file is not on the server of this page. Print the file on the machine of the agents, with: mandate artifact ${digest}`;
-      return context.html(<MessagePage title="Not here" text={text} />, 404);
+      const { isOperator, operators } = context.get('viewer');
+      const advice = isOperator
+        ? `On the machine where the agent ran, use: mandate artifact ${digest}`
+        : `Ask ${operators} for a copy.`;
+      return context.html(
+        <MessagePage title="File not available" text={`This file isn't on this server. ${advice}`} />,
+        404,
+      );
     }
     // Files of agents are only downloaded: a browser must not run them as part of this site.
     return context.body(new Uint8Array(bytes), 200, {
@@ -148,22 +160,17 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     { notice, status = 200 }: PageNotice = {},
   ): Promise<Response> {
     const run = await reads.readRun({ runId });
-    if (run === null) return context.html(<MessagePage title="Not found" text="Run not found." />, 404);
+    if (run === null)
+      return context.html(<MessagePage title="Not found" text="This run doesn't exist. Check the address." />, 404);
     const ids = run.effects.map(({ draftId }) => draftId);
-    const [waiting, proposed, continues, record] = await Promise.all([
+    const viewer = context.get('viewer');
+    const [waiting, titles, continues, record] = await Promise.all([
       store.requests.listInbox({ run: runId, waitingFirst: true, limit: PAGE }),
-      store.requests.listStates({ ids, limit: ids.length }),
+      loadRunTitles(ids, store, viewer.clock),
       findEarlierContinuedRun(runId),
       store.runs.get(runId),
     ]);
-    const waits = [...(await loadItems(store, waiting, context.get('viewer').clock)).values()];
-    const titles = new Map([
-      ...proposed.map((state) => [state.requestId, actionTitle(state)] as const),
-      ...(await showItems(proposed, store, context.get('viewer').clock)).map(
-        (item) => [item.requestId, summarizeRequest(item).sentence] as const,
-      ),
-    ]);
-    const viewer = context.get('viewer');
+    const waits = [...(await loadItems(store, waiting, viewer.clock)).values()];
     const stopping = record?.stopping;
     return context.html(
       <RunPage

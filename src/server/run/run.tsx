@@ -1,17 +1,21 @@
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunView } from '../../contract/run/run.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { formatRoughDuration, type Clock } from '../frame/clock.ts';
-import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { Fold } from '../frame/fold.tsx';
+import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { endWithReason } from '../frame/message.tsx';
 import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { Deadline } from '../approval/deadline.tsx';
 import type { ShownItem } from '../approval/requests.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest } from '../approval/request-summary.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
+import { ActionErrorDetail } from './action-error.tsx';
 import { EarlierRunLink, RunFailureNotice } from './failure.tsx';
 import { getRunResult } from './run-result.ts';
 import { runPath } from './run-text.ts';
@@ -62,7 +66,7 @@ export function RunPage(props: RunProps): Html {
               </>
             )}
             {endedAt !== undefined && `, took ${took}`}. {cost !== undefined && `Cost: ${cost}. `}
-            <code>{runId}</code>
+            {!isOnlyApprover(viewer) && <code>{runId}</code>}
           </p>
           {continues !== undefined && <EarlierRunLink earlierRunId={continues.of} firstStage={continues.from} />}
         </div>
@@ -81,16 +85,16 @@ export function RunPage(props: RunProps): Html {
         <section class="notice">
           <p>
             <b>This run is ending</b>
-            {stopping.by !== null && <>, as {escapeNonAscii(stopping.by)} has asked</>}:{' '}
-            {escapeMisleadingCharacters(stopping.reason)}. Actions that have already started will finish first.
+            {stopping.by !== null && <> at {escapeNonAscii(stopping.by)}'s request</>}
+            {endWithReason(stopping.reason)} Actions that have already started will finish first.
           </p>
         </section>
       )}
       {pause !== undefined && (
         <section class="notice">
           <p>
-            <b>Paused by {escapeNonAscii(pause.by)}</b> ({clock.formatDateTime(pause.since)}):{' '}
-            {escapeMisleadingCharacters(pause.reason)}
+            <b>Paused by {escapeNonAscii(pause.by)}</b> ({clock.formatDateTime(pause.since)})
+            {endWithReason(pause.reason)}
           </p>
         </section>
       )}
@@ -106,12 +110,19 @@ export function RunPage(props: RunProps): Html {
           <span>{clock.formatDateTime(new Date((startMs + endMs) / 2).toISOString())}</span>{' '}
           <span>{endedAt === undefined ? 'now' : clock.formatDateTime(endedAt)}</span>
         </p>
-        <Stages inside="" run={run} waits={waits} startMs={startMs} endMs={endMs} clock={clock} />
+        <Stages inside="" run={run} waits={waits} startMs={startMs} endMs={endMs} viewer={viewer} />
       </section>
-      <Effects run={run} titles={titles} />
+      <Effects run={run} titles={titles} viewer={viewer} />
       <p class="hint">
-        <a href={`/ledger?run=${encodeURIComponent(runId)}`}>Ledger of this run</a>
+        <a href={`/ledger?run=${encodeURIComponent(runId)}`}>View this run in the ledger</a>
       </p>
+      {isOnlyApprover(viewer) && (
+        <Fold>
+          <p>
+            Run ID: <code>{runId}</code>
+          </p>
+        </Fold>
+      )}
     </Frame>
   );
 }
@@ -174,7 +185,7 @@ function RunControls({ run, viewer }: { run: RunView; viewer: Viewer }): Html {
   );
 }
 
-function Effects({ run: { effects }, titles }: Pick<RunProps, 'run' | 'titles'>): Html {
+function Effects({ run: { effects }, titles, viewer }: Pick<RunProps, 'run' | 'titles' | 'viewer'>): Html {
   if (effects.length === 0) return <></>;
   return (
     <section class="group">
@@ -183,16 +194,17 @@ function Effects({ run: { effects }, titles }: Pick<RunProps, 'run' | 'titles'>)
         {effects.map((effect) => {
           const outcome = getDraftOutcome(effect);
           const { requestId, draftId, kind } = effect;
-          const name = escapeMisleadingCharacters(titles.get(draftId) ?? kind.replaceAll('_', ' '));
+          const name = escapeMisleadingCharacters(titles.get(draftId) ?? nameToolInWords(kind));
           return (
             <li>
               <ResultIcon kind={outcome.group} />
               {/* Actions without an approval request have no page. */}
               <span>{requestId === undefined ? name : <a href={requestPath(requestId)}>{name}</a>}</span>
-              <span class={needsAttention(outcome.group) ? 'danger' : ''}>
+              <div class={needsAttention(outcome.group) ? 'danger' : ''}>
                 {escapeMisleadingCharacters(outcomeText(outcome))}{' '}
-                {outcome.group === 'unknown' && <a href="/unknown">Did it happen?</a>}
-              </span>
+                {outcome.group === 'unknown' && viewer.isOperator && <a href="/unknown">Did it happen?</a>}
+                <ActionErrorDetail outcome={outcome} viewer={viewer} />
+              </div>
             </li>
           );
         })}

@@ -4,7 +4,7 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
 import { nameRun, type RunName } from '../../policy/display-names.ts';
 import type { RunCounts } from '../../store/run/run-states.ts';
-import { formatRoughDuration, type Clock } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
@@ -21,7 +21,7 @@ interface RunsProps {
   readonly names: ReadonlyMap<string, RunName>;
   /** Ids of the runs that wait for people. */
   readonly waiting: ReadonlySet<string>;
-  /** The statuses of the runs' actions, by run id. */
+  /** The statuses of the runs' actions, by run ID. */
   readonly actions: ReadonlyMap<string, readonly DraftStatus[]>;
   readonly counts: RunCounts;
   readonly only: RunFilter | undefined;
@@ -30,9 +30,9 @@ interface RunsProps {
 }
 
 const NONE: Readonly<Record<RunFilter | 'all', string>> = {
-  running: 'No agent is working',
-  waiting: 'No run needs a decision',
-  failed: 'No run has failed',
+  running: 'Nothing is running',
+  waiting: 'No runs need a decision',
+  failed: 'No failed runs',
   all: 'No runs yet',
 };
 
@@ -60,7 +60,7 @@ export function RunsPage(props: RunsProps): Html {
               name="q"
               value={search}
               placeholder="Search"
-              aria-label="Search by task, pipeline or run id"
+              aria-label="Search by task, pipeline or run ID"
               data-key="/"
             />
           </form>
@@ -69,11 +69,11 @@ export function RunsPage(props: RunsProps): Html {
     >
       <RunListTabs currentTab={only} counts={counts} search={search} />
       {runs.length === 0 && search === '' && (
-        <Empty icon="play" title={NONE[only]} commands={counts.all === 0 ? COMMANDS : undefined} />
+        <Empty icon="play" title={NONE[only]} commands={counts.all === 0 && viewer.isOperator ? COMMANDS : undefined} />
       )}
       {runs.length === 0 && search !== '' && (
         <Empty icon="filter" title="No runs found">
-          No task, pipeline or run id in this list contains “{escapeMisleadingCharacters(search)}”.{' '}
+          No task, pipeline or run ID in this list contains “{escapeMisleadingCharacters(search)}”.{' '}
           <a href={runsPath(only, '')}>Clear the search</a>
         </Empty>
       )}
@@ -83,7 +83,7 @@ export function RunsPage(props: RunsProps): Html {
             run={run}
             name={names.get(run.runId) ?? nameRun(run.pipeline)}
             result={getRunResult(run, actions.get(run.runId) ?? [], waiting.has(run.runId))}
-            clock={viewer.clock}
+            viewer={viewer}
           />
         ))}
       </ul>
@@ -96,16 +96,17 @@ interface RowProps {
   readonly run: RunState;
   readonly name: RunName;
   readonly result: RunResult;
-  readonly clock: Clock;
+  readonly viewer: Viewer;
 }
 
-function RunRow({ run, name, result: { kind, label }, clock }: RowProps): Html {
+function RunRow({ run, name, result: { kind, label }, viewer }: RowProps): Html {
+  const { clock } = viewer;
   const { runId, startedAt, endedAt } = run;
   const isPlain = kind === 'done' || kind === 'running';
   const state =
     endedAt === undefined
       ? !name.isTask && workingStagesText(run)
-      : (failureText(run, name) ?? `Took ${formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt))}`);
+      : (failureText(run, name, viewer) ?? `Took ${formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt))}`);
   return (
     <li class="row">
       <ResultIcon kind={kind} says={isPlain ? label : undefined} />
@@ -123,9 +124,11 @@ function RunRow({ run, name, result: { kind, label }, clock }: RowProps): Html {
   );
 }
 
-function failureText(run: RunState, { isTask }: RunName): string | undefined {
+function failureText(run: RunState, { isTask }: RunName, viewer: Viewer): string | undefined {
   const [stage] = run.status === 'completed' ? [] : listInnermostFailedStages(run);
-  return stage && `${isTask ? '' : `${capitalizeFirstLetter(stage.name)}: `}${splitFailureReason(stage).reason}`;
+  return (
+    stage && `${isTask ? '' : `${capitalizeFirstLetter(stage.name)}: `}${splitFailureReason(stage, viewer).reason}`
+  );
 }
 
 /** Returns the names of the running stages, without those that only contain others. */

@@ -6,7 +6,8 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { Store } from '../../store/open.ts';
 import { Values } from '../approval/values.tsx';
-import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { FoldIf } from '../frame/fold.tsx';
+import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultBadge } from '../frame/result.tsx';
 import type { EntryNames } from '../record/entry-sentence.tsx';
@@ -14,6 +15,7 @@ import { LedgerRows } from '../record/ledger.tsx';
 import { STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { StageError } from './stage-error.tsx';
 
 type Output = Awaited<ReturnType<Store['outputs']['list']>>[number];
 
@@ -44,17 +46,23 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
       <header class="head">
         <h1>{runName.isTask ? escapeMisleadingCharacters(runName.title) : name}</h1>
         <p class="byline">
-          <ResultBadge kind={STAGE_KINDS[status]}>{capitalizeFirstLetter(status)}</ResultBadge> Agent{' '}
-          <a href={`/agents/${encodeURIComponent(agentId)}`}>{escapeNonAscii(nameAgent(agentId))}</a>
-          {error !== undefined && <>: {escapeMisleadingCharacters(error)}</>}
+          <ResultBadge kind={STAGE_KINDS[status]}>{capitalizeFirstLetter(status)}</ResultBadge>{' '}
+          {agentId !== '' && (
+            <>
+              Agent <a href={`/agents/${encodeURIComponent(agentId)}`}>{escapeNonAscii(nameAgent(agentId))}</a>
+            </>
+          )}
         </p>
+        <StageError error={error} viewer={viewer} />
       </header>
       {log !== '' && (
         <section class="group" id="log" data-live="log">
           <h2>Log</h2>
-          <pre class="log">
-            <code>{escapeMisleadingCharacters(log)}</code>
-          </pre>
+          <FoldIf when={isOnlyApprover(viewer)} label="Show the log">
+            <pre class="log">
+              <code>{escapeMisleadingCharacters(log)}</code>
+            </pre>
+          </FoldIf>
         </section>
       )}
       <section class="group">
@@ -74,7 +82,7 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
         <h2>Events</h2>
         <LedgerRows rows={events} names={names} clock={viewer.clock} />
         <p class="hint">
-          <a href={`/ledger?${all.toString()}`}>Ledger of this stage</a>
+          <a href={`/ledger?${all.toString()}`}>View this stage in the ledger</a>
         </p>
       </section>
     </Frame>

@@ -5,12 +5,14 @@ import { isOpen } from '../../policy/approval/request-state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { doingText, progressText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
-import { formatRoughDuration, type Clock } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { STAGE_KINDS } from './run-result.ts';
 import { stagePagePath } from './run-text.ts';
+import { StageError } from './stage-error.tsx';
 
 interface StagesProps {
   /** The path of the stage that contains them. Empty for the stages of the pipeline itself. */
@@ -19,7 +21,7 @@ interface StagesProps {
   readonly waits: readonly InboxItem[];
   readonly startMs: number;
   readonly endMs: number;
-  readonly clock: Clock;
+  readonly viewer: Viewer;
 }
 
 /** Shows stages in the order of the pipeline, with those inside them. */
@@ -47,10 +49,12 @@ export function Stages(props: StagesProps): Html {
   );
 }
 
-const HOLDS: Readonly<Record<string, string>> = { parallel: ', in parallel', forEach: ', for each entry' };
+const HOLDS: Readonly<Record<string, string>> = { parallel: ', in parallel', forEach: ', for each item' };
 
-function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { stage: StageResult }): Html {
-  const { name, kind, agentId, status, startedAt, endedAt, error, note, phase } = stage;
+function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { stage: StageResult }): Html {
+  const { clock } = viewer;
+  const { name, kind, agentId, status, startedAt, endedAt, error, note } = stage;
+  const phase = isOnlyApprover(viewer) ? undefined : stage.phase;
   const wait = status === 'running' ? waits.find((item) => item.stage === name && isOpen(item)) : undefined;
   const result = wait === undefined ? STAGE_KINDS[status] : 'open';
   const activity = run.activity?.[name] ?? {};
@@ -96,7 +100,7 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
           {startedAt !== undefined && formatRoughDuration(to - from)} <Icon name="right" tone="arrow" />
         </span>
       </summary>
-      {error !== undefined && <p>{escapeMisleadingCharacters(error)}</p>}
+      <StageError error={error} viewer={viewer} />
       {note !== undefined && <p>{escapeMisleadingCharacters(note)}</p>}
       {wait !== undefined && (
         <p>

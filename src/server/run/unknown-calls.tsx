@@ -1,18 +1,21 @@
 import type { Context } from 'hono';
-import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { ShownCall, ShownArgument } from '../../contract/call/shown-call.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
-import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { Age, Origin } from '../approval/row.tsx';
-import { Values } from '../approval/values.tsx';
-import { CallTitle } from '../frame/call-name.tsx';
+import { Values, Pairs, type Pair } from '../approval/values.tsx';
+import { CallTitle, CallName } from '../frame/call-name.tsx';
 import { toAudience, type Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import { INVALID_FIELD, InvalidFieldNote } from '../frame/field-error.tsx';
+import { FoldIf } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
@@ -52,7 +55,8 @@ export function BlockingCalls({ calls, others = 0, viewer, back }: BlockingProps
   return (
     <section class="group">
       <h2>
-        Did it happen? <span class="count">{calls.length + others}</span>
+        {viewer.isOperator ? 'Did it happen?' : 'Waiting for an operator'}{' '}
+        <span class="count">{calls.length + others}</span>
       </h2>
       <ul class="rows">
         {calls.map(({ requestId, createdAtMs, draft, shown }) => (
@@ -73,11 +77,11 @@ export function BlockingCalls({ calls, others = 0, viewer, back }: BlockingProps
               </summary>
               <form class="settle" method="post" action={`/unknown?back=${back}`}>
                 <input type="hidden" name="id" value={requestId} />
-                <Values value={currentAction(draft).payload} />
-                <ErrorText error={draft.error ?? ''} />
+                <Pairs pairs={shown.values.map(toPair)} />
+                <RawError error={draft.error ?? ''} viewer={viewer} />
                 <p class="small">
                   The agent wants to try this call again, but the first attempt may have gone through.{' '}
-                  {viewer.isOperator && 'Check at the service before you answer.'}
+                  {viewer.isOperator && 'Check the system it was sent to before you answer.'}
                 </p>
                 <SettleFields viewer={viewer} no="No, let it run" yes="Yes, it happened" />
               </form>
@@ -100,12 +104,16 @@ export function BlockingCalls({ calls, others = 0, viewer, back }: BlockingProps
   );
 }
 
+function toPair({ label, text, value }: ShownArgument): Pair {
+  return [label, <Values value={typeof value === 'object' ? value : text} />];
+}
+
 /** Tells a person who cannot settle unknown outcomes that there are some, and who can. */
 export function UnknownOutcomesHint({ viewer: { counts, operators } }: { viewer: Viewer }): Html {
   if (counts.unknown === 0) return <></>;
   return (
     <p class="small hint">
-      Mandate does not know whether <a href="/unknown">{countText(counts.unknown, 'action')}</a> went through. If you
+      Mandate doesn't know whether <a href="/unknown">{countText(counts.unknown, 'action')}</a> went through. If you
       know, tell {escapeMisleadingCharacters(operators)}.
     </p>
   );
@@ -122,53 +130,93 @@ export function TellOperator({ viewer }: { viewer: Viewer }): Html {
 
 interface GroupProps {
   readonly group: UnknownGroup;
+  /** Set if this form was refused. */
+  readonly typed: { readonly reason: string; readonly error?: string } | undefined;
   readonly actions: readonly RequestState[];
+  readonly calls: ReadonlyMap<string, ShownCall>;
   readonly viewer: Viewer;
 }
 
 /** Shows outcomes with the same agent, tool and error, and settles the selected ones together. */
-export function UnknownGroupForm({ group: { agent, tool, error, advice }, actions, viewer }: GroupProps): Html {
+export function UnknownGroupForm({
+  group: { agent, tool, error, advice },
+  actions,
+  calls,
+  viewer,
+  typed,
+}: GroupProps): Html {
   return (
     <form class="settle" method="post" action="/unknown">
+      <input type="hidden" name="group" value={actions[0]?.requestId} />
       <h2>
-        {escapeNonAscii(tool)}{' '}
+        {escapeNonAscii(nameToolInWords(tool))}{' '}
         <small>
           {actions.length} attempts by {escapeNonAscii(nameAgent(agent))}
         </small>
       </h2>
-      <ErrorText error={error} />
+      <RawError error={error} viewer={viewer} />
       {advice !== undefined && viewer.isOperator && <p class="small">{advice}</p>}
-      <div class="settle-list" role="group" aria-label={`Outcomes of ${tool}`} tabindex={0}>
-        {actions.map((state) => (
+      <div class="settle-list" role="group" aria-label={`Outcomes of ${nameToolInWords(tool)}`} tabindex={0}>
+        {actions.map((state, index) => (
           <label class="check">
-            <input type="checkbox" name="id" value={state.requestId} checked disabled={!viewer.isOperator} />
-            <span>{escapeMisleadingCharacters(actionTitle(state))}</span>
+            {viewer.isOperator && (
+              <input
+                type="checkbox"
+                name="id"
+                value={state.requestId}
+                checked={typed === undefined}
+                {...(typed && index === 0 && INVALID_FIELD)}
+              />
+            )}
+            <span>
+              <UnknownActionTitle state={state} calls={calls} />
+            </span>
             <Age since={new Date(state.draft?.begunAtMs ?? state.createdAtMs).toISOString()} clock={viewer.clock} />
           </label>
         ))}
       </div>
-      <SettleFields viewer={viewer} no="They did not happen" yes="They happened" />
+      <InvalidFieldNote text={typed?.error} />
+      <SettleFields viewer={viewer} reason={typed?.reason} no="They did not happen" yes="They happened" />
     </form>
   );
 }
 
-function ErrorText({ error }: { error: string }): Html {
+/** Pipelines also have actions that aren't tool calls, such as a push. */
+export function UnknownActionTitle({ state, calls }: { state: RequestState } & Pick<GroupProps, 'calls'>): Html {
+  const call = calls.get(state.requestId);
+  return call === undefined ? escapeMisleadingCharacters(actionTitle(state)) : <CallTitle call={call} />;
+}
+
+export function RawError({ error, viewer }: { error: string; viewer: Viewer }): Html {
+  if (error === '') return <></>;
   return (
-    <pre class="excerpt">
-      <small>Error</small>
-      <code>{escapeMisleadingCharacters(error)}</code>
-    </pre>
+    <FoldIf when={!viewer.isOperator}>
+      <pre class="excerpt">
+        <small>Error</small>
+        <code>{escapeMisleadingCharacters(error)}</code>
+      </pre>
+    </FoldIf>
   );
 }
 
-function SettleFields({ viewer, no, yes }: { viewer: Viewer; no: string; yes: string }): Html {
+interface SettleProps {
+  readonly viewer: Viewer;
+  readonly no: string;
+  readonly yes: string;
+  readonly reason?: string | undefined;
+}
+
+function SettleFields({ viewer, no, yes, reason }: SettleProps): Html {
   if (!viewer.isOperator) return <TellOperator viewer={viewer} />;
   return (
     <>
       <input type="hidden" name="form" value={viewer.formToken} />
       <label class="field">
         {/* In an input, Enter would press the first button. */}
-        How you know (optional) <textarea name="reason" rows={1} maxlength={200}></textarea>
+        How you know (optional){' '}
+        <textarea name="reason" rows={1} maxlength={200}>
+          {reason}
+        </textarea>
       </label>
       <p class="buttons">
         <button class="button" name="outcome" value="did_not_happen">
@@ -183,20 +231,20 @@ function SettleFields({ viewer, no, yes }: { viewer: Viewer; no: string; yes: st
 }
 
 /** Shows the outcomes that the viewer has just recorded. Reads them from the database, because anyone can write a URL. */
-export async function createSettledNotice(context: Context<PageEnv>, { requests }: Store): Promise<Html | undefined> {
+export async function createSettledNotice(context: Context<PageEnv>, store: Store): Promise<Html | undefined> {
   const ids = (context.req.queries('settled') ?? []).slice(0, MAX_UNKNOWNS);
-  const [first, ...others] = await requests.listStates({ ids, hasEnded: true, limit: MAX_UNKNOWNS });
+  const [first, ...others] = await store.requests.listStates({ ids, hasEnded: true, limit: MAX_UNKNOWNS });
   if (first === undefined) return undefined;
+  if (others.length > 0) return <Notice>{`Recorded ${others.length + 1} outcomes.`}</Notice>;
+  const calls = await showStoredCalls([first], store, toAudience(context.get('viewer').clock));
+  const call = calls.get(first.requestId);
+  const name = call === undefined ? escapeMisleadingCharacters(actionTitle(first)) : <CallName call={call} />;
+  const outcome = ensureEndPunctuation(outcomeText(getRequestOutcome(first)));
   return (
     <Notice>
-      {others.length > 0 ? (
-        `Recorded ${others.length + 1} outcomes.`
-      ) : (
-        <>
-          Recorded for “{escapeMisleadingCharacters(actionTitle(first))}”:{' '}
-          {escapeMisleadingCharacters(outcomeText(getRequestOutcome(first)).replace(/\.$/, ''))}.
-        </>
-      )}
+      <>
+        Recorded for “{name}”: {escapeMisleadingCharacters(outcome)}
+      </>
     </Notice>
   );
 }

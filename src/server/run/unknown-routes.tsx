@@ -1,7 +1,12 @@
 import type { Context } from 'hono';
 import pLimit from 'p-limit';
 import { proveSettlement } from '../../client/prove-order.ts';
-import { INCOMPLETE, Notice, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
+import { Reconciliation } from '../../contract/dispatch/dispatch.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { showStoredCalls } from '../../rules/display/show-calls.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
+import { toAudience } from '../frame/clock.ts';
+import { INCOMPLETE, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { createSettledNotice, loadBlockingCalls, MAX_UNKNOWNS } from './unknown-calls.tsx';
 import { UnknownOutcomesPage, type OutcomeFormInput } from './unknown.tsx';
@@ -16,13 +21,14 @@ export function addUnknownOutcomeRoutes(app: Page, { store, mandate }: ServerOpt
   });
 
   app.post('/unknown', async (context) => {
-    const { outcome, reason } = await context.req.parseBody();
+    const { outcome, reason, group } = await context.req.parseBody();
     const ids = (await context.req.formData()).getAll('id').filter((id) => typeof id === 'string');
     if ((outcome !== 'happened' && outcome !== 'did_not_happen') || ids.length > MAX_UNKNOWNS)
       return showUnknownOutcomes(context, INCOMPLETE);
     if (ids.length === 0) {
-      const notice = <Notice isBad>Select at least one outcome. Nothing was changed.</Notice>;
-      return showUnknownOutcomes(context, { notice, status: 400 });
+      if (typeof group !== 'string' || typeof reason !== 'string') return showUnknownOutcomes(context, INCOMPLETE);
+      const error = 'Select at least one action.';
+      return showUnknownOutcomes(context, { status: 400 }, { id: group, reason, url: '', error });
     }
     const found = { outcome, reason: readReason(reason).replaceAll(/\s+/g, ' ') } as const;
     const results = await pLimit(PARALLEL_SETTLEMENTS).map(ids, (id) => settle(context, id, found));
@@ -44,6 +50,11 @@ export function addUnknownOutcomeRoutes(app: Page, { store, mandate }: ServerOpt
       return showUnknownOutcomes(context, INCOMPLETE);
     }
     const seenAt = url.trim();
+    const [issue] = Reconciliation.shape.url.safeParse(seenAt || undefined).error?.issues ?? [];
+    if (issue !== undefined) {
+      const error = ensureEndPunctuation(capitalizeFirstLetter(issue.message));
+      return showUnknownOutcomes(context, { status: 400 }, { id, reason, url, error });
+    }
     const result = await settle(context, id, { outcome, reason, ...(seenAt !== '' && { url: seenAt }) });
     if (result.status === 200) return context.redirect(`/unknown?settled=${encodeURIComponent(id)}`, 303);
     return showUnknownOutcomes(context, result, { id, reason, url });
@@ -65,14 +76,16 @@ export function addUnknownOutcomeRoutes(app: Page, { store, mandate }: ServerOpt
     { notice, status = 200 }: PageNotice = {},
     refused?: OutcomeFormInput,
   ): Promise<Response> {
+    const viewer = context.get('viewer');
     const [blocking, groups] = await Promise.all([
-      loadBlockingCalls(store, context.get('viewer').clock),
+      loadBlockingCalls(store, viewer.clock),
       store.unknownCalls.listGroups(),
     ]);
     const actions = await store.requests.listStates({ ids: groups.flatMap(({ ids }) => ids), limit: MAX_UNKNOWNS });
+    const calls = await showStoredCalls(actions, store, toAudience(viewer.clock));
     const runs = await store.runs.readNames(actions.flatMap(({ draft }) => draft?.request.run ?? []));
     return context.html(
-      <UnknownOutcomesPage {...{ viewer: context.get('viewer'), blocking, groups, actions, runs, notice, refused }} />,
+      <UnknownOutcomesPage {...{ viewer, blocking, groups, actions, calls, runs, notice, refused }} />,
       status,
     );
   }

@@ -1,3 +1,4 @@
+import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
@@ -5,19 +6,28 @@ import { nameAgent, nameSession, type RunName } from '../../policy/display-names
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { INVALID_FIELD, InvalidFieldNote } from '../frame/field-error.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { actionTitle } from '../record/action-title.ts';
 import { runPath } from './run-text.ts';
-import { BlockingCalls, TellOperator, UnknownGroupForm, type BlockedCall } from './unknown-calls.tsx';
+import {
+  BlockingCalls,
+  TellOperator,
+  UnknownGroupForm,
+  type BlockedCall,
+  RawError,
+  UnknownActionTitle,
+} from './unknown-calls.tsx';
 
 /** The form fields of an unknown outcome. */
 export interface OutcomeFormInput {
   readonly id: string;
   readonly reason: string;
   readonly url: string;
+  /** What is wrong with the link, or with the selection in a group. */
+  readonly error?: string;
 }
 
 interface UnknownProps {
@@ -26,6 +36,7 @@ interface UnknownProps {
   readonly groups: readonly UnknownGroup[];
   /** The members of the groups. */
   readonly actions: readonly RequestState[];
+  readonly calls: ReadonlyMap<string, ShownCall>;
   readonly runs: ReadonlyMap<string, RunName>;
   readonly notice?: Html | undefined;
   /** Refused input, shown again in its form. */
@@ -33,7 +44,8 @@ interface UnknownProps {
 }
 
 /** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
-export function UnknownOutcomesPage({ viewer, blocking, groups, actions, runs, notice, refused }: UnknownProps): Html {
+export function UnknownOutcomesPage(props: UnknownProps): Html {
+  const { viewer, blocking, groups, actions, calls, runs, notice, refused } = props;
   return (
     <Frame
       title="Unknown outcomes"
@@ -45,12 +57,12 @@ export function UnknownOutcomesPage({ viewer, blocking, groups, actions, runs, n
       <header class="head">
         <h1>Unknown outcomes</h1>
         {blocking.length + actions.length > 0 && (
-          <p class="byline">These actions were started, but Mandate could not find out whether they went through.</p>
+          <p class="byline">These actions started, but Mandate couldn't confirm whether they went through.</p>
         )}
       </header>
       {blocking.length + actions.length === 0 && (
         <Empty icon="question" title="No unknown outcomes">
-          When Mandate cannot tell whether an action took effect, it appears here.
+          If Mandate can't tell whether an action went through, it appears here.
         </Empty>
       )}
       <BlockingCalls calls={blocking} viewer={viewer} back="unknown" />
@@ -63,9 +75,9 @@ export function UnknownOutcomesPage({ viewer, blocking, groups, actions, runs, n
             return (
               <li>
                 {state !== undefined && members.length === 1 ? (
-                  <UnknownOutcomeForm {...{ state, runs, viewer, typed }} advice={group.advice} />
+                  <UnknownOutcomeForm {...{ state, calls, runs, viewer, typed }} advice={group.advice} />
                 ) : (
-                  <UnknownGroupForm group={group} actions={members} viewer={viewer} />
+                  <UnknownGroupForm {...{ group, calls, viewer, typed }} actions={members} />
                 )}
               </li>
             );
@@ -78,6 +90,7 @@ export function UnknownOutcomesPage({ viewer, blocking, groups, actions, runs, n
 
 function UnknownOutcomeForm({
   state,
+  calls,
   runs,
   viewer,
   typed,
@@ -85,34 +98,35 @@ function UnknownOutcomeForm({
 }: {
   advice: string | undefined;
   state: RequestState;
+  calls: UnknownProps['calls'];
   runs: UnknownProps['runs'];
   viewer: Viewer;
   typed: OutcomeFormInput | undefined;
 }): Html {
   const { requestId, draft, question } = state;
-  const title = escapeMisleadingCharacters(actionTitle(state));
+  const title = <UnknownActionTitle state={state} calls={calls} />;
   const { run = '', agent = '' } = draft?.request ?? {};
   const { call } = draft ?? {};
   return (
     <>
       <h2>{question === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
       <p>
-        <ResultIcon kind="unknown" /> <b>Mandate does not know whether this happened.</b>{' '}
-        {escapeMisleadingCharacters(draft?.error ?? '')}
+        <ResultIcon kind="unknown" /> <b>Mandate doesn't know whether this happened.</b>
       </p>
+      <RawError error={draft?.error ?? ''} viewer={viewer} />
       <p class="small">
         Started by{' '}
         {call === undefined ? (
           <>
             {escapeNonAscii(nameAgent(agent))} in{' '}
-            <a href={runPath(run)}>{escapeMisleadingCharacters(runs.get(run)?.title ?? run)}</a>
+            <a href={runPath(run)}>{escapeMisleadingCharacters(runs.get(run)?.title ?? 'a run')}</a>
           </>
         ) : (
           <a href={sessionPagePath(call.sessionId)}>
             {escapeMisleadingCharacters(nameSession({ ...call, runName: runs.get(run) }))}
           </a>
         )}
-        . {viewer.isOperator && <>Check the service that it was sent to, then record what you found. {advice}</>}
+        . {viewer.isOperator && <>Check the system it was sent to, then record what you found. {advice}</>}
       </p>
       {!viewer.isOperator && <TellOperator viewer={viewer} />}
       {viewer.isOperator && (
@@ -124,8 +138,16 @@ function UnknownOutcomeForm({
           </label>
           <label class="field">
             Link to the result (optional)
-            <input name="url" type="url" maxlength={2_000} placeholder="https://" value={typed?.url ?? ''} />
+            <input
+              name="url"
+              type="url"
+              maxlength={2_000}
+              placeholder="https://"
+              value={typed?.url ?? ''}
+              {...(typed?.error && INVALID_FIELD)}
+            />
           </label>
+          <InvalidFieldNote text={typed?.error} />
           <p class="buttons">
             <button class="button" name="outcome" value="did_not_happen">
               The action did not happen

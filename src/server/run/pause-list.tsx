@@ -1,0 +1,76 @@
+import type { PauseView } from '../../contract/pause.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { describePausedScope } from '../../policy/pause.ts';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import { FoldIf } from '../frame/fold.tsx';
+import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { endWithReason } from '../frame/message.tsx';
+
+// Mandate's own reason for holding a run names the request by its ID.
+const OVERDUE_REQUEST = /^request \S+ is overdue/;
+
+interface PauseListProps {
+  readonly pauses: readonly PauseView[];
+  readonly names: ReadonlyMap<string, RunName>;
+  readonly viewer: Viewer;
+}
+
+/** Lists all pauses, like `mandate paused`. */
+export function PauseList({ pauses, names, viewer }: PauseListProps): Html {
+  if (pauses.length === 0) return <></>;
+  return (
+    <section class="group">
+      <h2>
+        Paused <span class="count">{pauses.length}</span>
+      </h2>
+      <ul>
+        {pauses.map((pause) => (
+          <li class="pause">
+            <p>
+              <b>
+                {escapeMisleadingCharacters(
+                  isOnlyApprover(viewer) ? nameScope(pause, names) : describePausedScope(pause),
+                )}
+              </b>
+              , by {escapeNonAscii(pause.by)} since {viewer.clock.formatDateTime(pause.since)}
+              {endWithReason(pause.reason.replace(OVERDUE_REQUEST, 'a request is overdue'))}
+            </p>
+            {viewer.isOperator && (
+              <p class="small">
+                Resume with <code>{escapeMisleadingCharacters(pause.resume)}</code>
+              </p>
+            )}
+            {pause.goesOn.length > 0 && (
+              <FoldIf when={!viewer.isOperator} label="Some work hasn't stopped yet">
+                {pause.goesOn.map((each) => (
+                  <p class="small">
+                    <b class="danger">Not stopped:</b> {escapeMisleadingCharacters(each)}
+                  </p>
+                ))}
+              </FoldIf>
+            )}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function nameScope({ scope, run = '', tool, agent = '' }: PauseView, names: PauseListProps['names']): string {
+  switch (scope) {
+    case 'everything':
+      return 'Everything';
+    case 'executors':
+      return 'Approved actions';
+    case 'run':
+      return names.get(run)?.title ?? 'A run';
+    case 'agent':
+      return nameAgent(agent);
+    case 'tool': {
+      const tools = tool === undefined ? 'All tools' : nameToolInWords(tool);
+      return agent === '' ? tools : `${tools} for ${nameAgent(agent)}`;
+    }
+  }
+}

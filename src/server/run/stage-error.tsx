@@ -1,0 +1,34 @@
+import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
+import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { explainStoredError } from '../record/outcome-reason.ts';
+
+/** Splits a stage's error into the reason that the agent or a person gave, and how the program ended. */
+export function splitStageError(error: string): { readonly reason: string; readonly details: string } {
+  const [reason = '', ...details] = error.split(/ (?=[A-Z]+ failed: )/);
+  return { reason: capitalizeFirstLetter(reason.replace(/^[A-Z]+ failed: /, '')), details: details.join(' ') };
+}
+
+/** Says why a stage ended, without error codes, IDs or commands. */
+export function summarizeStageError(error: string): string {
+  const withoutCommand = error.replace(/ Start the stage again with: .*$/, '');
+  const { reason = "The work wasn't finished." } = explainStoredError(splitStageError(withoutCommand).reason);
+  return capitalizeFirstLetter(reason);
+}
+
+export function StageError({ error, viewer }: { error: string | undefined; viewer: Viewer }): Html {
+  if (error === undefined) return <></>;
+  const summary = isOnlyApprover(viewer) ? summarizeStageError(error) : error;
+  return (
+    <>
+      <p>{escapeMisleadingCharacters(summary)}</p>
+      {summary !== error && (
+        <Fold>
+          <p>{escapeMisleadingCharacters(error)}</p>
+        </Fold>
+      )}
+    </>
+  );
+}
