@@ -1,26 +1,23 @@
 import type { JsonObject } from '../contract/json.ts';
 import { capitalizeFirstLetter } from '../contract/text.ts';
-import { toLabel } from '../values/label.ts';
 import { guessMoney } from '../values/money.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
+import { describeBudgetInWords, formatRuleValue, nameRuleValue, type ValueFormats } from './budget-words.ts';
 import { describeBudget, OVER_BUDGET } from './budget.ts';
 import { listLimits, meetsLimit, negateLimit, type Limit, type Comparator } from './limits.ts';
-import { explainLine, type Budget, type RuleLine, type ShowField } from './rule-line.ts';
+import { explainLine, type RuleLine } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
-import { formatField, readPath, writePath, type CallValues } from './show.ts';
+import { readPath, writePath } from './show.ts';
 import { listToolLines, NO_LINE, weighTool } from './tool-rules.ts';
 import type { ClientToolCall } from './tools.ts';
 
 /** A call that has become a request. */
-export interface AskingCall {
+export interface AskingCall extends ValueFormats {
   /** With the arguments of the agent. */
   readonly call: ClientToolCall;
   readonly rules: RuleSet;
   /** The reason that the gate has recorded. */
   readonly because: string;
-  readonly show: readonly ShowField[];
-  /** The arguments, and the facts that the reader may see, because a currency can be one. */
-  readonly values: CallValues;
   readonly isEdited: boolean;
   /** Whether a call that a line allows needs no people. An operator's approval rules or other rules may require them. */
   readonly doLinesSuffice: boolean;
@@ -44,7 +41,7 @@ export function explainAsking(asked: AskingCall): string | undefined {
   if (line?.because !== undefined)
     return limit && `${capitalizeFirstLetter(ensureEndPunctuation(line.because))} ${limit}`;
   if (limit !== undefined) return limit;
-  if (line === undefined) return 'No rule allows this call, so a person decides.';
+  if (line === undefined) return 'No rule allows this automatically.';
   const isAlways =
     line.when === undefined && listToolLines(call.tool, rules).every(({ verdict }) => verdict !== 'allow');
   return isAlways && asked.doLinesSuffice
@@ -126,13 +123,6 @@ function compareWithLimit(asked: AskingCall, limits: readonly (Limit | undefined
   return undefined;
 }
 
-const PERIODS = new Map([
-  ['s', 'second'],
-  ['m', 'minute'],
-  ['h', 'hour'],
-  ['d', 'day'],
-]);
-
 /** Replaces `500 of input.amount per 30d for each context.customer.id` by words. */
 function explainBudget(asked: AskingCall): string | undefined {
   const budgets = listToolLines(asked.call.tool, asked.rules).flatMap(({ budget = [] }) => budget);
@@ -142,37 +132,14 @@ function explainBudget(asked: AskingCall): string | undefined {
   return texts.length === spent.length ? `${capitalizeFirstLetter(OVER_BUDGET)}${texts.join(' and ')}.` : undefined;
 }
 
-function describeBudgetInWords(asked: AskingCall, { sum, by, max, per }: Budget): string {
-  const [, count = '', letter = ''] = /^(\d+)([smhd])$/.exec(per) ?? [];
-  const unit = PERIODS.get(letter);
-  const period = unit === undefined ? per : count === '1' ? unit : `${count} ${unit}s`;
-  const each = by === undefined ? '' : ` for each ${nameValue(asked, by.replace(/(?<=\.\w+)(?:\.id|_id|Id)$/, ''))}`;
-  if (sum === undefined) return `${max} ${max === 1 ? 'call' : 'calls'} per ${period}${each}`;
-  const money = formatAmount(asked, sum, max);
-  return `${money ?? `${max} (${nameValue(asked, sum)})`} per ${period}${each}`;
-}
-
 function readValue({ call }: AskingCall, path: string): unknown {
   return readPath({ input: call.input as JsonObject }, path);
 }
 
 function stateValue(asked: AskingCall, path: string, value: number): string {
-  return `The ${nameValue(asked, path)} ${asked.isEdited ? 'was' : 'is'} ${formatNumber(asked, path, value)}`;
-}
-
-/** Returns the label of a value as a word within a sentence. An expression stays as it is. */
-function nameValue({ show }: AskingCall, path: string): string {
-  if (!/^[\w.]+$/.test(path)) return path;
-  const label = show.find((field) => field.path === path)?.label ?? toLabel(path.split('.').at(-1) ?? path);
-  return label.replace(/^\p{Lu}(?!\p{Lu})/u, (letter) => letter.toLowerCase());
+  return `The ${nameRuleValue(asked, path)} ${asked.isEdited ? 'was' : 'is'} ${formatNumber(asked, path, value)}`;
 }
 
 function formatNumber(asked: AskingCall, path: string, value: number): string {
-  return formatAmount(asked, path, value) ?? guessMoney(path, value) ?? String(value);
-}
-
-function formatAmount({ show, values }: AskingCall, path: string, value: number): string | undefined {
-  const field = show.find((each) => each.path === path && each.format !== 'text');
-  const changed = writePath({ ...values }, path.split('.'), value) as unknown as CallValues;
-  return field && formatField(field, changed, 'UTC');
+  return formatRuleValue(asked, path, value) ?? guessMoney(path, value) ?? String(value);
 }

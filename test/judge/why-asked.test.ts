@@ -74,7 +74,7 @@ it.each<[string, string[], string | undefined]>([
   ],
   ['only a reason of its own', ['ask: [{ tool: quote, because: sales checks these }]'], undefined],
   ['no allow line', [ASK], 'This tool always needs an approval.'],
-  ['no line', ['allow: [tool: other]'], 'No rule allows this call, so a person decides.'],
+  ['no line', ['allow: [tool: other]'], 'No rule allows this automatically.'],
   ['a condition that cannot be evaluated', ['ask: [{ tool: quote, when: input.sum > 5 }]'], undefined],
 ])('explains a request under rules with %s', (_, lines, sentence) => {
   expect(explain(lines)).toBe(sentence);

@@ -1,14 +1,14 @@
 import { structuredPatch } from 'diff';
 import { shortenVersion } from '../../policy/rule-source.ts';
-import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import type { RulesChange } from './rule-record.ts';
 
 // Comparing two long files that share nothing takes seconds.
 const MAX_EDITS = 500;
 
-export function RulesHistory({ changes, clock }: { changes: readonly RulesChange[]; clock: Clock }): Html {
+export function RulesHistory({ changes, viewer }: { changes: readonly RulesChange[]; viewer: Viewer }): Html {
   if (changes.length === 0) return <></>;
   return (
     <section class="group">
@@ -19,16 +19,16 @@ export function RulesHistory({ changes, clock }: { changes: readonly RulesChange
             <details class="entry">
               <summary>
                 <Icon name="dot" />
-                <span class="entry-text">{escapeMisleadingCharacters(describeChange(change))}</span>
+                <span class="entry-text">{escapeMisleadingCharacters(describeChange(change, viewer))}</span>
                 <time class="deadline" datetime={change.entry.time}>
-                  {clock.formatDateTime(change.entry.time)}
+                  {viewer.clock.formatDateTime(change.entry.time)}
                 </time>
                 <Icon name="right" tone="arrow" />
               </summary>
               <div>
                 <ChangedLines {...change} />
                 <p class="small">
-                  <a href={`/ledger/${change.entry.position}`}>Entry {change.entry.position} of the ledger</a>
+                  <a href={`/ledger/${change.entry.position}`}>Ledger entry {change.entry.position}</a>
                 </p>
               </div>
             </details>
@@ -36,23 +36,26 @@ export function RulesHistory({ changes, clock }: { changes: readonly RulesChange
         ))}
       </ul>
       <p class="small hint">
-        <a href="/ledger?run=rules">All changes to rules</a>
+        <a href="/ledger?run=rules">All rule changes</a>
       </p>
     </section>
   );
 }
 
-function describeChange({ entry: { type, body } }: RulesChange): string {
-  const { version, by, reason, error, source } = body as Readonly<Record<string, string | null | undefined>>;
-  const what =
-    type === 'rules.removed'
-      ? 'Removed'
-      : error
-        ? 'The file was saved with a mistake'
-        : version
-          ? `Version ${shortenVersion(version)} ${source === 'applied' ? 'applied' : 'read from the file'}`
-          : 'No rules file';
+type ChangeFields = Readonly<Record<string, string | null | undefined>>;
+
+function describeChange({ entry: { type, body } }: RulesChange, viewer: Viewer): string {
+  const fields = body as ChangeFields;
+  const { by, reason } = fields;
+  const what = type === 'rules.removed' ? 'Removed' : describeVersion(fields, viewer);
   return `${what}${by ? ` by ${by}` : ''}${reason ? `: ${reason}` : ''}`;
+}
+
+function describeVersion({ version, error, source }: ChangeFields, viewer: Viewer): string {
+  if (error) return 'Invalid rules saved';
+  if (!version) return 'No rules file';
+  if (isOnlyApprover(viewer)) return 'Updated';
+  return `Version ${shortenVersion(version)} ${source === 'applied' ? 'applied' : 'loaded from the file'}`;
 }
 
 function ChangedLines({ before = '', after = '' }: RulesChange): Html {

@@ -1,24 +1,36 @@
-import { describeBudget } from '../../judge/budget.ts';
+import { describeBudgetLeft, describeBudgetScope } from '../../judge/budget-words.ts';
+import { describeBudget, listBudgets } from '../../judge/budget.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
+import { shortenValue } from '../../judge/display/shown-values.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import { RULES, type Permission, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
+import { formatCallLine } from '../../policy/call/call-to-show.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
+import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import type { BudgetRecord, LineRecord, RulesRecord } from './rule-record.ts';
+import type { BudgetBalance } from './rule-budgets.ts';
+import type { LineRecord, RulesRecord } from './rule-record.ts';
 import type { ShownRules } from './rule-sets.ts';
 
 const BADGES = { allow: ['is-done', 'Allow'], ask: ['is-open', 'Ask'], deny: ['is-rejected', 'Deny'] } as const;
-const AMOUNT = new Intl.NumberFormat('en', { maximumFractionDigits: 6 });
 
 export function VerdictBadge({ verdict }: { verdict: Permission }): Html {
   const [tone, label] = BADGES[verdict];
   return <span class={`badge ${tone}`}>{label}</span>;
 }
 
-/** Shows the lines in the order of the file. Below a file, its built-in rules are folded. */
-export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: RulesRecord }): Html {
+interface RuleLinesProps {
+  readonly sort: ShownRules['sort'];
+  readonly record: RulesRecord;
+  readonly viewer: Viewer;
+}
+
+/** Shows the rules in the order of the file. Below a file, its built-in rules are folded. */
+export function RuleLines({ sort, record, viewer }: RuleLinesProps): Html {
   const isFolded = ({ line }: LineRecord): boolean => sort === 'project' && line.line === undefined;
   const folded = record.lines.filter(isFolded);
   return (
@@ -26,7 +38,7 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
       {record.lines
         .filter((each) => !isFolded(each))
         .map((each) => (
-          <LineRow {...each} />
+          <LineRow {...each} viewer={viewer} />
         ))}
       {folded.length > 0 && (
         <li>
@@ -37,7 +49,7 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
             </summary>
             <ul>
               {folded.map((each) => (
-                <LineRow {...each} />
+                <LineRow {...each} viewer={viewer} />
               ))}
             </ul>
           </details>
@@ -45,7 +57,7 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
       )}
       <li class="rule-line">
         <VerdictBadge verdict="ask" />
-        <p>{sort === 'agent' ? 'All other calls' : 'Other MCP tools that may change something'}</p>
+        <p>{sort === 'agent' ? 'All other calls' : 'Other connected tools that can make changes'}</p>
         <CallCount count={record.unmatched.count} />
         <Answers answers={record.unmatched.answers} />
       </li>
@@ -59,40 +71,76 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
   );
 }
 
-function LineRow({ line, count, answers, budgets }: LineRecord): Html {
-  const { verdict, kind, text, when, budget } = line;
+function LineRow({ line, count, escalated, answers, budgets, viewer }: LineRecord & { viewer: Viewer }): Html {
+  const { verdict, kind, budget } = line;
   const isCounted = count > 0 || verdict !== 'allow' || kind === 'tool' || budget !== undefined;
+  const place = line.line === undefined ? [] : [`Line ${line.line}`];
+  const details = [...(viewer.isOperator ? place : []), ...listDetails(line)];
   return (
     <li class="rule-line">
       <VerdictBadge verdict={verdict} />
       <div>
-        <p>
-          {kind === 'write' && 'write '}
-          <code>
-            <b>{escapeMisleadingCharacters(text)}</b>
-          </code>
-          {line.except && escapeMisleadingCharacters(` except ${line.except.map((each) => each.text).join(', ')}`)}
-          {when !== undefined && (
-            <>
-              {' '}
-              when <code>{escapeMisleadingCharacters(when)}</code>
-            </>
-          )}
-        </p>
-        <small>{escapeMisleadingCharacters(listDetails(line).join(' · '))}</small>
+        {viewer.isOperator ? <RuleAsWritten rule={line} /> : <RuleInWords rule={line} />}
+        <small>{escapeMisleadingCharacters(details.join(' · '))}</small>
         {budgets.map((each) => (
           <BudgetLeft {...each} />
         ))}
+        {(viewer.isOperator ? budget !== undefined : line.line !== undefined) && (
+          <Fold>
+            {!viewer.isOperator && <RuleAsWritten rule={line} />}
+            <small>
+              {escapeMisleadingCharacters([...place, ...listBudgets(line).map(describeBudget)].join(' · '))}
+            </small>
+          </Fold>
+        )}
       </div>
       {isCounted && <CallCount count={count} />}
-      <Answers answers={answers} />
+      <Answers answers={answers} escalated={escalated} />
     </li>
   );
 }
 
-function Answers({ answers }: Pick<LineRecord, 'answers'>): Html {
+function RuleAsWritten({ rule: { kind, text, except, when } }: { rule: RuleLine }): Html {
+  return (
+    <p>
+      {kind === 'write' && 'write '}
+      <code>
+        <b>{escapeMisleadingCharacters(text)}</b>
+      </code>
+      {except && escapeMisleadingCharacters(` except ${except.map((each) => each.text).join(', ')}`)}
+      {when !== undefined && (
+        <>
+          {' '}
+          when <code>{escapeMisleadingCharacters(when)}</code>
+        </>
+      )}
+    </p>
+  );
+}
+
+function RuleInWords({ rule }: { rule: RuleLine }): Html {
+  return (
+    <p>
+      <b>{escapeMisleadingCharacters(nameSubject(rule))}</b>
+      {rule.except && escapeMisleadingCharacters(` except ${rule.except.map(nameSubject).join(', ')}`)}
+      {rule.when !== undefined && ' in some cases'}
+    </p>
+  );
+}
+
+/** Commands, paths and patterns stay as written. */
+function nameSubject({ kind, text }: Pick<RuleLine, 'kind' | 'text'>): string {
+  if (kind === 'write') return `Changes to ${text}`;
+  if (kind === 'run') return text;
+  if (text === '*') return 'Any tool';
+  const names = text.split(/[|,]/).map((name) => name.trim());
+  return names.map((name) => (name.includes('*') ? name : nameToolInWords(name))).join(', ');
+}
+
+function Answers({ answers, escalated = 0 }: Pick<LineRecord, 'answers'> & { escalated?: number }): Html {
+  const asked = escalated === 0 ? [] : [`${countText(escalated, 'other call')} needed approval`];
   // On a phone, the line breaks only between two figures.
-  const figures = (answers?.listFigures() ?? []).map((figure) => figure.replaceAll(' ', '\u00A0'));
+  const figures = [...asked, ...(answers?.listFigures() ?? []).map((figure) => figure.replaceAll(' ', '\u00A0'))];
   return figures.length === 0 ? <></> : <small class="rule-answers">{figures.join('\u00A0· ')}</small>;
 }
 
@@ -100,35 +148,33 @@ function CallCount({ count }: { count: number }): Html {
   return <span class={count === 0 ? 'deadline' : 'deadline rule-count'}>{countText(count, 'call')}</span>;
 }
 
-function listDetails({ verdict, kind, text, line, because, terms = {}, isIrreversible }: RuleLine): string[] {
+function listDetails({ verdict, kind, text, because, terms = {}, isIrreversible }: RuleLine): string[] {
   const { approvers, quorum, timeoutSeconds } = terms;
   return [
-    line !== undefined && `Line ${line}`,
     because ?? (kind === 'rule' && verdict !== 'allow' && RULES[text as RuleName].because),
-    approvers && `${quorum === undefined ? 'asks' : `needs ${quorum} of`} ${approversText(approvers)}`,
+    approvers && `${quorum === undefined ? 'goes to' : `needs ${quorum} of`} ${approversText(approvers)}`,
     approvers === undefined && quorum !== undefined && `needs ${quorum} approvals`,
-    timeoutSeconds !== undefined && `within ${formatRoughDuration(timeoutSeconds * 1_000)}`,
-    isIrreversible !== undefined && (isIrreversible ? 'irreversible' : 'reversible'),
+    timeoutSeconds !== undefined && `${formatRoughDuration(timeoutSeconds * 1_000)} to decide`,
+    isIrreversible !== undefined && (isIrreversible ? "can't be undone" : 'can be undone'),
   ].filter((detail) => typeof detail === 'string');
 }
 
-/** The values of `by` are not stored, so each total is known by its calls. */
-function BudgetLeft({ budget, totals }: BudgetRecord): Html {
+function BudgetLeft({ budget, formats, left, calls, lastCall, holder }: BudgetBalance): Html {
   return (
-    <>
-      {(totals.length === 0 ? [{ spent: 0, calls: 0 }] : totals).map(({ spent, calls, lastCall }) => {
-        const left = Math.max(budget.max - spent / 1e6, 0);
-        const after = `, after ${countText(calls, 'call')}${lastCall === undefined ? '' : `, last: ${lastCall}`}`;
-        return (
-          <label class="rule-budget">
-            <meter min={0} max={budget.max} low={budget.max / 5} optimum={budget.max} value={left} />
-            <small>
-              <b>{AMOUNT.format(left)} left</b> of {escapeMisleadingCharacters(describeBudget(budget))}
-              {budget.by !== undefined && calls > 0 && escapeMisleadingCharacters(after)}
-            </small>
-          </label>
-        );
-      })}
-    </>
+    <label class="rule-budget">
+      <meter min={0} max={budget.max} low={budget.max / 5} optimum={budget.max} value={left} />
+      <small>
+        <b>{escapeMisleadingCharacters(describeBudgetLeft(formats, budget, left))}</b>
+        {holder !== undefined && <> for {escapeMisleadingCharacters(shortenValue(holder))}</>}. The budget is{' '}
+        {escapeMisleadingCharacters(describeBudgetScope(formats, budget))}.
+        {budget.by !== undefined && calls > 0 && (
+          <>
+            {' '}
+            Used by {countText(calls, 'call')}
+            {lastCall && <>, most recently “{escapeMisleadingCharacters(formatCallLine(lastCall))}”</>}.
+          </>
+        )}
+      </small>
+    </label>
   );
 }

@@ -2,29 +2,25 @@ import { dirname, sep } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RequestRow } from '../../contract/request-table.ts';
-import { findBudgetProject } from '../../judge/budget-project.ts';
-import { listBudgets, toLimit } from '../../judge/budget.ts';
-import { describeLine, type Budget, type RuleLine } from '../../judge/rule-line.ts';
+import type { Audience } from '../../judge/display/show-call.ts';
+import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { findRulesFile } from '../../rules/file.ts';
-import type { Spending } from '../../store/call/budget-spending.ts';
 import type { Store } from '../../store/open.ts';
 import type { LineCount } from '../../store/overview/rule-figures.ts';
 import { LineAnswers } from './line-answers.ts';
+import { readBudgetBalances, type BudgetBalance } from './rule-budgets.ts';
 import { loadVersion, type ShownRules } from './rule-sets.ts';
 
 /** A line with what it has done. */
 export interface LineRecord {
   readonly line: RuleLine;
+  /** The calls that got the rule's verdict. */
   readonly count: number;
+  /** The calls that matched an `allow` rule but still needed approval, for example because of its budget. */
+  readonly escalated: number;
   readonly answers: LineAnswers | undefined;
-  readonly budgets: readonly BudgetRecord[];
-}
-
-/** A budget with the totals that are closest to its limit. */
-export interface BudgetRecord {
-  readonly budget: Budget;
-  readonly totals: readonly Spending[];
+  readonly budgets: readonly BudgetBalance[];
 }
 
 export interface RulesChange {
@@ -43,7 +39,7 @@ export interface RulesRecord {
 }
 
 /** What the ledger and the table of requests say about the line that decided a call. */
-type Citation = Omit<LineCount, 'count'>;
+type Citation = Omit<LineCount, 'count' | 'asked'>;
 
 /** Returns the key of the cited line, or undefined if other rules than those shown have decided. */
 type FindLine = (citation: Citation) => Promise<string | undefined>;
@@ -54,25 +50,35 @@ const SEARCHED_CHANGES = 1_000;
 const NO_LINE = ['', 'changing-tool'];
 const UNMATCHED = 'unmatched';
 
-export async function readRulesRecord(shown: ShownRules, from: string, store: Store): Promise<RulesRecord> {
+export async function readRulesRecord(
+  shown: ShownRules,
+  from: string,
+  store: Store,
+  audience: Audience,
+): Promise<RulesRecord> {
   const { sort, id, loaded } = shown;
   const entries = await listChanges(shown, store);
   const versions = new Set([loaded.version, ...entries.map(({ body }) => body['version'])]);
   const agent = sort === 'agent' ? id : undefined;
   const findLine = createLineFinder(shown, versions, store);
   const counts = new Map<string | undefined, number>();
+  const asked = new Map<string | undefined, number>();
   for (const counted of await store.overview.countByLine(from, agent)) {
     const key = await findLine(counted);
     counts.set(key, (counts.get(key) ?? 0) + counted.count);
+    asked.set(key, (asked.get(key) ?? 0) + counted.asked);
   }
   const answers = await collectAnswers(store.requestTable.stream({ since: from, agent }), findLine);
   const lines: LineRecord[] = [];
   for (const line of loaded.rules.lines.filter(({ kind }) => sort !== 'agent' || kind === 'tool')) {
     const key = identifyLine(line);
-    const budgets = await readBudgets(line, shown, store);
-    lines.push({ line, count: counts.get(key) ?? 0, answers: answers.get(key), budgets });
+    const budgets = await readBudgetBalances(line, shown, store, audience);
+    const escalated = line.verdict === 'allow' ? (asked.get(key) ?? 0) : 0;
+    const count = (counts.get(key) ?? 0) - escalated;
+    lines.push({ line, count, escalated, answers: answers.get(key), budgets });
     // Of two equal lines, the first decides.
     counts.delete(key);
+    asked.delete(key);
     answers.delete(key);
   }
   return {
@@ -144,16 +150,6 @@ async function identifyCounted(
 
 function identifyLine(line: RuleLine): string {
   return `${line.verdict} ${line.kind} ${describeLine(line)}`;
-}
-
-function readBudgets(line: RuleLine, { sort, id, loaded }: ShownRules, store: Store): Promise<BudgetRecord[]> {
-  return Promise.all(
-    listBudgets(line).map(async (budget) => {
-      const limit = toLimit(line, budget, loaded.rules.lines);
-      const placed = sort === 'project' ? { ...limit, project: findBudgetProject(dirname(id)) } : limit;
-      return { budget, totals: await store.budgets.listSpending(id, placed) };
-    }),
-  );
 }
 
 async function readChange(entry: LedgerEntry, store: Store): Promise<RulesChange> {

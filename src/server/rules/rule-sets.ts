@@ -26,7 +26,7 @@ const BUILT_IN: ShownRules = {
   sort: 'built-in',
   id: '',
   name: 'Built-in rules',
-  origin: 'for coding agents in folders without a rules file',
+  origin: 'For coding agents in projects without their own rules',
   source: undefined,
   loaded: { rules: DEFAULT_RULES },
 };
@@ -76,7 +76,7 @@ async function showProject(stored: SourceChange, store: Store): Promise<ShownRul
   const source = read ?? stored;
   const { owner: file, version, text } = source;
   const loaded = text === undefined && version !== null ? await loadVersion(version, store) : load(text);
-  const state = read === undefined ? '; the file is not here, so this is its last stored version' : '';
+  const state = read === undefined ? "; the file isn't on this server, so this is its last stored version" : '';
   const origin = `${file}${version === null ? '' : `, version ${shortenVersion(version)}`}${state}`;
   return { sort: 'project', id: file, name: basename(dirname(file)), origin, source, loaded };
 }

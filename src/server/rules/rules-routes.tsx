@@ -1,4 +1,5 @@
 import type { Context } from 'hono';
+import { toAudience } from '../frame/clock.ts';
 import { MessagePage } from '../frame/message.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
 import type { Page, PageEnv, ServerOptions } from '../routes.ts';
@@ -28,12 +29,11 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
     const all = await listShownRules(options);
     const shown = all.find(({ sort, id }) => sort === context.req.param('sort') && id === wanted);
     if (shown === undefined) {
-      const text =
-        'These rules are not in force. Only agents with a key, and projects with a rules file, have their own.';
+      const text = 'Mandate has no rules for this agent or project. It may have been removed.';
       return context.html(<MessagePage title="Not found" text={text} />, 404);
     }
     const period = parsePeriodQuery({ period: length === 'all' ? '30d' : length }, viewer.clock, '7d');
-    const record = await readRulesRecord(shown, period.from ?? '', options.store);
+    const record = await readRulesRecord(shown, period.from ?? '', options.store, toAudience(viewer.clock));
     const { dataFolder, env = {} } = options.agentCalls ?? {};
     const reach = {
       mayReadFiles: viewer.isOperator,

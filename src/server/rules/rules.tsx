@@ -1,7 +1,9 @@
+import { dirname } from 'node:path';
 import { describeMeaning, listBypasses } from '../../judge/line-conflicts.ts';
-import { countText } from '../../policy/review/phrases.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { Fold } from '../frame/fold.tsx';
+import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import { Icon, type Html, type IconName } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { PeriodTabs, type ShownPeriod } from '../record/period.tsx';
@@ -12,8 +14,8 @@ import { rulesPath, type ShownRules } from './rule-sets.ts';
 import { TrialForm, type Tried } from './trial-form.tsx';
 
 const GROUPS: readonly (readonly [title: string, icon: IconName, sorts: readonly ShownRules['sort'][]])[] = [
-  ['Agents with a key', 'agent', ['agent']],
-  ['Coding agents and MCP servers, by project', 'rules', ['project', 'built-in']],
+  ['Agents', 'agent', ['agent']],
+  ['Coding agents and connected tools', 'rules', ['project', 'built-in']],
 ];
 
 export function RulesPage({ viewer, all }: { viewer: Viewer; all: readonly ShownRules[] }): Html {
@@ -31,9 +33,9 @@ export function RulesPage({ viewer, all }: { viewer: Viewer; all: readonly Shown
                     <Icon name={shown.sort === 'built-in' ? 'shield' : icon} />
                     <p class="row-title">
                       <a href={rulesPath(shown)}>{escapeMisleadingCharacters(shown.name)}</a>
-                      {Boolean(shown.source?.faults) && <span class="badge is-failed">Has mistakes</span>}
+                      {Boolean(shown.source?.faults) && <span class="badge is-failed">Invalid</span>}
                     </p>
-                    <small class="rule-origin">{escapeMisleadingCharacters(shown.origin)}</small>
+                    <small class="rule-origin">{escapeMisleadingCharacters(describeOrigin(shown, viewer))}</small>
                   </li>
                 ))}
               </ul>
@@ -42,11 +44,27 @@ export function RulesPage({ viewer, all }: { viewer: Viewer; all: readonly Shown
         );
       })}
       <p class="small hint">
-        To change rules, edit their file, or run <code>mandate apply</code>. An operator may also have set a minimum for
-        approvals, which <code>mandate rules</code> shows.
+        {viewer.isOperator ? (
+          <>
+            To change the rules, edit their file or run <code>mandate apply</code>. Run <code>mandate rules</code> to
+            see any minimum approval requirements.
+          </>
+        ) : (
+          <>To change a rule, ask {escapeMisleadingCharacters(viewer.operators)}.</>
+        )}
       </p>
     </Frame>
   );
+}
+
+/** Approvers have no use for the file and its version. */
+function describeOrigin({ sort, id, origin, source, loaded }: ShownRules, viewer: Viewer): string {
+  if (sort === 'built-in' || !isOnlyApprover(viewer)) return origin;
+  if (sort === 'project') return `For the project in ${dirname(id)}`;
+  if (source?.faults) return 'Every call is denied';
+  if (!source?.file) return 'No rules yet, so every call needs approval';
+  if (loaded.isMissing) return "Mandate can't find this agent's rules";
+  return 'What this agent may do, and what needs approval';
 }
 
 interface RuleSetProps {
@@ -58,40 +76,51 @@ interface RuleSetProps {
 }
 
 export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetProps): Html {
-  const { sort, id, name, origin, source, loaded } = shown;
+  const { sort, id, name, source, loaded } = shown;
   const { approvers, isShadow } = loaded.rules;
   return (
-    <Frame title={`Rules of ${name}`} place="Rules" viewer={viewer} top={<BackLink href="/rules">Rules</BackLink>}>
+    <Frame title={`Rules: ${name}`} place="Rules" viewer={viewer} top={<BackLink href="/rules">Rules</BackLink>}>
       <header class="head">
         <h1>{escapeMisleadingCharacters(name)}</h1>
-        <p class="byline rule-origin">{escapeMisleadingCharacters(origin)}</p>
+        <p class="byline rule-origin">{escapeMisleadingCharacters(describeOrigin(shown, viewer))}</p>
       </header>
       {source?.faults && (
         <Notice isBad>
           <>
-            <b>The file has {countText(source.faults.split('\n').length, 'mistake')}.</b>{' '}
+            <b>These rules are invalid.</b>{' '}
             {sort === 'agent'
-              ? 'Every call is denied until it is corrected.'
-              : 'Until it is corrected, coding agents follow the last working version below, and MCP servers run no tool.'}{' '}
-            {escapeMisleadingCharacters(source.faults)}
+              ? "Every call is denied until they're fixed."
+              : "Until they're fixed, coding agents follow the last valid version below, and connected tools don't run."}{' '}
+            {viewer.isOperator && escapeMisleadingCharacters(source.faults)}
           </>
         </Notice>
       )}
-      {isShadow && sort !== 'agent' && (
-        <Notice>These rules are in shadow mode, so they do not stop coding agents.</Notice>
+      {source?.faults && !viewer.isOperator && (
+        <Fold>
+          <p>{escapeMisleadingCharacters(source.faults)}</p>
+        </Fold>
       )}
-      {listBypasses(loaded.rules).map(({ line, message }) => (
-        <Notice>{escapeMisleadingCharacters(`Line ${line}: ${message}.`)}</Notice>
-      ))}
+      {isShadow && sort !== 'agent' && (
+        <Notice>These rules are being tested in shadow mode, so they don't stop coding agents.</Notice>
+      )}
+      {!isOnlyApprover(viewer) &&
+        listBypasses(loaded.rules).map(({ line, message }) => (
+          <Notice>{escapeMisleadingCharacters(`Line ${line}: ${message}.`)}</Notice>
+        ))}
       <PeriodTabs action={`/rules/${sort}`} shown={period} others={{ id }} />
-      <RuleLines sort={sort} record={record} />
+      <RuleLines sort={sort} record={record} viewer={viewer} />
       <p class="small hint">
-        {describeMeaning(loaded.rules)}{' '}
-        {approvers && <>Approvers, unless a line names others: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
-        {sort !== 'agent' && 'The counts leave out most allowed calls of coding agents.'}
+        {describePrecedence(loaded.rules, viewer)}{' '}
+        {approvers && <>Default approvers: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
+        {sort !== 'agent' && "Most calls that coding agents are allowed to make aren't counted."}
       </p>
       <TrialForm viewer={viewer} shown={shown} tried={tried} />
-      <RulesHistory changes={record.changes} clock={viewer.clock} />
+      <RulesHistory changes={record.changes} viewer={viewer} />
     </Frame>
   );
+}
+
+function describePrecedence(rules: RuleSet, { isOperator }: Viewer): string {
+  if (rules.version === 2) return 'Every matching rule applies, and Deny always wins.';
+  return isOperator ? describeMeaning(rules) : 'An earlier rule is an exception to later ones.';
 }

@@ -3,7 +3,6 @@ import { MAX_CALL_BYTES } from '../../contract/call/call.ts';
 import { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
-import { describeUses } from '../../judge/budget.ts';
 import type { Context } from '../../judge/context.ts';
 import { explainCall, explainTool, formatLineNotes } from '../../judge/explain.ts';
 import { listFetchable } from '../../judge/facts/source.ts';
@@ -20,15 +19,15 @@ export type TrialCall = Readonly<Record<'tool' | 'input' | 'facts', string>>;
 
 export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'because'> {
   readonly verdict: Permission;
-  /** Set if the call runs unasked while this budget lasts. */
-  readonly budget: string | undefined;
+  /** Whether the call is only allowed while a budget lasts. */
+  readonly hasBudget: boolean;
   /** What became of each matching line, if there are several. */
   readonly notes?: readonly string[];
   /** Set if the text was judged as a shell command, although it looks like a tool. */
   readonly isAmbiguous?: boolean;
 }
 
-export type TrialResult = TrialVerdict | { readonly problem: string };
+export type TrialResult = TrialVerdict | { readonly field: keyof TrialCall; readonly problem: string };
 
 const SERVER_TOOL = /^([\w.-]+)\/([\w.-]+)$/;
 
@@ -43,9 +42,9 @@ interface Reach {
 export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, machine }: Reach): TrialResult {
   const tool = trial.tool.trim();
   const [input, context] = [parseField(trial.input, 'arguments'), parseField(trial.facts, 'facts')];
-  if (tool === '') return { problem: 'Enter the call that you want to try.' };
-  if (typeof input === 'string') return { problem: input };
-  if (typeof context === 'string') return { problem: context };
+  if (tool === '') return { field: 'tool', problem: 'Enter the call that you want to try.' };
+  if (typeof input === 'string') return { field: 'input', problem: input };
+  if (typeof context === 'string') return { field: 'facts', problem: context };
   const { sort, id, source, loaded } = shown;
   if (sort === 'agent') {
     const [call, faults] = [{ tool, input: input ?? {}, context }, source?.faults ?? undefined];
@@ -91,7 +90,7 @@ function parseField(text: string, name: string): JsonObject | string | undefined
 }
 
 function toVerdict({ verdict, rule, line, because, budget }: Omit<ToolJudgement, 'terms'>): TrialVerdict {
-  const decided = { rule, ...(line !== undefined && { line }), budget: budget && describeUses([budget].flat()) };
+  const decided = { rule, ...(line !== undefined && { line }), hasBudget: budget !== undefined };
   if (budget !== undefined) return { ...decided, verdict: 'allow', because: '' };
   return { ...decided, verdict: verdict === 'unmatched' ? 'ask' : verdict, because };
 }

@@ -1,7 +1,7 @@
 import { sql, type Kysely } from 'kysely';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import type { BudgetLimit } from '../../judge/budget.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Tables } from '../database/tables.ts';
 import { findPredecessor, listKnownBudgets, selectInherited } from './budget-heirs.ts';
 import { getOwner, getPeriodStart, type Spender } from './budget-owner.ts';
@@ -11,8 +11,8 @@ export interface Spending {
   /** In millionths. */
   readonly spent: number;
   readonly calls: number;
-  /** For a budget with `by`, whose values are not stored: the title of the last call, unless that was removed. */
-  readonly lastCall?: string | undefined;
+  /** The last call, unless it was removed. The values of `by` aren't stored, so only this says whose total it is. */
+  readonly lastCall?: RequestState | undefined;
 }
 
 const MAX_TOTALS = 5;
@@ -28,19 +28,19 @@ export async function listSpending(db: Kysely<Tables>, spender: Spender, limit: 
   const uses = sql`select draft_id, part, amount, used_at from budget_uses where agent = ${owner} and budget = ${key}
     ${from === undefined ? sql`` : sql`union all ${selectInherited({ owner, key }, from)}`}`;
   // Times have one length, so the largest text ends with the id of the last call.
-  const { rows } = await sql<{ part: string; spent: number | string; calls: number | string; last: string }>`
-    select part, sum(amount) as spent, count(*) as calls, max(used_at || draft_id) as last from (${uses}) as uses
+  const { rows } = await sql<{ spent: number | string; calls: number | string; last: string }>`
+    select sum(amount) as spent, count(*) as calls, max(used_at || draft_id) as last from (${uses}) as uses
     where used_at > ${start} group by part order by spent desc, last desc limit ${MAX_TOTALS}`.execute(db);
   return Promise.all(
-    rows.map(async ({ part, spent, calls, last }) => ({
+    rows.map(async ({ spent, calls, last }) => ({
       spent: Number(spent),
       calls: Number(calls),
-      lastCall: part === '' ? undefined : await readTitle(db, last.slice(start.length)),
+      lastCall: await readRequest(db, last.slice(start.length)),
     })),
   );
 }
 
-async function readTitle(db: Kysely<Tables>, id: string): Promise<string | undefined> {
+async function readRequest(db: Kysely<Tables>, id: string): Promise<RequestState | undefined> {
   const row = await db.selectFrom('requests').select('state').where('id', '=', id).executeTakeFirst();
-  return row && (JSON.parse(row.state) as Partial<CallRequest>).draft?.call.question.title;
+  return row && (JSON.parse(row.state) as RequestState);
 }

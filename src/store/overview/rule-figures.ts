@@ -13,6 +13,8 @@ export interface LineCount {
   readonly rulesVersion?: string | undefined;
   readonly folder?: string | undefined;
   count: number;
+  /** How many of those needed approval. A call that is over budget cites the `allow` rule with the budget. */
+  asked: number;
 }
 
 /** Reads what the rules have done. */
@@ -27,12 +29,16 @@ export function createRuleFigures(database: Database) {
       const conditions = sql`(${sql.join(CALL_RESULTS.map(sqlIsCall), sql` or `)}) and time || '' >= ${from}
         ${agent === undefined ? sql`` : sql`and ${sqlIsInSessionOf(agent)}`}`;
       for await (const window of splitLedger(database, { from })) {
-        const query = sql<{ body: string }>`select body from ledger where ${window} and ${conditions}`;
-        for (const { body } of (await database.read((db) => query.execute(db))).rows) {
+        const query = sql<{
+          type: string;
+          body: string;
+        }>`select type, body from ledger where ${window} and ${conditions}`;
+        for (const { type, body } of (await database.read((db) => query.execute(db))).rows) {
           const { rule = '', line, rulesVersion, folder } = JSON.parse(body) as Partial<LineCount>;
           const key = JSON.stringify([rule, line, rulesVersion, folder]);
-          const counted = counts.get(key) ?? { rule, line, rulesVersion, folder, count: 0 };
+          const counted = counts.get(key) ?? { rule, line, rulesVersion, folder, count: 0, asked: 0 };
           counted.count += 1;
+          if (type === 'call.asked') counted.asked += 1;
           counts.set(key, counted);
         }
       }

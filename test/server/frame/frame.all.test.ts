@@ -3,6 +3,7 @@ import { Hardening } from '../../../src/contract/dispatch/limits.ts';
 import { describeOnEachDatabase, describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { fillRecords } from '../../support/example-records.ts';
 import { PageWorld } from '../../support/page-world.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
 
 async function openAsAna(world: PageWorld): Promise<(path: string) => Promise<string>> {
   await world.people('ana');
@@ -39,6 +40,36 @@ describeOnEachDatabase('the navigation', (fresh) => {
 });
 
 describeOnSqlite('the page', (fresh) => {
+  it.each([
+    ['an approver', [], false],
+    ['an auditor', [{ id: 'ana' }], true],
+  ])('has a menu that suits %s', async (_, auditors, hasStatus) => {
+    const read = await openAsAna(new PageWorld(await openFresh(fresh), { operators: [{ id: 'gus' }], auditors }));
+
+    expect(listPlaces(await read('/status')).includes('status')).toBe(hasStatus);
+  });
+
+  it('shows an approver no commands, IDs or server parts outside a fold', async () => {
+    const world = new PageWorld(await openFresh(fresh), { operators: [{ id: 'gus' }] });
+    const read = await openAsAna(world);
+    const runs = Object.values(await fillRecords(world.store)).filter((path) => /^\/runs(?!.*stages)/.test(path));
+    await world.store.pauses.pause(
+      { scope: 'executors' },
+      { by: 'gus', reason: 'upgrade', time: new Date().toISOString() },
+    );
+
+    for (const path of [...runs, '/status', '/stop', '/rules', '/rules/built-in', '/unknown', '/me', '/sign-in'])
+      expect(readUnfoldedText(await read(path))).not.toMatch(
+        /Temporal|[Ww]orker|[Ee]xecutor|[Ss]chema|mandate [a-z]|\bP\d\b|[\da-f]{16}/,
+      );
+  });
+
+  it('shows a refused token as an error of its field', async () => {
+    const answer = await new PageWorld(await openFresh(fresh)).send('/sign-in', { token: 'wrong' });
+
+    expect(await answer.text()).toMatch(/aria-invalid="true"[^>]*><\/label><p[^>]*role="alert"/);
+  });
+
   it('serves each font of its style sheet without a session, to be kept', async () => {
     const world = new PageWorld(await openFresh(fresh));
     const style = await (await world.get('/assets/style.css')).text();

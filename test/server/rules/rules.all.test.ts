@@ -10,6 +10,7 @@ import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
+import { readUnfoldedText } from '../../support/unfolded-text.ts';
 import { until } from '../../support/until.ts';
 
 const LINES = `deny:
@@ -30,8 +31,9 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   let world: CallWorld;
   let page: PageWorld;
   let cookie: string;
+  let operator: string;
   let file: string;
-  const read = async (path: string): Promise<string> => (await page.get(path, cookie)).text();
+  const read = async (path: string, as = cookie): Promise<string> => (await page.get(path, as)).text();
   const rowsOf = async (query: string): Promise<string[]> =>
     Array.from((await read(`/ledger?${query}`)).matchAll(/<span class="entry-text">(.*?)<time/g), ([, text = '']) =>
       textOf(text).trim(),
@@ -60,7 +62,8 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     });
     file = join(world.mandate.folder, 'applied.yaml');
     page = new PageWorld(world.mandate.store, { operators: [{ id: 'gus' }] });
-    await page.people('ana', 'ben');
+    await page.people('ana', 'ben', 'gus');
+    operator = await page.signIn('gus');
     cookie = await page.signIn('ben');
     await apply(RULES, 'first');
     await refund('A-1', 40);
@@ -76,12 +79,12 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
 
   it('shows the rules of an agent with their counts across versions, its budget, and its history', async () => {
     expect(await read('/rules')).toContain('href="/rules/agent?id=support"');
-    const html = await read('/rules/agent?id=support');
+    const html = await read('/rules/agent?id=support', operator);
     const text = textOf(html);
 
     expect(text).toMatch(/applied by ana, version \w{8}/);
     expect(text).toMatch(/Deny refund when .* Line 4 · not her &lt;i&gt;order&lt;\/i&gt; 1 call Allow refund/);
-    expect(text).toContain('399.5 left of 500 of input.amount per 24h 2 calls Ask All other calls 1 call 1 rejected');
+    expect(text).toMatch(/399\.5 of 500 \(amount\) left .* 2 calls Ask All other calls 1 call 1 rejected/);
     expect(text).toMatch(/applied by ana: a comment .* applied by ana: first/);
     expect(html).toContain('<ins>+# moved</ins>');
     expect((await page.get('/rules/agent?id=stranger', cookie)).status).toBe(404);
@@ -91,11 +94,15 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     [
       'agent?id=support',
       { tool: 'refund', input: '{"amount": 5}', facts: JSON.stringify(ZOE) },
-      /Allow Line 6\. Within/,
+      /Allow Line 6\. Allowed while/,
     ],
     ['agent?id=support', { tool: 'refund', input: '{"amount": 5}' }, /Deny Line 4\. .*context.order is missing/],
-    ['agent?id=support', { tool: 'other' }, /Ask No line/],
-    ['agent?id=support', { tool: 'refund', input: '{amount' }, /The arguments are not valid JSON/],
+    ['agent?id=support', { tool: 'other' }, /Ask No rule/],
+    [
+      'agent?id=support',
+      { tool: 'refund', input: '{amount' },
+      /Arguments, as JSON \{amount The arguments are not valid JSON/,
+    ],
     ['built-in', { tool: 'git push --force origin main' }, /Deny Rule rewrite-shared-branch\./],
     ['built-in', { tool: 'wiki/edit', input: '{}' }, /Ask Rule changing-tool\./],
   ])('lets an approver try a call at %s: %o', async (path, fields, expected) => {
@@ -170,10 +177,12 @@ allow:
     });
 
     it('shows on each line what people answered, also after the line has moved', async () => {
-      const text = textOf(await read('/rules/agent?id=support'));
+      const text = textOf(await read('/rules/agent?id=support', operator));
 
       expect(text).toMatch(/credit Line 4 .* 3 calls 1 approved · 1 edited · 1 rejected · median wait \d+ s Ask gift/);
-      expect(text).toMatch(/1 call 1 expired Allow tip .* 1 call 1 rejected · median wait \d+ s Ask All other/);
+      expect(text).toMatch(
+        /1 call 1 expired Allow tip .* 0 calls 1 other call needed approval · 1 rejected · median wait \d+ s Ask All other/,
+      );
     });
 
     it('names the approvers of a call that ran, also in the download and for the filter by person', async () => {
@@ -234,7 +243,7 @@ allow:
         await (await hook).text();
       }
 
-      expect(textOf(await read(`/rules/project?id=${encodeURIComponent(rules)}`))).toMatch(
+      expect(textOf(await read(`/rules/project?id=${encodeURIComponent(rules)}`, operator))).toMatch(
         /Deny skip-checks .* 1 call 1 rejected · median wait \d+ s Ask publish .* 1 call 1 approved · median wait/,
       );
     });
@@ -250,6 +259,84 @@ allow:
         'G-1': { result: 'expired' },
         'T-1': { result: 'rejected', isOverBudget: true },
       });
+    });
+  });
+
+  describe('and payouts in cents', () => {
+    const lines = `version: 2
+approvers: [ana]
+allow:
+  - tool: pay_out
+    when: input.amount <= 10000
+    budget: { sum: input.amount, max: 15000, per: 30d, by: context.customer.id }
+ask:
+  - { tool: pay_out, when: input.amount > 10000, show: { Amount: { money: input.amount, currency: EUR, cents: true } } }
+`;
+    const readRules = async (): Promise<string> => readUnfoldedText(await read('/rules/agent?id=support'));
+    let unused: string;
+
+    async function payOut(amount: number, id: string, error?: string): Promise<void> {
+      const attempt = randomUUID();
+      const context = { customer: { id, name: `Customer ${id}` } };
+      const answer = await world.call({ session: id, tool: 'pay_out', input: { amount }, context, attempt });
+      if (answer.status !== 'run') return;
+      await world.report(
+        answer.id,
+        error === undefined ? { attempt, outcome: 'happened' } : { attempt, outcome: 'unknown', error },
+      );
+    }
+
+    beforeAll(async () => {
+      await apply(lines, 'payouts');
+      unused = await readRules();
+      // The second is a duplicate, and the last is over budget.
+      for (const amount of [4_000, 4_000, 5_000, 7_000]) await payOut(amount, 'Mia');
+    });
+
+    it('shows a budget as money, with its period and its customer in words', async () => {
+      expect(unused).toContain('150.00 of 150.00 EUR left.');
+      expect(await readRules()).toContain(
+        '60.00 of 150.00 EUR left for Customer Mia. The budget is per 30 days for each customer. Used by 2 calls, most recently “Pay out 50.00 EUR”.',
+      );
+    });
+
+    it("doesn't count a call that was over budget as allowed", async () => {
+      expect(await readRules()).toContain('2 calls 1 other call needed approval');
+    });
+
+    it('folds conditions, line numbers and the test form for an approver', async () => {
+      expect(await readRules()).not.toMatch(/input\.|10000|15000|line \d|version|yaml|JSON/i);
+      expect(await read('/rules/agent?id=support')).toContain('input.amount &lt;= 10000');
+    });
+
+    it('names calls with unknown outcomes, and folds their errors for an approver', async () => {
+      // One that blocks its agent, a group of two, and a single one.
+      for (const amount of [1_100, 1_100, 1_200, 1_300]) await payOut(amount, 'Tom', 'ETIMEDOUT');
+      await payOut(1_400, 'Tom', 'ECONNRESET');
+
+      const html = await read('/unknown');
+
+      for (const euros of [11, 12, 13, 14]) expect(readUnfoldedText(html)).toContain(`Pay out ${euros}.00 EUR`);
+      expect(readUnfoldedText(html)).not.toMatch(/1[1-4]00|pay_out|ETIMEDOUT|ECONNRESET/);
+      expect(html).not.toContain('type="checkbox"');
+      expect(readUnfoldedText(await read('/unknown', operator))).toContain('ETIMEDOUT');
+    });
+
+    it('keeps the reason when an operator selects no call of a group', async () => {
+      for (const amount of [2_100, 2_200]) await payOut(amount, 'Eva', 'ETIMEDOUT');
+      const [, group = '', form = ''] =
+        /name="group" value="([^"]+)".*?name="form" value="([^"]+)"/s.exec(await read('/unknown', operator)) ?? [];
+
+      const answer = await page.send(
+        '/unknown',
+        { form, group, outcome: 'happened', reason: 'Bank statement' },
+        operator,
+      );
+
+      expect(answer.status).toBe(400);
+      expect(textOf(await answer.text())).toContain(
+        'Select at least one action. How you know (optional) Bank statement',
+      );
     });
   });
 });
@@ -272,6 +359,6 @@ it('shows an open circuit breaker and a revocation as alarms', async () => {
   await world.client.orderAgent({ agent: 'support', order: 'revoke', by: 'ana', reason: 'astray' });
 
   for (const path of ['/overview', '/inbox'])
-    expect(await read(path)).toMatch(/Circuit breaker open: \S*pay .* Revoked: support , by ana/);
+    expect(await read(path)).toMatch(/On hold: Pay .* Revoked: support , by ana/);
   expect(await read('/overview')).not.toContain('Everything is running normally');
 });
