@@ -8,7 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { toTimelineEvents } from '../../src/server/record/timeline-event.ts';
+import { Clock } from '../../src/server/frame/clock.ts';
+import { readTimelineEvents } from '../../src/server/record/timeline-event.ts';
 import { govern, NothingHappened, runCall, type GovernOptions } from '../../packages/tools/index.ts';
 import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
@@ -126,10 +127,11 @@ describe('waiting', () => {
       await timelines.listOfSession({ sessionId, stage: undefined, limit: 9 }),
       await timelines.listOfAgent({ agent: 'support', period: { from: '', to: '9999' }, limit: 9 }),
     ]) {
-      expect(toTimelineEvents(items).filter((event) => event.sessionId === sessionId)).toMatchObject([
+      const events = await readTimelineEvents(items, world.mandate.store, new Clock(Date.now(), 'UTC'));
+      expect(events.filter((event) => event.sessionId === sessionId)).toMatchObject([
         { kind: 'rejected', href: undefined },
         { kind: 'done', notes: expect.arrayContaining(['Decided by ana']), href: expect.stringMatching(/^\/requests/) },
-        { kind: 'done', title: expect.stringContaining('ping'), href: undefined },
+        { kind: 'done', subject: { name: 'Ping' }, href: undefined },
       ]);
     }
   });

@@ -1,46 +1,62 @@
+import { isDeepStrictEqual } from 'node:util';
 import { describeCallAction } from '../../agent-runtime/view-agent-session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { isSessionSeries } from '../../judge/series.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { getArguments } from '../../policy/call/call-request.ts';
+import { readCallToShow, readLoggedCall } from '../../policy/call/call-to-show.ts';
 import type { LoggedCall } from '../../policy/call/logged-call.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import { showCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
-import type { Clock } from '../frame/clock.ts';
+import { type Clock, toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
+import type { CallsById } from '../record/recorded-calls.ts';
 import { describeSessionCall, type TimelineEvent } from '../record/timeline-event.ts';
 import { Timeline } from '../record/timeline.tsx';
 import type { RequestRules } from './rule-line.ts';
-import { listArgumentRows, shortenValue, toValueText } from '../../judge/display/shown-values.ts';
+import { shortenValue } from '../../judge/display/shown-values.ts';
 
 /** The other calls of a request's tool for the same customer, or else in the same session. */
 export interface EarlierCalls {
   readonly isOfSession: boolean;
   /** Newest first. */
   readonly calls: readonly { readonly call: LoggedCall; readonly state: RequestState | undefined }[];
+  /** By the id of the logged call. */
+  readonly shown: CallsById;
   readonly hasMore: boolean;
 }
 
 const MAX_CALLS = 10;
-const TITLE_VALUES = 2;
 const MAX_VALUES = 5;
 
 /** Includes later calls, so that an approver sees a refund that was split in two. Hooks have no log of their calls. */
 export async function readEarlierCalls(
   { requestId }: InboxItem,
-  { callLog, requests }: Pick<Store, 'callLog' | 'requests'>,
-  _clock: Clock,
+  store: DisplayStore & Pick<Store, 'requests' | 'timelines'>,
+  clock: Clock,
 ): Promise<EarlierCalls | undefined> {
-  const found = await callLog.listSeries(requestId, MAX_CALLS + 1);
+  const found = await store.callLog.listSeries(requestId, MAX_CALLS + 1);
   if (found === undefined) return undefined;
-  const calls = found.others.slice(0, MAX_CALLS);
-  const ids = calls.flatMap((call) => call.requestId ?? []);
-  const states = ids.length === 0 ? [] : await requests.listStates({ ids, limit: MAX_CALLS });
+  const logged = found.others.slice(0, MAX_CALLS);
+  const ids = logged.flatMap((call) => call.requestId ?? []);
+  const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: MAX_CALLS });
+  const calls = logged.map((call) => ({ call, state: states.find((state) => state.requestId === call.requestId) }));
+  const titles = await store.timelines.readDeniedTitles(logged);
+  const records = new Map(
+    calls.map(({ call, state }) => [
+      call.id,
+      (state && readCallToShow(state)) ?? readLoggedCall(call, titles.get(call.id)),
+    ]),
+  );
   return {
     isOfSession: isSessionSeries(found.series),
-    calls: calls.map((call) => ({ call, state: states.find((state) => state.requestId === call.requestId) })),
+    calls,
+    shown: await showCalls(records, store, toAudience(clock)),
     hasMore: found.others.length > MAX_CALLS,
   };
 }
@@ -53,50 +69,51 @@ interface EarlierCallsProps {
 }
 
 export function EarlierCallsSection({ earlier, tool, rules, clock }: EarlierCallsProps): Html {
-  const { isOfSession, calls, hasMore } = earlier;
+  const { isOfSession, calls, shown, hasMore } = earlier;
   if (calls.length === 0) return <></>;
   return (
     <section class="earlier-calls" data-live="earlier-calls">
       <h2>
-        {isOfSession ? 'Also in this session' : escapeMisleadingCharacters(`Also for this ${nameCustomer(rules.by)}`)}{' '}
+        {isOfSession ? 'Also in this session' : escapeMisleadingCharacters(nameSeries(rules.by))}{' '}
         <small>
-          {hasMore ? `the last ${calls.length}` : calls.length} {calls.length === 1 ? 'call' : 'calls'} of{' '}
-          {escapeNonAscii(tool)}
+          {escapeNonAscii(nameToolInWords(tool))}, {hasMore && 'the last '}
+          {countText(calls.length, 'call')}
         </small>
       </h2>
-      <Timeline events={calls.map((each) => toEvent(each, rules, clock))} clock={clock} />
+      <Timeline events={calls.flatMap((each) => toEvent(each, shown.get(each.call.id)) ?? [])} clock={clock} />
     </section>
   );
 }
 
-/** Returns `user` for `context.user.id` and `input.userId`. */
-function nameCustomer(by = ''): string {
+/** Returns `Also for this user` for `context.user.id` and `input.userId`. */
+function nameSeries(by = ''): string {
   const [, name] = /^(?:input|context)(?:\.\w+)*?\.(\w+?)(?:[._]id|Id|\.name|\.email)?$/.exec(by) ?? [];
   return name === undefined || /^(?:id|to)$/.test(name)
-    ? `value of ${by || 'the budget'}`
-    : toLabel(name).toLowerCase();
+    ? 'Also under this budget'
+    : `Also for this ${toLabel(name).toLowerCase()}`;
 }
 
-function toEvent({ call, state }: EarlierCalls['calls'][number], { show }: RequestRules, clock: Clock): TimelineEvent {
-  const { time, verdict, isWatched, context = {} } = call;
-  const input = redactSecretsIn(state?.draft === undefined ? call.input : getArguments(state.draft));
-  const values = listArgumentRows({ input, context }, show, { zone: clock.zone }).flatMap((row) => {
-    const { label, value, text, field } = row;
-    if (value === undefined) return [];
-    return text !== undefined && field?.currency !== undefined
-      ? text
-      : `${shortenValue(label)}: ${shortenValue(toValueText(row))}`;
-  });
-  const action = state && describeCallAction(state, time);
-  const isDenied = verdict === 'deny' && !isWatched;
-  const outcome = action
-    ? describeSessionCall(action)
-    : ({ kind: isDenied ? 'rejected' : 'done', result: isDenied ? 'Denied' : 'Watched' } as const);
-  return {
-    ...outcome,
-    at: time,
-    isCall: false,
-    title: values.slice(0, TITLE_VALUES).join(' · ') || call.tool,
-    notes: values.slice(TITLE_VALUES, MAX_VALUES),
-  };
+function toEvent(
+  { call, state }: EarlierCalls['calls'][number],
+  subject: ShownCall | undefined,
+): TimelineEvent | undefined {
+  if (subject === undefined) return undefined;
+  const notes = subject.namedBy === 'title' ? listOtherValues(subject) : [];
+  const action = state && describeCallAction(state, call.time);
+  if (action !== undefined) return { ...describeSessionCall(action, subject), notes };
+  const isDenied = call.verdict === 'deny' && !call.isWatched;
+  const [kind, result] = isDenied ? (['rejected', 'Denied'] as const) : (['done', 'Watched'] as const);
+  return { at: call.time, subject, kind, result, notes, details: [] };
+}
+
+/** A title such as "Refund" doesn't tell two calls apart. */
+function listOtherValues({ name, values }: ShownCall): string[] {
+  return values
+    .filter(({ text }) => !` ${name} `.includes(` ${text} `))
+    .slice(0, MAX_VALUES)
+    .map(({ label, path, text, value = null }) => {
+      const argument = { [path.split('.').at(-1) ?? path]: value };
+      const hasSecret = !isDeepStrictEqual(redactSecretsIn(argument), argument);
+      return `${shortenValue(label)}: ${hasSecret ? '[removed]' : shortenValue(text)}`;
+    });
 }

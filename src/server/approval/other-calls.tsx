@@ -1,21 +1,26 @@
-import { viewCodingAgentSession } from '../../agent-runtime/view-agent-session.ts';
-import type { AgentSessionView } from '../../contract/agent/session.ts';
+import type { AgentSession } from '../../contract/agent/session.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { Store } from '../../store/open.ts';
 import type { Clock } from '../frame/clock.ts';
-import { Icon, type Html } from '../frame/icon.tsx';
-import { CallTable } from '../session/call-table.tsx';
-
-// Enough entries for the few calls that a request lists, of which each can have two.
-const RECENT_CALLS = 14;
-
-export type RequestSession = AgentSessionView;
-
-export function readOtherCalls(sessionId: string, store: Store, _clock: Clock): Promise<RequestSession | null> {
-  return viewCodingAgentSession(sessionId, store, RECENT_CALLS);
-}
+import { Fold } from '../frame/fold.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { readTimelineEvents, type TimelineEvent } from '../record/timeline-event.ts';
+import { Timeline } from '../record/timeline.tsx';
 
 const MAX_OTHER_CALLS = 5;
+
+export interface RequestSession extends AgentSession {
+  /** Its latest calls, newest first. */
+  readonly events: readonly TimelineEvent[];
+}
+
+export async function readOtherCalls(sessionId: string, store: Store, clock: Clock): Promise<RequestSession | null> {
+  const session = await store.agentSessions.get(sessionId);
+  if (session === undefined) return null;
+  // One may be the request's own call, and another shows that there are more.
+  const items = await store.timelines.listOfSession({ sessionId, stage: undefined, limit: MAX_OTHER_CALLS + 2 });
+  return { ...session, events: await readTimelineEvents(items, store, clock) };
+}
 
 interface OtherCallsProps {
   readonly session: RequestSession;
@@ -27,11 +32,13 @@ interface OtherCallsProps {
 
 /** Lists what else the agent has tried, such as a change of the address before a refund. */
 export function OtherCalls({ session, requestId, isFolded, clock }: OtherCallsProps): Html {
-  const calls = session.calls.filter((call) => call.requestId !== requestId);
+  const calls = session.events.filter((call) => call.requestId !== requestId);
   if (calls.length === 0) return <></>;
   const list = (
     <>
-      <CallTable calls={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} />
+      <div data-live="calls">
+        <Timeline events={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} />
+      </div>
       {calls.length > MAX_OTHER_CALLS && (
         <p>
           <a href={sessionPagePath(session.sessionId)}>Show all calls</a>
@@ -40,12 +47,7 @@ export function OtherCalls({ session, requestId, isFolded, clock }: OtherCallsPr
     </>
   );
   return isFolded ? (
-    <details class="more">
-      <summary>
-        <Icon name="right" tone="arrow" /> Other calls in this session
-      </summary>
-      <div>{list}</div>
-    </details>
+    <Fold label="Other calls in this session">{list}</Fold>
   ) : (
     <section>
       <h2>Other calls in this session</h2>

@@ -144,7 +144,7 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
       </div>
       <div class="metrics-table">
         <table>
-          <caption>The figures of the charts</caption>
+          <caption>Chart data</caption>
           <thead>
             <tr>
               {[buckets.unit, ...METRICS.map(({ title }) => title)].map((title) => (

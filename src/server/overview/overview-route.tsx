@@ -2,14 +2,16 @@ import { loadAlarmsExceptGlobalStop } from '../approval/alarms.tsx';
 import { loadItems } from '../approval/requests.tsx';
 import type { Clock } from '../frame/clock.ts';
 import type { Readiness } from '../health.ts';
-import { listRunIds } from '../record/agents.tsx';
+import { listRunIds, listWaitingIds } from '../record/agents.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
+import { showCallsById } from '../record/recorded-calls.ts';
 import type { Page, ServerOptions } from '../routes.ts';
 import type { ActivityFigures } from './activity.tsx';
 import { splitPeriod } from './buckets.ts';
 import { OverviewPage } from './overview.tsx';
 import { findProblems } from './problems.ts';
 import { createSuggester } from './suggest-rules.ts';
+import { readUnusedApprovals } from './unused-approvals.tsx';
 import { createVisitNotice } from './visit-routes.tsx';
 
 const MAX_ROWS = 4;
@@ -24,14 +26,14 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     const wanted = context.req.query('period');
     const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
     const [problems, alarms, unused, waiting, working, activity, suggestions, news] = await Promise.all([
-      findProblems(options, readReadiness()),
+      findProblems(options, readReadiness(), viewer),
       loadAlarmsExceptGlobalStop(options, context.get('viewer').clock),
-      store.unusedApprovals.list(clock.nowMs),
+      readUnusedApprovals(store, clock),
       store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
       readActivity(DAYS[shown.query.period] ?? 7, clock),
       // An open page does not replace them, so that a selected line stays selected.
-      context.req.header('X-Live-Update') === undefined ? suggestRules() : [],
+      viewer.isOperator && context.req.header('X-Live-Update') === undefined ? suggestRules(clock) : [],
       createVisitNotice(context, store, 'overview'),
     ]);
     const items = await loadItems(store, waiting, context.get('viewer').clock);
@@ -39,9 +41,11 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       ...waiting.flatMap(({ runId }) => runId ?? []),
       ...listRunIds(working.rows),
     ]);
+    const waitingCalls = await showCallsById(listWaitingIds(working.rows), store, clock);
     return context.html(
       <OverviewPage
         {...{ viewer, problems, alarms, unused, waiting, items, runs, working, shown, activity, suggestions, news }}
+        waitingCalls={waitingCalls}
       />,
     );
   });

@@ -1,6 +1,5 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { UnusedApprovals } from '../../contract/call/unused-approval.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
@@ -13,23 +12,25 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { AgentRows } from '../record/agents.tsx';
 import { PeriodTabs, type ShownPeriod } from '../record/period.tsx';
+import type { CallsById } from '../record/recorded-calls.ts';
 import { UnknownOutcomesHint } from '../run/unknown-calls.tsx';
 import { ActivityCharts, type ActivityFigures } from './activity.tsx';
 import type { ShownProblem } from './problems.ts';
 import type { Suggestion } from './suggest-rules.ts';
 import { Suggestions } from './suggestions.tsx';
-import { UnusedApprovalsAlarm } from './unused-approvals.tsx';
+import { UnusedApprovalsAlarm, type ShownUnused } from './unused-approvals.tsx';
 
 interface OverviewProps {
   readonly viewer: Viewer;
   readonly problems: readonly ShownProblem[];
   readonly alarms: Alarms;
-  readonly unused: UnusedApprovals;
+  readonly unused: ShownUnused;
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
   readonly items: ReadonlyMap<string, ShownItem>;
   readonly runs: ReadonlyMap<string, RunName>;
   readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
+  readonly waitingCalls: CallsById;
   readonly shown: ShownPeriod;
   readonly activity: ActivityFigures | undefined;
   readonly suggestions: readonly Suggestion[];
@@ -45,8 +46,14 @@ export function OverviewPage(props: OverviewProps): Html {
         <Health {...props} />
         {props.news}
         {activity === undefined ? (
-          <Empty icon="chart" title="No activity yet" commands={FIRST_COMMANDS}>
-            Start with one of these commands, or wrap your own agent’s tools in <code>govern(tool)</code>.
+          <Empty icon="chart" title="No activity yet" commands={viewer.isOperator ? FIRST_COMMANDS : undefined}>
+            {viewer.isOperator ? (
+              <>
+                Start with one of these commands, or wrap your own agent’s tools in <code>govern(tool)</code>.
+              </>
+            ) : (
+              'Once agents start working, you can follow them here.'
+            )}
           </Empty>
         ) : (
           <>
@@ -73,12 +80,14 @@ function Health({ viewer, problems, alarms, unused, activity }: OverviewProps): 
     <div class="health" data-live="health">
       {isFine && activity !== undefined && (
         <p class="health-line is-done">
-          <ResultIcon kind="done" /> <b>Everything is running normally.</b> <a href="/status">Status</a>
+          <ResultIcon kind="done" /> <b>Everything is running normally.</b>{' '}
+          {viewer.isOperator && <a href="/status">Status</a>}
         </p>
       )}
       {problems.map(({ text, href }) => (
         <p class="health-line is-failed">
-          <Icon name="alert" says="Alarm:" tone="danger" /> <b>{text}.</b> <a href={href}>Show</a>
+          <Icon name="alert" says="Alarm:" tone="danger" /> <b>{text}.</b>{' '}
+          {href !== undefined && <a href={href}>Show</a>}
         </p>
       ))}
       {unknown > 0 && viewer.isOperator && (
@@ -88,13 +97,18 @@ function Health({ viewer, problems, alarms, unused, activity }: OverviewProps): 
         </p>
       )}
       {!viewer.isOperator && <UnknownOutcomesHint viewer={viewer} />}
-      <UnusedApprovalsAlarm unused={unused} clock={viewer.clock} limit={3} />
+      <UnusedApprovalsAlarm
+        unused={unused}
+        clock={viewer.clock}
+        limit={3}
+        contact={viewer.isOperator ? undefined : viewer.operators}
+      />
       {countAlarms(alarms) > 0 && <AlarmList alarms={alarms} viewer={viewer} />}
     </div>
   );
 }
 
-function OpenWork({ viewer, waiting, items, runs, working }: OverviewProps): Html {
+function OpenWork({ viewer, waiting, items, runs, working, waitingCalls }: OverviewProps): Html {
   const { counts, clock } = viewer;
   const isForOthers = counts.requests === 0 && counts.all > 0;
   return (
@@ -124,7 +138,7 @@ function OpenWork({ viewer, waiting, items, runs, working }: OverviewProps): Htm
         link={<a href="/agents">Agents</a>}
         none="No agent is working."
       >
-        <AgentRows rows={working.rows} runs={runs} viewer={viewer} />
+        <AgentRows rows={working.rows} runs={runs} waitingCalls={waitingCalls} viewer={viewer} />
       </Part>
     </div>
   );

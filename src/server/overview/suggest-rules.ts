@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
+import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import { findRulesFile, loadCodingAgentRules, parseCodingAgentRules, RULES_FILE } from '../../rules/file.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { withConditions } from '../../judge/conditions.ts';
@@ -10,12 +12,12 @@ import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { readRepeatedCall, type RepeatedCall } from '../../policy/call/repeated-call.ts';
 import type { Habit } from '../../store/overview/decisions.ts';
+import { toAudience, type Clock } from '../frame/clock.ts';
 import type { ServerOptions } from '../routes.ts';
 import { createAllowLine, createAllowLineForCommand } from './allow-line.ts';
 
 export interface Suggestion extends Pick<Habit, 'approvers' | 'count'> {
-  /** The command, or the title of the request. */
-  readonly title: string;
+  readonly call: ShownCall;
   /** The latest request. */
   readonly requestId: string;
   readonly line: string;
@@ -45,14 +47,14 @@ type Trials = Map<string, string | undefined>;
  * Returns a function that lists lines for calls that people keep approving, the most frequent first. It remembers what it
  * has judged, because judging twenty commands takes longer than the rest of the overview.
  */
-export function createSuggester(sources: Sources): () => Promise<Suggestion[]> {
+export function createSuggester(sources: Sources): (clock: Clock) => Promise<Suggestion[]> {
   const trials: Trials = new Map();
-  return async () => {
+  return async (clock) => {
     if (trials.size > MAX_REMEMBERED) trials.clear();
     const habits = await sources.store.overview.listHabits({ minCount: MIN_APPROVALS, limit: MAX_JUDGED });
     const found: Suggestion[] = [];
     for (const habit of habits.sort((one, other) => other.count - one.count)) {
-      const next = await suggestRule(habit, sources, trials);
+      const next = await suggestRule(habit, sources, trials, clock);
       if (next === undefined || found.some((each) => isSameSuggestion(each, next))) continue;
       if (found.push(next) === MAX_SHOWN) break;
     }
@@ -66,8 +68,9 @@ function isSameSuggestion(one: Suggestion, other: Suggestion): boolean {
 
 async function suggestRule(
   { state, ...habit }: Habit,
-  { approvalRules = {}, loadRules }: Sources,
+  { approvalRules = {}, loadRules, store }: Sources,
   trials: Trials,
+  clock: Clock,
 ): Promise<Suggestion | undefined> {
   const { requestId, question, draft } = state;
   const call = readRepeatedCall(state);
@@ -99,9 +102,11 @@ async function suggestRule(
   }
   const line = trials.get(trial);
   if (line === undefined) return undefined;
+  const shown = (await showStoredCalls([state], store, toAudience(clock))).get(requestId);
+  if (shown === undefined) return undefined;
   return {
     ...habit,
-    title: call.command ?? question.subject.title,
+    call: shown,
     requestId,
     line,
     agent,

@@ -1,5 +1,6 @@
 import { RULES_FILE } from '../../judge/project.ts';
 import { requestPath } from '../approval/request-summary.ts';
+import { CallTitle } from '../frame/call-name.tsx';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { createFirstFile } from './allow-line.ts';
@@ -14,7 +15,7 @@ export function Suggestions({ suggestions }: { readonly suggestions: readonly Su
     <section class="overview-part">
       <header>
         <h2>Suggested rules</h2>
-        <small>Each line allows only these exact arguments. Whether you add it is up to you.</small>
+        <small>Each rule allows only these exact arguments.</small>
       </header>
       <ul class="rows suggestions">
         {suggestions.map((suggestion) => (
@@ -25,7 +26,7 @@ export function Suggestions({ suggestions }: { readonly suggestions: readonly Su
   );
 }
 
-function Item({ approvers, count, title, requestId, line, agent, project, isFirstLine, isOrdered }: Suggestion): Html {
+function Item({ approvers, count, call, requestId, line, agent, project, isFirstLine, isOrdered }: Suggestion): Html {
   const others = approvers.length - MAX_NAMES + 1;
   const names = others < 2 ? approvers : [...approvers.slice(0, MAX_NAMES - 1), `${others} others`];
   const file = (
@@ -41,7 +42,7 @@ function Item({ approvers, count, title, requestId, line, agent, project, isFirs
       <p>
         <b>{escapeNonAscii(NAMES.format(names))}</b> approved{' '}
         <a href={requestPath(requestId)}>
-          <code>{escapeMisleadingCharacters(title)}</code>
+          <CallTitle call={{ ...call, preview: [] }} />
         </a>{' '}
         {count.toLocaleString('en')} times and never rejected it.
       </p>

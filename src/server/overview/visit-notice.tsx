@@ -1,4 +1,5 @@
 import type { PropsWithChildren } from 'hono/jsx';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { LOOK_BACK_DAYS, type NewsPeriod } from '../../policy/visit.ts';
@@ -7,16 +8,19 @@ import type { SomeRequests, VisitNews } from '../../store/approval/visits.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { RequestTitle } from '../approval/request-title.tsx';
 import { Origin } from '../approval/row.tsx';
+import { CallTitle } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import { getRequestOutcome, type ShownOutcome } from '../record/outcome.ts';
+import type { CallsById } from '../record/recorded-calls.ts';
 
 interface NoticeProps {
   readonly viewer: Viewer;
   readonly news: VisitNews;
+  readonly calls: CallsById;
   readonly period: NewsPeriod;
   /** Whether the viewer has no earlier visit. */
   readonly isFirst: boolean;
@@ -24,8 +28,8 @@ interface NoticeProps {
   readonly back: string;
 }
 
-/** Tells a person what has expired while she was away, and whether what she approved has run. */
-export function VisitNotice({ viewer, news, period, isFirst, back }: NoticeProps): Html {
+/** Tells a person what expired while they were away, and whether what they approved has run. */
+export function VisitNotice({ viewer, news, calls, period, isFirst, back }: NoticeProps): Html {
   const { expired, approvedByTimeout, notRun, isNotRunPartial, run } = news;
   const { clock, person } = viewer;
   // An open page fills the empty element.
@@ -34,7 +38,7 @@ export function VisitNotice({ viewer, news, period, isFirst, back }: NoticeProps
   const missed = decidedPath({ missed: period.missedSince });
   const decided = decidedPath({ person });
   // On a phone, the lists would push the open requests off the screen.
-  const shared = { clock, isOpen: viewer.counts.requests === 0 };
+  const shared = { clock, calls, isOpen: viewer.counts.requests === 0 };
   const hasUnknown = notRun.listed.some(({ row }) => row.outcome === 'unknown');
   return (
     <section class="visit" data-live="visit" aria-label="While you were away">
@@ -43,7 +47,7 @@ export function VisitNotice({ viewer, news, period, isFirst, back }: NoticeProps
           {formatCount(expired.count)} expired {when}
         </NewsList>
         <NewsList {...shared} kind="open" requests={approvedByTimeout} all={missed}>
-          {formatCount(approvedByTimeout.count)} approved on timeout, without you
+          {formatCount(approvedByTimeout.count)} approved automatically at the deadline
         </NewsList>
         <NewsList {...shared} kind="unknown" requests={notRun} all={decided}>
           {isNotRunPartial && 'At least '}
@@ -75,6 +79,7 @@ export function VisitNotice({ viewer, news, period, isFirst, back }: NoticeProps
 interface ListProps {
   readonly kind: ResultKind;
   readonly requests: SomeRequests;
+  readonly calls: CallsById;
   /** The page that lists all of them. */
   readonly all: string;
   readonly clock: Clock;
@@ -83,7 +88,7 @@ interface ListProps {
 }
 
 function NewsList(props: PropsWithChildren<ListProps>): Html {
-  const { kind, requests, all, clock, isOpen, hasResults = true, children } = props;
+  const { kind, requests, calls, all, clock, isOpen, hasResults = true, children } = props;
   const more = requests.count - requests.listed.length;
   if (requests.count === 0) return <></>;
   return (
@@ -96,7 +101,7 @@ function NewsList(props: PropsWithChildren<ListProps>): Html {
       </summary>
       <ul>
         {requests.listed.map((request) => (
-          <NewsRow request={request} clock={clock} hasResult={hasResults} />
+          <NewsRow request={request} call={calls.get(request.row.requestId)} clock={clock} hasResult={hasResults} />
         ))}
         {more > 0 && (
           <li>
@@ -110,21 +115,23 @@ function NewsList(props: PropsWithChildren<ListProps>): Html {
 
 interface RowProps {
   readonly request: ListedRequest;
+  readonly call: ShownCall | undefined;
   readonly clock: Clock;
   readonly hasResult: boolean;
 }
 
-function NewsRow({ request, clock, hasResult }: RowProps): Html {
+function NewsRow({ request, call, clock, hasResult }: RowProps): Html {
   const { row, state } = request;
   const { group, text } = describeOutcome(request, clock.nowMs);
+  const unlinked = call === undefined ? escapeMisleadingCharacters(row.title) : <CallTitle call={call} />;
   return (
     <li>
       {state.question === undefined ? (
         // The action of a standing approval has no page.
-        escapeMisleadingCharacters(row.title)
+        unlinked
       ) : (
         <a href={requestPath(row.requestId)}>
-          <RequestTitle item={{ ...toInboxItem(state, state.question), call: undefined }} />
+          <RequestTitle item={{ ...toInboxItem(state, state.question), call }} />
         </a>
       )}
       <p class="small">

@@ -1,6 +1,8 @@
 import type { Context } from 'hono';
 import { continueVisit, dismissNews, extendVisit, getNewsPeriod, isVisitOver, type Visit } from '../../policy/visit.ts';
+import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
+import { toAudience } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import type { Page, PageEnv, ServerOptions } from '../routes.ts';
 import { isSentByPerson } from '../sign-in/session.ts';
@@ -34,7 +36,10 @@ export async function createVisitNotice(
   if (visit === undefined) return undefined;
   const period = getNewsPeriod(visit, clock.nowMs);
   const news = await store.visits.readNews(person, period);
-  return <VisitNotice {...{ viewer, news, period, back }} isFirst={visit.previousSeenAt === null} />;
+  const listed = [news.expired, news.approvedByTimeout, news.notRun].flatMap((requests) => requests.listed);
+  const states = listed.map(({ state }) => state);
+  const calls = await showStoredCalls(states, store, toAudience(clock));
+  return <VisitNotice {...{ viewer, news, calls, period, back }} isFirst={visit.previousSeenAt === null} />;
 }
 
 /** Returns undefined if an open page should keep the notice that it has. */
@@ -42,7 +47,7 @@ async function findVisit(context: Context<PageEnv>, { visits }: Store): Promise<
   const { person, clock } = context.get('viewer');
   const stored = await visits.get(person);
   if (context.req.header('x-live-update') !== undefined) {
-    // Rows must not move while she works.
+    // Rows must not move while someone is working.
     return stored !== undefined && isVisitOver(stored, clock.nowMs) ? extendVisit(stored, clock.nowMs) : undefined;
   }
   const visit = continueVisit(stored, clock.nowMs);

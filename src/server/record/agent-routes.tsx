@@ -1,17 +1,19 @@
 import type { Context } from 'hono';
+import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
 import { INCOMPLETE, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
 import { AgentPage, toPeriodQuery } from './agent.tsx';
-import { agentPath, AgentsPage, listRunIds } from './agents.tsx';
+import { agentPath, AgentsPage, listRunIds, listWaitingIds } from './agents.tsx';
 import { streamCsvFile } from './csv.ts';
 import { compareRules } from './laptop-state.ts';
 import { LaptopsPage } from './laptops.tsx';
 import { toPeriodWithBounds, parsePeriodQuery } from './period.tsx';
 import { recordExport } from './record-export.ts';
-import { toTimelineEvents } from './timeline-event.ts';
+import { showCallsById } from './recorded-calls.ts';
+import { readTimelineEvents } from './timeline-event.ts';
 
 const PAGE = 50;
 const LATEST_SESSIONS = 5;
@@ -29,7 +31,10 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     ]);
     const next = hasMore ? `/agents?after=${encodeURIComponent(rows.at(-1)?.agent ?? '')}` : undefined;
     const runs = await store.runs.readNames(listRunIds(rows));
-    return context.html(<AgentsPage {...{ viewer, rows, runs, hasLaptops, next }} hasSessions={sessions.length > 0} />);
+    const waitingCalls = await showCallsById(listWaitingIds(rows), store, viewer.clock);
+    return context.html(
+      <AgentsPage {...{ viewer, rows, runs, waitingCalls, hasLaptops, next }} hasSessions={sessions.length > 0} />,
+    );
   });
 
   app.get('/laptops', async (context) => {
@@ -58,10 +63,14 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     const given = { agent, order, reason: readReason(reason) } as const;
     const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).orderAgent(given));
     // Redirects, so that a reload does not repeat the order.
-    return result.isAccepted ? context.redirect(agentPath(agent), 303) : showAgent(context, result);
+    return result.isAccepted ? context.redirect(agentPath(agent), 303) : showAgent(context, result, asText(reason));
   });
 
-  async function showAgent(context: Context<PageEnv>, { notice, status }: PageNotice = {}): Promise<Response> {
+  async function showAgent(
+    context: Context<PageEnv>,
+    { notice, status }: PageNotice = {},
+    typedReason?: string,
+  ): Promise<Response> {
     const agent = context.req.param('id') ?? '';
     const viewer = context.get('viewer');
     const shown = parsePeriodQuery(context.req.query(), viewer.clock, '7d');
@@ -76,13 +85,18 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
       store.timelines.listOfAgent({ agent, period, limit: PAGE + 1, after }),
       store.laptops.list({ agent, limit: 1 }).then((found) => compareRules(found, store)),
     ]);
-    const events = toTimelineEvents(items.slice(0, PAGE));
+    const events = await readTimelineEvents(items.slice(0, PAGE), store, viewer.clock);
+    const waitingCalls = await showCallsById(listWaitingIds([row]), store, viewer.clock);
     const runs = await store.runs.readNames([...listRunIds([row]), ...events.flatMap(({ runId }) => runId ?? [])]);
     const last = items.length > PAGE ? items[PAGE - 1] : undefined;
     const more = last && new URLSearchParams({ ...toPeriodQuery(shown), after: createCursor(last, TIMELINE_ORDER) });
     const next = more && `${agentPath(agent)}?${more.toString()}`;
     return context.html(
-      <AgentPage {...{ viewer, row, record, shown, totals, calls, sessions, laptop, events, runs, next, notice }} />,
+      <AgentPage
+        {...{ viewer, row, record, shown, totals, calls, sessions, laptop, events, runs, next, notice }}
+        waitingCalls={waitingCalls}
+        typedReason={typedReason}
+      />,
       status,
     );
   }

@@ -16,6 +16,7 @@ import { agentPath, CurrentWork } from './agents.tsx';
 import type { ShownLaptop } from './laptop-state.ts';
 import { LaptopSection } from './laptops.tsx';
 import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
+import type { CallsById } from './recorded-calls.ts';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 import type { TimelineEvent } from './timeline-event.ts';
 import { COUNTED_ONLY, Timeline } from './timeline.tsx';
@@ -34,9 +35,12 @@ interface AgentProps {
   readonly laptop: ShownLaptop | undefined;
   readonly events: readonly TimelineEvent[];
   readonly runs: ReadonlyMap<string, RunName>;
+  readonly waitingCalls: CallsById;
   /** The address of the next page of the timeline. */
   readonly next: string | undefined;
   readonly notice?: Html | undefined;
+  /** What an operator typed into a form that was refused. */
+  readonly typedReason: string | undefined;
 }
 
 /** Shows an agent: what it is doing, its calls and actions in a period, and a form to revoke or reinstate it. */
@@ -47,7 +51,7 @@ export function AgentPage(props: AgentProps): Html {
   const name = nameAgent(agent);
   const facts = [
     sortsText(activity.sorts),
-    name !== agent && `id ${agent}`,
+    viewer.isOperator && name !== agent && `id ${agent}`,
     activity.lastActiveAt !== undefined && `last active ${clock.formatDateTime(activity.lastActiveAt)}`,
     revocation !== undefined && `revoked ${clock.formatDateTime(revocation.since)}`,
   ];
@@ -57,13 +61,13 @@ export function AgentPage(props: AgentProps): Html {
         <h1>{escapeNonAscii(name)}</h1>
         <p class="small">{escapeMisleadingCharacters(facts.filter(Boolean).join(' · '))}</p>
         <div class="agent-now">
-          <CurrentWork row={row} runs={runs} viewer={viewer} />
+          <CurrentWork row={row} runs={runs} waitingCalls={props.waitingCalls} viewer={viewer} />
         </div>
       </header>
       <div class="agent-page">
         <AgentTimeline {...props} />
         <div class="agent-side">
-          {laptop !== undefined && <LaptopSection laptop={laptop} clock={clock} />}
+          {laptop !== undefined && <LaptopSection laptop={laptop} viewer={viewer} />}
           {sessions.length > 0 && (
             <section>
               <h2>
@@ -75,7 +79,7 @@ export function AgentPage(props: AgentProps): Html {
           {(record.runs > 0 || sessions.length === 0 || row.promotion !== undefined) && (
             <TrackRecordSection {...{ row, record, viewer }} />
           )}
-          {viewer.isOperator && <AgentTrustForm row={row} viewer={viewer} />}
+          {viewer.isOperator && <AgentTrustForm {...props} />}
         </div>
       </div>
     </Frame>
@@ -133,7 +137,11 @@ export function toPeriodQuery({ query }: ShownPeriod): Record<string, string> {
   return given.length === 0 ? { period: 'all' } : Object.fromEntries(given);
 }
 
-function TrackRecordSection({ row, record, viewer: { clock } }: Pick<AgentProps, 'row' | 'record' | 'viewer'>): Html {
+function TrackRecordSection({
+  row,
+  record,
+  viewer: { clock, isOperator },
+}: Pick<AgentProps, 'row' | 'record' | 'viewer'>): Html {
   const { tier, promotion } = row;
   const until = promotion?.until ? `, until ${clock.formatDateTime(promotion.until)}` : '';
   return (
@@ -142,7 +150,7 @@ function TrackRecordSection({ row, record, viewer: { clock } }: Pick<AgentProps,
       <div class="card">
         <p>{trackRecordText(record)}</p>
         <p class="small">
-          It has the trust tier {tier}, which by default allows {allowedActionsText(tier)}.{' '}
+          By default, its trust tier{isOperator && ` (${tier})`} allows {allowedActionsText(tier)}.{' '}
           {promotion !== undefined &&
             escapeMisleadingCharacters(
               `Granted by ${promotion.by.join(', ')} (${clock.formatDateTime(promotion.since)})${until}.`,
@@ -158,17 +166,17 @@ function allowedActionsText(tier: Tier): string {
   return tier === 'T4' ? 'all actions' : 'only actions outside production';
 }
 
-function AgentTrustForm({ row: { agent, revocation }, viewer }: Pick<AgentProps, 'row' | 'viewer'>): Html {
+function AgentTrustForm({ row: { agent, revocation }, viewer, typedReason }: AgentProps): Html {
   return (
     <form class="card revoke" method="post" action={agentPath(agent)}>
       <input type="hidden" name="form" value={viewer.formToken} />
       <label class="field">
         {revocation === undefined ? 'Reason to revoke this agent' : 'Reason to reinstate this agent'}
-        <input name="reason" maxlength={200} required autocomplete="off" />
+        <input name="reason" value={typedReason} maxlength={200} required autocomplete="off" />
       </label>
       <p class="small">
         {revocation === undefined
-          ? 'A revoked agent cannot do anything until an operator reinstates it. Actions that have already started will finish.'
+          ? "A revoked agent can't do anything until an operator reinstates it. Actions that have already started will finish."
           : 'The agent can work again, with trust tier T1, which by default allows only actions outside production.'}
       </p>
       <button class="button" name="order" value={revocation === undefined ? 'revoke' : 'reinstate'}>

@@ -2,9 +2,10 @@ import type { AgentActivity } from '../../contract/agent/roster.ts';
 import { sortsText } from '../../policy/agent/activity-text.ts';
 import { watchText } from '../../policy/call/watch-text.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { nameAgent, nameTool, nameWorkplace, type RunName } from '../../policy/display-names.ts';
+import { nameAgent, nameWorkplace, type RunName } from '../../policy/display-names.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { requestPath } from '../approval/request-summary.ts';
+import { CallName } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
@@ -12,6 +13,7 @@ import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
+import type { CallsById } from './recorded-calls.ts';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 
 type RunNames = ReadonlyMap<string, RunName>;
@@ -20,24 +22,30 @@ interface AgentsProps {
   readonly viewer: Viewer;
   readonly rows: readonly RosterRow[];
   readonly runs: RunNames;
+  readonly waitingCalls: CallsById;
   readonly hasSessions: boolean;
   readonly hasLaptops: boolean;
   readonly next: string | undefined;
 }
 
 /** Lists the agents of all sorts with what they are doing. */
-export function AgentsPage({ viewer, rows, runs, hasSessions, hasLaptops, next }: AgentsProps): Html {
+export function AgentsPage({ viewer, rows, runs, waitingCalls, hasSessions, hasLaptops, next }: AgentsProps): Html {
   return (
     <Frame title="Agents" place="Agents" viewer={viewer}>
       {(hasSessions || hasLaptops) && <AgentTabs current="/agents" hasLaptops={hasLaptops} />}
       <div data-live="agents">
         {rows.length === 0 ? (
-          <Empty icon="agent" title="No agents yet" commands={FIRST_COMMANDS}>
-            An agent appears here with its first task or call. For your own agent, wrap its tools in{' '}
-            <code>govern(tool)</code>.
+          <Empty icon="agent" title="No agents yet" commands={viewer.isOperator ? FIRST_COMMANDS : undefined}>
+            Agents appear here once they start working.
+            {viewer.isOperator && (
+              <>
+                {' '}
+                To add your own agent, wrap its tools in <code>govern(tool)</code>.
+              </>
+            )}
           </Empty>
         ) : (
-          <AgentRows rows={rows} runs={runs} viewer={viewer} />
+          <AgentRows rows={rows} runs={runs} waitingCalls={waitingCalls} viewer={viewer} />
         )}
       </div>
       {rows.length > 0 && <p class="hint small">The counts cover the last 7 days.</p>}
@@ -65,11 +73,16 @@ export function AgentTabs({ current, hasLaptops }: TabsProps): Html {
   );
 }
 
-export function AgentRows({ rows, runs, viewer }: Pick<AgentsProps, 'rows' | 'runs' | 'viewer'>): Html {
+export function AgentRows({
+  rows,
+  runs,
+  waitingCalls,
+  viewer,
+}: Pick<AgentsProps, 'rows' | 'runs' | 'waitingCalls' | 'viewer'>): Html {
   return (
     <ul class="rows">
       {rows.map((row) => (
-        <AgentRow row={row} runs={runs} viewer={viewer} />
+        <AgentRow row={row} runs={runs} waitingCalls={waitingCalls} viewer={viewer} />
       ))}
     </ul>
   );
@@ -78,10 +91,11 @@ export function AgentRows({ rows, runs, viewer }: Pick<AgentsProps, 'rows' | 'ru
 interface RowProps {
   readonly row: RosterRow;
   readonly runs: RunNames;
+  readonly waitingCalls: CallsById;
   readonly viewer: Viewer;
 }
 
-function AgentRow({ row, runs, viewer }: RowProps): Html {
+function AgentRow({ row, runs, waitingCalls, viewer }: RowProps): Html {
   const { sorts, stages, calls, lastActiveAt } = row.activity;
   return (
     <li class="row agent-row">
@@ -90,7 +104,7 @@ function AgentRow({ row, runs, viewer }: RowProps): Html {
         <a href={agentPath(row.agent)}>{escapeNonAscii(nameAgent(row.agent))}</a> <small>{sortsText(sorts)}</small>
       </p>
       <div class="agent-now">
-        <CurrentWork row={row} runs={runs} viewer={viewer} />
+        <CurrentWork row={row} runs={runs} waitingCalls={waitingCalls} viewer={viewer} />
       </div>
       <div class="agent-results">
         <ResultCounts
@@ -116,7 +130,7 @@ export function LastActive({ at, clock }: { at: string; clock: Clock }): Html {
 }
 
 /** Says what an agent is doing now, with links to the request, the run and the session. */
-export function CurrentWork({ row: { activity, revocation }, runs, viewer }: RowProps): Html {
+export function CurrentWork({ row: { activity, revocation }, runs, waitingCalls, viewer }: RowProps): Html {
   const { request, stage, session, watched, lastActiveAt } = activity;
   if (revocation !== undefined) {
     return (
@@ -126,6 +140,7 @@ export function CurrentWork({ row: { activity, revocation }, runs, viewer }: Row
     );
   }
   const run = runs.get(stage?.runId ?? '');
+  const call = waitingCalls.get(request?.requestId ?? '');
   // Only the page of the global stop knows whether a program has halted.
   const [look, label] = viewer.isStopped ? ['is-open', 'Told to stop'] : ['is-running', 'Working'];
   return (
@@ -133,7 +148,9 @@ export function CurrentWork({ row: { activity, revocation }, runs, viewer }: Row
       {request && (
         <p class="is-open">
           <b>Waiting for approval</b>{' '}
-          <a href={requestPath(request.requestId)}>{escapeMisleadingCharacters(nameTool(request.title))}</a>
+          <a href={requestPath(request.requestId)}>
+            {call === undefined ? escapeMisleadingCharacters(request.title) : <CallName call={call} />}
+          </a>
         </p>
       )}
       {stage && (
@@ -160,7 +177,7 @@ export function CurrentWork({ row: { activity, revocation }, runs, viewer }: Row
   );
 }
 
-function getAgentState({ row: { activity, revocation }, viewer }: Omit<RowProps, 'runs'>): ResultKind {
+function getAgentState({ row: { activity, revocation }, viewer }: Pick<RowProps, 'row' | 'viewer'>): ResultKind {
   if (revocation !== undefined) return 'failed';
   if (activity.request !== undefined) return 'open';
   if (!isWorking(activity)) return 'idle';
@@ -174,6 +191,11 @@ function isWorking({ stage, session }: AgentActivity): boolean {
 /** Returns the runs in which agents are working. */
 export function listRunIds(rows: readonly RosterRow[]): string[] {
   return rows.flatMap(({ activity }) => activity.stage?.runId ?? []);
+}
+
+/** Returns the requests that agents are waiting for. */
+export function listWaitingIds(rows: readonly RosterRow[]): string[] {
+  return rows.flatMap(({ activity }) => activity.request?.requestId ?? []);
 }
 
 export function agentPath(agent: string): string {

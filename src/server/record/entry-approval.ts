@@ -6,6 +6,8 @@ import type { ListedRequest } from '../../store/approval/request-table.ts';
 interface CallPermission {
   /** For example `with approval from ana and ben`. */
   readonly text: string;
+  /** What the web UI says instead. */
+  readonly plainText?: string;
   readonly approvers: readonly string[];
 }
 
@@ -20,11 +22,20 @@ export function findRequestId({ body }: LedgerEntry): string | undefined {
 /** Says on whose approval the call of an entry has run. Undefined for other entries, and if a line allowed it. */
 export function findPermission({ type }: LedgerEntry, { row, state }: ListedRequest): CallPermission | undefined {
   if (type !== 'call.approved' && type !== 'call.allowed') return undefined;
-  if (row.answer === 'approved_by_timeout') return { text: 'after its timeout approved it', approvers: [] };
+  if (row.answer === 'approved_by_timeout')
+    return {
+      text: 'after its timeout approved it',
+      plainText: 'after automatic approval at the deadline',
+      approvers: [],
+    };
   const approvers = listVoters(row, 'approve');
   const from = approvers.length === 0 ? '' : ` from ${NAMES.format(approvers)}`;
   if (row.answer === 'standing_approval')
-    return { text: `under the standing approval ${state.draft?.mandate}${from}`, approvers };
+    return {
+      text: `under the standing approval ${state.draft?.mandate}${from}`,
+      plainText: `under a standing approval${from}`,
+      approvers,
+    };
   return { text: `with ${row.approvedIn === undefined ? 'approval' : 'an earlier approval'}${from}`, approvers };
 }
 

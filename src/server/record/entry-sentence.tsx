@@ -1,13 +1,20 @@
-import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
-import { ownValue } from '../../values/own-value.ts';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import { formatDateValue } from '../../values/date-text.ts';
+import { ownValue, asText } from '../../values/own-value.ts';
 import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
+import { CallName } from '../frame/call-name.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { ResultKind } from '../frame/result.tsx';
 import { explainRemoval, findPermission, findRequestId } from './entry-approval.ts';
+import { ENTRY_SENTENCES, PLAIN_SENTENCES } from './entry-templates.ts';
+import { explainStoredError } from './outcome-reason.ts';
+import { explainVerdict, type CallsById } from './recorded-calls.ts';
 
 /** Names that entries only refer to. */
 export interface EntryNames {
@@ -17,105 +24,14 @@ export interface EntryNames {
   readonly titles: ReadonlyMap<string, string>;
   /** The current state of the requests, by id. Entries never change, so they lack what happened later. */
   readonly requests?: ReadonlyMap<string, ListedRequest>;
+  /** Missing for the CSV export, which quotes stored texts. */
+  readonly reader?: EntryReader;
 }
 
-// `{name}` is a text of the entry, see `readTexts`. `{ended}` and `{decided}` are verbs. A run can be called a task.
-const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, ResultKind?]>>> = {
-  'run.started': ['{requester} started the run {run}', 'running'],
-  'run.ended': ['The run {run} {ended}'],
-  'run.refused': ['The run {run} was refused', 'rejected'],
-  'run.paused': ['{by} paused the run {run}', 'open'],
-  'run.resumed': ['{by} resumed the run {run}', 'running'],
-  'run.revoked': ['{by} revoked the run {run}', 'rejected'],
-  'run.cancelled': ['{by} cancelled the run {run}'],
-  'stage.started': ['The stage {name} started', 'running'],
-  'stage.ended': ['The stage {name} {ended}'],
-  'phase.entered': ['{agent} entered the phase {phase}'],
-  'preflight.checked': ['Mandate checked that {agent} can start'],
-  'plan.accepted': ['The plan of {agent} was accepted', 'done'],
-  'plan.refused': ['The plan of {agent} was refused', 'rejected'],
-  'plan.clarified': ['The plan of {agent} was corrected'],
-  'plan.acknowledged': ['{agent} acknowledged its plan'],
-  'output.recorded': ['{agent} produced {name}'],
-  'check.ran': ['The check {name} {ended}'],
-  'package.made': ['The results of {agent} were packaged'],
-  'agent.event': ['{agent} sent the event {event}'],
-  'agent.paused': ['{agent} was paused', 'open'],
-  'agent.recovering': ['{agent} is recovering', 'open'],
-  'agent.waits': ['{agent} is waiting', 'open'],
-  'agent.ended': ['The agent {agent} {ended}'],
-  'agent.revoked': ['{by} revoked {agent}', 'rejected'],
-  'agent.reinstated': ['{by} reinstated {agent}', 'done'],
-  'agent.promoted': ['{agent} was promoted', 'done'],
-  'proposal.judged': ['Mandate checked {what}, proposed by {agent}'],
-  'proposal.accepted': ['{agent} proposed {what}'],
-  'proposal.refused': ['An action that {agent} proposed was refused', 'rejected'],
-  violation: ['{agent} broke the rule {type}', 'failed'],
-  'approval.requested': ['{asker} asked for approval of {what}', 'open'],
-  'approval.decision': ['{by} {decided} {what}'],
-  'approval.refused': ['A decision about {what} was refused', 'rejected'],
-  'approval.edited': ['{by} edited {what}'],
-  'approval.escalated': ['More approvers were asked about {what}', 'open'],
-  'approval.joined': ['{person} joined the approvers of {what}', 'open'],
-  'approval.left': ['{person} is no longer an approver of {what}'],
-  'approval.suspended': ['The deadline of {what} passed', 'open'],
-  'approval.superseded': ['A newer request replaced {what}'],
-  'approval.ended': ['The request {what} {ended}'],
-  'approval.allowed_again': ['{by} let the agent ask again'],
-  'approval.vote_removed': ['The decision of {by} no longer counts'],
-  'approval.taken_back': ['{by} took back the approval of {what}', 'rejected'],
-  'approval.undelivered': ['Approvers were not notified of {what}', 'failed'],
-  'draft.created': ['The action {what} was recorded'],
-  'draft.edited': ['{by} edited {what}'],
-  'draft.deferred': ['The action {what} was delayed', 'open'],
-  'draft.confirmed': ['{by} confirmed {what}'],
-  'draft.ended': ['The action {what} {ended}'],
-  'attestation.given': ['{founder} signed an exception for {scope}'],
-  'attestation.used': ['The exception of {founder} was used for {what}'],
-  'effect.claimed': ['The action {what} started', 'running'],
-  'effect.settled': ['The action {what} {ended}'],
-  'effect.unknown': ['The outcome of {what} is unknown', 'unknown'],
-  'effect.reconciled': ['A later check showed that {what} {ended}'],
-  'effect.late_truth': ['The outcome of {what} arrived late'],
-  'executor.stopped': ['{by} stopped the executors', 'rejected'],
-  'executor.started': ['{by} started the executors', 'running'],
-  'executor.missing': ['No executor is running', 'failed'],
-  'executor.returned': ['An executor is running again', 'done'],
-  'everything.stopped': ['{by} stopped everything', 'rejected'],
-  'everything.started': ['{by} allowed {step} again', 'running'],
-  'gap.opened': ['After a restore, part of the record is missing', 'unknown'],
-  'restriction.restored': ['A restriction came back after a restore: {restriction}', 'done'],
-  'restrictions.unknown': ['Restrictions from after {since} may have been lost in a restore', 'unknown'],
-  'gap.closed': ['{by} checked the time that is missing from the record', 'done'],
-  'limits.paused': ['{by} paused actions', 'open'],
-  'limits.resumed': ['{by} resumed actions', 'running'],
-  'limits.reset': ['{by} reset the limits'],
-  'notification.sent': ['A notification was sent'],
-  'notification.failed': ['A notification failed', 'failed'],
-  'route.changed': ['The recipients of notifications were changed'],
-  'principal.changed': ['{by} changed the account of {principal}'],
-  'token.issued': ['{principal} received a token'],
-  'token.revoked': ['A token of {principal} was revoked'],
-  'mandate.granted': ['The standing approval {mandate} was granted', 'done'],
-  'mandate.used': ['A standing approval covered {what}', 'done'],
-  'mandate.withdrawn': ['{by} withdrew a standing approval'],
-  'call.allowed': ['{agent} was allowed to call {call}', 'done'],
-  'call.denied': ['{agent} was not allowed to call {call}', 'rejected'],
-  'call.asked': ['{agent} needed approval to call {call}', 'open'],
-  'call.answered': ['{call} did not run after the question in the terminal', 'rejected'],
-  'call.approved': ['{agent} was allowed to call {call} with approval', 'done'],
-  'call.withdrawn': ['{agent} withdrew {call}', 'idle'],
-  'mail.refused': ['An incoming mail was refused', 'rejected'],
-  'message.refused': ['An incoming message was refused', 'rejected'],
-  'data.pruned': ['Old data was removed'],
-  'data.exported': ['{by} exported data'],
-  'rules.changed': ['The rules were changed'],
-  'rules.stored': ['The rules in {file} were stored'],
-  'rules.removed': ['The rules in {file} no longer apply'],
-  'limit.near': ['A limit is nearly reached', 'unknown'],
-  'limit.eased': ['Usage is well below a limit again'],
-  'pause.lasting': ['A pause is still in effect', 'unknown'],
-};
+interface EntryReader extends Pick<Viewer, 'clock' | 'isOperator'> {
+  /** By entry id. */
+  readonly calls: CallsById;
+}
 
 const PERMITTED_CALL = ['{agent} called {call}', 'done'] as const;
 // A hook only lets a call pass. The client may still refuse it.
@@ -172,6 +88,8 @@ interface EntrySentence {
 
 /** Describes an entry. If a text of its sentence is missing, for example after pruning, returns the title of its type. */
 export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySentence {
+  const { reader } = names;
+  const call = reader?.calls.get(entry.entryId);
   const texts = readTexts(entry, names);
   const request = names.requests?.get(findRequestId(entry) ?? '');
   const permission = request && findPermission(entry, request);
@@ -180,20 +98,22 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
   const isUnapprovedRun = entry.type === 'run.ended' && status === 'rejected';
   const [verb = 'ended', result] = isUnapprovedRun ? NOT_APPROVED : (ownValue(VERBS, status) ?? []);
   const permitted = request?.row.outcome === 'allowed' ? PASSED_CALL : PERMITTED_CALL;
-  const [template = entryTitle(entry.type), fixed] = permission ? permitted : findSentence(entry);
+  const [exported = entryTitle(entry.type), fixed] = permission ? permitted : findSentence(entry);
+  const template = (reader && PLAIN_SENTENCES[entry.type]) ?? exported;
   const isTask = names.runs.get(entry.run)?.isTask === true;
   const filled = (isTask ? template.replace('run {run}', 'task {run}') : template)
     .split(/\{(\w+)\}/)
-    .map((part, index) => {
+    .map((part, index): SentencePart => {
       // Every second part is a name.
       if (index % 2 === 0) return { text: part };
+      if (call !== undefined && (part === 'call' || part === 'what')) return { text: call.name, call };
       return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
     });
   const isComplete = filled.every(({ text }) => text !== undefined);
   const parts = isComplete ? filled : [{ text: permission ? 'A call was allowed' : entryTitle(entry.type) }];
-  if (permission !== undefined) parts.push({ text: ` ${permission.text}` });
+  if (permission !== undefined) parts.push({ text: ` ${(reader && permission.plainText) ?? permission.text}` });
   if (removal !== undefined) parts.push({ text: `, but ${removal}` });
-  const detail = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
+  const detail = findDetail(entry, texts, reader);
   const kind = fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined);
   const { by } = entry.body;
   return {
@@ -212,23 +132,59 @@ function findSentence({ type, body }: LedgerEntry): readonly [template?: string,
   const { result } = body;
   if (type === 'call.withdrawn' && (result === 'too_late' || result === 'continuing'))
     return PARTIAL_WITHDRAWALS[result];
-  return type === 'call.asked' && body['askedIn'] !== undefined ? TERMINAL_QUESTION : (SENTENCES[type] ?? []);
+  return type === 'call.asked' && body['askedIn'] !== undefined ? TERMINAL_QUESTION : (ENTRY_SENTENCES[type] ?? []);
 }
 
-function formatPart({ text = '', isName }: { text: string | undefined; isName?: boolean }): Html | string {
+/** Errors and Mandate's own reasons can quote commands and IDs, so most readers only find them in the entry's fields. */
+function findDetail(entry: LedgerEntry, texts: ReadonlyMap<string, string>, reader: EntryReader | undefined): string {
+  const stored = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
+  if (reader === undefined) return stored;
+  const { entryId, type } = entry;
+  const call = reader.calls.get(entryId);
+  if (call === undefined && reader.isOperator) return texts.get('restriction') ?? texts.get('file') ?? stored;
+
+  const reason = explainEntry(entry, texts);
+  if (call === undefined) return reason ?? texts.get('change') ?? texts.get('doing') ?? '';
+  const about = type === 'agent.event' ? [call.name] : call.preview.map(({ label, text }) => `${label}: ${text}`);
+  return [...about, reason].filter(Boolean).join(' · ');
+}
+
+function explainEntry({ type, body }: LedgerEntry, texts: ReadonlyMap<string, string>): string | undefined {
+  if (texts.has('because')) return explainVerdict(asText(body['rule']), asText(body['because']));
+  const isTyped = texts.has('by') && !type.startsWith('effect.');
+  if (isTyped) return texts.get('reason');
+  const field = ['reason', 'error'].find((name) => texts.has(name));
+  return field && explainStoredError(asText(body[field]) ?? '').reason;
+}
+
+interface SentencePart {
+  readonly text: string | undefined;
+  readonly isName?: boolean;
+  readonly call?: ShownCall;
+}
+
+function formatPart({ text = '', isName, call }: SentencePart): Html | string {
+  if (call !== undefined)
+    return (
+      <b>
+        <CallName call={call} />
+      </b>
+    );
   const escaped = escapeMisleadingCharacters(text);
   return isName ? <b>{escaped}</b> : escaped;
 }
 
 /** Returns the shortened texts of an entry's body, and those that sentences need besides. */
-function readTexts(entry: LedgerEntry, { runs, titles }: EntryNames): Map<string, string> {
+function readTexts(entry: LedgerEntry, { runs, titles, reader }: EntryNames): Map<string, string> {
   const { type, run, body } = entry;
   const agent = findAgent(entry);
   const read = (name: string): string | undefined => (typeof body[name] === 'string' ? body[name] : undefined);
   const checked = typeof body['passed'] === 'boolean' ? (body['passed'] ? 'passed' : 'failed') : undefined;
   const title = read('title') ?? titles.get(read('requestId') ?? read('draftId') ?? '');
+  const since = type === 'restrictions.unknown' ? read('since') : undefined;
   const all = {
     ...body,
+    since: (since && reader && formatDateValue(since, reader.clock.zone)) ?? since,
     run: runs.get(run)?.title ?? read('pipeline') ?? run,
     agent: agent && nameAgent(agent),
     asker: entry.agent === null ? read('requester') : nameAgent(entry.agent),

@@ -1,5 +1,4 @@
 import { shortenVersion } from '../../policy/rule-source.ts';
-import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
@@ -18,8 +17,16 @@ const LOOKS: Readonly<Record<RulesState, readonly [ResultKind, string]>> = {
   current: ['done', 'Current rules'],
   outdated: ['open', 'Outdated rules'],
   unsupported: ['unknown', 'Receives no rules'],
-  faulty: ['unknown', 'Rules have mistakes'],
+  faulty: ['unknown', 'Invalid rules'],
   none: ['idle', 'No team rules'],
+};
+
+const PLAIN_STATES: Readonly<Record<RulesState, string>> = {
+  current: "It uses the team's latest rules.",
+  outdated: 'It updates its rules on its next call.',
+  unsupported: 'Mandate needs to be updated on this laptop.',
+  faulty: "It keeps its current rules until the team's rules are fixed.",
+  none: "It only uses its projects' rules.",
 };
 
 /** Lists the machines whose hooks use this server, with the rules that each had when it was last seen. */
@@ -30,12 +37,18 @@ export function LaptopsPage({ viewer, laptops, next }: LaptopsProps): Html {
       <div data-live="laptops">
         {laptops.length === 0 ? (
           <Empty icon="agent" title="No laptops yet">
-            A laptop appears here after <code>mandate init</code> with this server's address and an agent key.
+            Laptops appear here once they connect to this server.
+            {viewer.isOperator && (
+              <>
+                {' '}
+                To connect one, run <code>mandate init</code> on it with this server's address and an agent key.
+              </>
+            )}
           </Empty>
         ) : (
           <ul class="rows">
             {laptops.map((laptop) => (
-              <LaptopRow laptop={laptop} clock={viewer.clock} />
+              <LaptopRow laptop={laptop} viewer={viewer} />
             ))}
           </ul>
         )}
@@ -50,10 +63,10 @@ export function LaptopsPage({ viewer, laptops, next }: LaptopsProps): Html {
 
 interface LaptopProps {
   readonly laptop: ShownLaptop;
-  readonly clock: Clock;
+  readonly viewer: Viewer;
 }
 
-function LaptopRow({ laptop, clock }: LaptopProps): Html {
+function LaptopRow({ laptop, viewer: { clock, isOperator } }: LaptopProps): Html {
   const { agent, seenAt, state } = laptop;
   const [kind, label] = LOOKS[state];
   const barred = describeBar(laptop);
@@ -66,7 +79,7 @@ function LaptopRow({ laptop, clock }: LaptopProps): Html {
       </p>
       <div class="agent-now">
         <p class={`is-${kind}`}>
-          <b>{label}</b> {explainRules(laptop)}
+          <b>{label}</b> {isOperator ? explainRules(laptop) : PLAIN_STATES[laptop.state]}
         </p>
       </div>
       <time class="deadline" datetime={seenAt} title={`Last seen ${clock.formatDateTime(seenAt)}`}>
@@ -77,7 +90,7 @@ function LaptopRow({ laptop, clock }: LaptopProps): Html {
 }
 
 /** Shows the same on the page of the laptop's agent. */
-export function LaptopSection({ laptop, clock }: LaptopProps): Html {
+export function LaptopSection({ laptop, viewer: { clock, isOperator } }: LaptopProps): Html {
   const [kind, label] = LOOKS[laptop.state];
   return (
     <section>
@@ -88,7 +101,7 @@ export function LaptopSection({ laptop, clock }: LaptopProps): Html {
         <p>
           <ResultBadge kind={kind}>{label}</ResultBadge> Last seen {clock.formatAge(laptop.seenAt)}
         </p>
-        <p class="small">{explainRules(laptop)}</p>
+        <p class="small">{isOperator ? explainRules(laptop) : PLAIN_STATES[laptop.state]}</p>
       </div>
     </section>
   );
@@ -106,8 +119,8 @@ function explainRules({ state, rulesVersion, currentVersion }: ShownLaptop): str
   return {
     current: `Has ${has}.`,
     outdated: `Has ${has}, and ${gets} with its next call.`,
-    unsupported: 'Its Mandate is 0.3.0 or older. Update it, and run “mandate init” there.',
+    unsupported: 'It runs Mandate 0.3.0 or older. Update it, and run “mandate init” there.',
     faulty: `Keeps ${has} until the file is corrected.`,
-    none: 'It has only the rules of its projects. Add some with “mandate apply”.',
+    none: 'It only uses its projects’ rules. Add team rules with “mandate apply”.',
   }[state];
 }

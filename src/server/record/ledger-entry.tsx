@@ -5,60 +5,60 @@ import { Values } from '../approval/values.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { escapeNonAscii } from '../frame/escape-text.tsx';
-import { entryTitle } from './entry-sentence.tsx';
+import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { AuditDetails, verifiesLedger } from './audit-details.tsx';
+import { entryTitle, describeEntry, type EntryNames } from './entry-sentence.tsx';
+
+interface EntryProps {
+  readonly viewer: Viewer;
+  readonly entry: LedgerEntry;
+  readonly names: EntryNames;
+  readonly before: LedgerEntry | undefined;
+  readonly after: LedgerEntry | undefined;
+}
 
 /** Shows one entry, and whether its hashes match the neighbouring entries. */
-export function EntryPage({
-  viewer,
-  entry,
-  before,
-  after,
-}: {
-  viewer: Viewer;
-  entry: LedgerEntry;
-  before: LedgerEntry | undefined;
-  after: LedgerEntry | undefined;
-}): Html {
-  const { position, sequence, run, agent, type, time, body, hash, previous } = entry;
+export function EntryPage(props: EntryProps): Html {
+  const { viewer, entry, names, before, after } = props;
+  const { position, sequence, run, agent, type, time, body } = entry;
+  const { sentence, detail } = describeEntry(entry, names);
+  const checks = listHashChecks(props);
   return (
     <Frame title={`Entry ${position}`} place="Ledger" viewer={viewer} top={<BackLink href="/ledger">Ledger</BackLink>}>
       <header class="head">
-        <h1>{entryTitle(type)}</h1>
+        <h1>{sentence}</h1>
+        {detail !== '' && <p>{escapeMisleadingCharacters(detail)}</p>}
         <p>
           {viewer.clock.formatDateTimeWithSeconds(time)}
-          {agent !== null && <>, {escapeNonAscii(nameAgent(agent))}</>}. This is entry {position} of the ledger, and
-          entry {sequence} of <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>.
+          {agent !== null && <>, {escapeNonAscii(nameAgent(agent))}</>}.{' '}
+          <a href={`/ledger?run=${encodeURIComponent(run)}`}>Show related entries</a>
         </p>
+        {checks.some(({ holds }) => !holds) && (
+          <p class="danger">
+            The ledger was changed at or next to this entry.{' '}
+            {verifiesLedger(viewer)
+              ? 'Find the first broken entry with: mandate ledger verify'
+              : `Tell ${viewer.operators}.`}
+          </p>
+        )}
       </header>
-      <div class="card">
-        <Values value={body} />
-      </div>
-      <section class="group">
-        <h2>Place in the chain</h2>
-        <ul class="findings card">
-          <HashCheckResult
-            holds={computeLedgerHash(entry) === hash && validateContent(entry) === undefined}
-            good="The hash of this entry matches its content."
-            bad="The content of this entry was changed afterwards. Find the first broken entry with: mandate ledger verify"
-            hash={hash}
-          />
-          <HashCheckResult
-            holds={previous === (before?.hash ?? LEDGER_START)}
-            good={before === undefined ? 'This entry is the first of the ledger.' : 'The previous entry is unchanged.'}
-            bad="The previous entry was changed or replaced. Find the first broken entry with: mandate ledger verify"
-            hash={previous}
-          />
-          {after !== undefined && (
-            <HashCheckResult
-              holds={after.previous === hash}
-              good="The next entry contains the hash of this entry."
-              bad="The next entry does not contain the hash of this entry. Find the first broken entry with: mandate ledger verify"
-              hash={after.hash}
-            />
-          )}
-        </ul>
-      </section>
+      <AuditDetails viewer={viewer}>
+        <div class="card">
+          <Values value={body} />
+        </div>
+        <section class="group">
+          <h2>Place in the chain</h2>
+          <ul class="findings card">
+            {checks.map((check) => (
+              <HashCheckResult {...check} />
+            ))}
+          </ul>
+          <p class="hint small">
+            {entryTitle(type)}. This is entry {position} of the ledger, and entry {sequence} of{' '}
+            <code>{escapeNonAscii(run)}</code>.
+          </p>
+        </section>
+      </AuditDetails>
       <p class="hint buttons">
         {before !== undefined && (
           <a class="button" href={`/ledger/${before.position}`} data-key="k">
@@ -75,17 +75,40 @@ export function EntryPage({
   );
 }
 
-function HashCheckResult({
-  holds,
-  good,
-  bad,
-  hash,
-}: {
-  holds: boolean;
-  good: string;
-  bad: string;
-  hash: string;
-}): Html {
+interface HashCheck {
+  readonly holds: boolean;
+  readonly good: string;
+  readonly bad: string;
+  readonly hash: string;
+}
+
+function listHashChecks({ entry, before, after }: EntryProps): HashCheck[] {
+  const own = {
+    holds: computeLedgerHash(entry) === entry.hash && validateContent(entry) === undefined,
+    good: 'The hash of this entry matches its content.',
+    bad: 'The content of this entry was changed afterwards.',
+    hash: entry.hash,
+  };
+  const previous = {
+    holds: entry.previous === (before?.hash ?? LEDGER_START),
+    good:
+      before === undefined
+        ? 'This is the first entry in the ledger.'
+        : 'This entry contains the hash of the previous entry.',
+    bad: 'The previous entry was changed or replaced.',
+    hash: entry.previous,
+  };
+  if (after === undefined) return [own, previous];
+  const next = {
+    holds: after.previous === entry.hash,
+    good: 'The next entry contains the hash of this entry.',
+    bad: 'The next entry does not contain the hash of this entry.',
+    hash: after.hash,
+  };
+  return [own, previous, next];
+}
+
+function HashCheckResult({ holds, good, bad, hash }: HashCheck): Html {
   return (
     <li>
       <ResultIcon kind={holds ? 'done' : 'failed'} />

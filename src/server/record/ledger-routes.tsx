@@ -34,7 +34,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     const { startedAt, result } = progress;
     // Reloads the page until the result is available, also without scripts.
     if (result === undefined) context.header('Refresh', `1; url=/ledger/verify?started=${startedAt}`);
-    return showLedger(context, <VerificationNotice progress={progress} clock={context.get('viewer').clock} />);
+    return showLedger(context, <VerificationNotice progress={progress} viewer={context.get('viewer')} />);
   });
 
   async function showLedger(context: Context<PageEnv>, notice?: Html): Promise<Response> {
@@ -44,7 +44,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     const shown = parsePeriodQuery(query, viewer.clock);
     const after = /^\d{1,15}$/.test(query['before'] ?? '') ? Number(query['before']) : undefined;
     const rows = await store.searchLedger({ ...toEntryQuery(search, shown), after, limit: PAGE });
-    const names = await loadEntryNames(rows, store);
+    const names = await loadEntryNames(rows, store, viewer);
     const people = (await store.principals.list()).flatMap(({ id, kind }) => (kind === 'person' ? id : []));
     const given = Object.entries({ ...search, ...shown.query }).filter(([, value]) => value !== '');
     const filters = new URLSearchParams(given).toString();
@@ -74,6 +74,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     const its = {
       viewer: context.get('viewer'),
       entry,
+      names: await loadEntryNames([entry], store, context.get('viewer')),
       before: findLoadedEntry(position - 1),
       after: findLoadedEntry(position + 1),
     };

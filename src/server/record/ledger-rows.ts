@@ -1,9 +1,14 @@
 import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { REMOVED } from '../../policy/retention.ts';
 import { CALL_RESULTS, type LedgerSearchQuery } from '../../store/ledger-search.ts';
 import type { Store } from '../../store/open.ts';
+import type { Clock } from '../frame/clock.ts';
+import type { Viewer } from '../frame/frame.tsx';
 import { findRequestId } from './entry-approval.ts';
 import { describeEntry, findTitles, type EntryNames } from './entry-sentence.tsx';
 import type { ShownPeriod } from './period.tsx';
+import { readCallAtEntry, showRecordedCalls, type CallsById } from './recorded-calls.ts';
 
 /** The search fields of the page. Empty ones match everything. With `technical`, it shows every entry. */
 export type LedgerSearch = Readonly<Record<'q' | 'person' | 'run' | 'agent' | 'type' | 'calls' | 'technical', string>>;
@@ -77,8 +82,12 @@ export function toEntryQuery(search: LedgerSearch, { from, to }: ShownPeriod): E
   };
 }
 
-/** Looks up the runs and requests to which entries refer, for all entries at once. */
-export async function loadEntryNames(entries: readonly LedgerEntry[], store: Store): Promise<EntryNames> {
+/** Looks up the runs and requests to which entries refer, for all entries at once. An export has no viewer. */
+export async function loadEntryNames(
+  entries: readonly LedgerEntry[],
+  store: Store,
+  viewer?: Pick<Viewer, 'clock' | 'isOperator'>,
+): Promise<EntryNames> {
   const ids = [...new Set(entries.flatMap((entry) => findRequestId(entry) ?? []))];
   const listed = await store.requestTable.list({ ids, limit: ids.length });
   const requests = new Map(listed.map((request) => [request.row.requestId, request]));
@@ -86,12 +95,32 @@ export async function loadEntryNames(entries: readonly LedgerEntry[], store: Sto
   const others = await store.requests.listStates({ ids: ids.filter((id) => !requests.has(id)), limit: ids.length });
   // An edit may follow the other entries, and change the title.
   const titles = new Map(findTitles(entries.filter(({ type }) => type === 'approval.ended')));
-  for (const { requestId, question, draft } of [...listed.map(({ state }) => state), ...others]) {
+  const states = [...listed.map(({ state }) => state), ...others];
+  for (const { requestId, question, draft } of states) {
     const title = question?.subject.title ?? draft?.call?.question.title;
     if (title !== undefined && !titles.has(requestId)) titles.set(requestId, title);
   }
   const runs = await store.runs.readNames(entries.map(({ run }) => run));
-  return { titles, runs, requests };
+  if (viewer === undefined) return { titles, runs, requests };
+  const { clock, isOperator } = viewer;
+  const calls = await showEntryCalls(entries, states, store, clock);
+  return { titles, runs, requests, reader: { clock, isOperator, calls } };
+}
+
+/** Leaves out erased calls, whose sentences do without a name. */
+async function showEntryCalls(
+  entries: readonly LedgerEntry[],
+  states: readonly RequestState[],
+  store: Store,
+  clock: Clock,
+): Promise<CallsById> {
+  const statesById = new Map(states.map((state) => [state.requestId, state]));
+  const sources = entries.map((entry) => {
+    const state = statesById.get(findRequestId(entry) ?? '');
+    return { id: entry.entryId, entry, record: state && readCallAtEntry(entry, state) };
+  });
+  const calls = await showRecordedCalls(sources, store, clock);
+  return new Map([...calls].filter(([, { name }]) => name !== REMOVED));
 }
 
 /** Yields all entries that a search finds, the latest first, in parts. */

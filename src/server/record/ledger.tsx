@@ -1,3 +1,4 @@
+import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
 import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
 import { CHAIN_PROMISE } from '../../policy/audit/verification-text.ts';
 import { Values } from '../approval/values.tsx';
@@ -8,6 +9,7 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Notice } from '../frame/message.tsx';
 import { ResultIcon } from '../frame/result.tsx';
+import { verifiesLedger } from './audit-details.tsx';
 import { describeEntry, entryTitle, type EntryNames } from './entry-sentence.tsx';
 import { showsEveryEntry, type LedgerSearch } from './ledger-rows.ts';
 import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
@@ -46,10 +48,11 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
       }
     >
       <PeriodTabs action="/ledger" shown={shown} others={{ ...search }} hasAll />
-      <Filters search={search} shown={shown} people={people} filters={filters} />
+      <Filters search={search} shown={shown} names={names} people={people} filters={filters} />
       {calls === 'allowed' && <Notice>{COUNTED_ONLY}</Notice>}
       {rows.length === 0 ? (
         <Empty icon="ledger" title="No entries found">
+          {search.q !== '' && "Facts, such as a customer's name, aren't searched. "}
           {!showsEveryEntry(search) && 'Technical entries are hidden.'}
         </Empty>
       ) : (
@@ -60,13 +63,15 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
           <ShowMoreButton next={next} />
         </div>
       )}
-      <p class="small hint">
-        {CHAIN_PROMISE} To verify the entries yourself,{' '}
-        <a href={download} download="ledger.jsonl">
-          download {run === '' ? 'the whole ledger' : 'this whole run'}
-        </a>{' '}
-        and run <code>mandate ledger verify ledger.jsonl</code>.
-      </p>
+      {verifiesLedger(viewer) && (
+        <p class="small hint">
+          {CHAIN_PROMISE} To verify the entries yourself,{' '}
+          <a href={download} download="ledger.jsonl">
+            download {run === '' ? 'the whole ledger' : 'this whole run'}
+          </a>{' '}
+          and run <code>mandate ledger verify ledger.jsonl</code>.
+        </p>
+      )}
     </Frame>
   );
 }
@@ -75,12 +80,21 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
 function Filters({
   search,
   shown,
+  names,
   people,
   filters,
-}: Pick<LedgerProps, 'search' | 'shown' | 'people' | 'filters'>): Html {
+}: Pick<LedgerProps, 'search' | 'shown' | 'names' | 'people' | 'filters'>): Html {
   const { q, person, run, agent, type, calls, technical } = search;
   const dates = shown.query.period === '' ? shown.text : '';
-  const used = [person, run, agent, entryTitle(type), calls && `Calls ${calls}`, dates, technical && 'Technical'];
+  const used = [
+    person,
+    run && nameRunFilter(run, names),
+    agent,
+    entryTitle(type),
+    calls && `Calls ${calls}`,
+    dates,
+    technical && 'Technical',
+  ];
   return (
     <form class="ledger-search" role="search" action="/ledger">
       <input type="hidden" name="period" value={shown.query.period} />
@@ -145,6 +159,11 @@ function Filters({
       <DownloadMenu filters={filters} />
     </form>
   );
+}
+
+function nameRunFilter(run: string, { runs }: EntryNames): string {
+  if (sessionIdOfLedgerRun(run) !== undefined) return 'One session';
+  return runs.get(run)?.title ?? 'Related entries';
 }
 
 function DownloadMenu({ filters }: Pick<LedgerProps, 'filters'>): Html {

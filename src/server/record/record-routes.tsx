@@ -7,6 +7,7 @@ import { INCOMPLETE, Notice, runOrderWithNotice, type PageNotice } from '../fram
 import { ordersOf } from '../orders.ts';
 import { LimitsPage, ActiveStandingApprovalsPage } from './records.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { describeStandingScope } from './standing-scope.ts';
 
 /** Adds the pages of agents, standing approvals and limits, where operators can change them. */
 export function addRecordRoutes(app: Page, options: ServerOptions): void {
@@ -17,7 +18,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     if (typeof withdrawn?.withdrawnAt !== 'string') return showActiveStandingApprovals(context);
     return showActiveStandingApprovals(
       context,
-      <Notice>The standing approval is withdrawn. New actions need an approval again.</Notice>,
+      <Notice>The standing approval is withdrawn. New actions need approval again.</Notice>,
     );
   });
   app.post('/mandates', async (context) => {
@@ -47,7 +48,14 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     notice?: Html,
     status: 200 | 400 | 403 = 200,
   ): Promise<Response> {
-    const rows = await store.standingApprovals.list({ liveAt: new Date().toISOString() });
+    const { clock } = context.get('viewer');
+    const active = await store.standingApprovals.list({ liveAt: new Date().toISOString() });
+    const rows = await Promise.all(
+      active.map(async (each) => ({
+        ...each,
+        covers: await describeStandingScope(each.scope, options.loadRules, clock),
+      })),
+    );
     return context.html(
       <ActiveStandingApprovalsPage viewer={context.get('viewer')} rows={rows} notice={notice} />,
       status,

@@ -1,13 +1,15 @@
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
+import { Fold } from '../frame/fold.tsx';
 import { Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon, type ResultKind } from '../frame/result.tsx';
-import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 
 interface ListProps<Row> {
   readonly viewer: Viewer;
@@ -16,14 +18,18 @@ interface ListProps<Row> {
 }
 
 /** Lists active standing approvals. */
-export function ActiveStandingApprovalsPage({ viewer, notice, rows }: ListProps<StandingApprovalRecord>): Html {
+export function ActiveStandingApprovalsPage({
+  viewer,
+  notice,
+  rows,
+}: ListProps<StandingApprovalRecord & { readonly covers: string }>): Html {
   return (
     <Frame title="Standing approvals" place="Standing approvals" viewer={viewer} notice={notice}>
       {rows.length === 0 && (
         <Empty
           icon="item"
           title="No standing approvals are active"
-          commands={[['mandate standing grant --help', 'See how to request one']]}
+          commands={viewer.isOperator ? [['mandate standing grant --help', 'See how to request one']] : undefined}
         >
           A standing approval approves matching actions in advance, until it expires or is used up.
         </Empty>
@@ -32,13 +38,14 @@ export function ActiveStandingApprovalsPage({ viewer, notice, rows }: ListProps<
         {rows.map((standingApproval) => (
           <li class="row">
             <Icon name="item" />
-            <p class="row-title">{escapeMisleadingCharacters(standingApprovalText(standingApproval))}</p>
-            <p class="row-meta small">
+            <p class="row-title">{escapeMisleadingCharacters(standingApproval.covers)}</p>
+            <div class="row-meta event-notes small">
               <span>
                 {standingApproval.uses} of {standingApproval.maxUses} uses, until{' '}
                 {viewer.clock.formatDateTime(standingApproval.expiresAt)}
               </span>
-            </p>
+              <Fold>{escapeMisleadingCharacters(standingApprovalText(standingApproval))}</Fold>
+            </div>
             {(viewer.isOperator ||
               (!viewer.isAuditor && permissionNeededToWithdraw(viewer.person, standingApproval) === 'decide')) && (
               <form method="post" action="/mandates">
@@ -58,9 +65,9 @@ export function ActiveStandingApprovalsPage({ viewer, notice, rows }: ListProps<
 const LAYERS: Readonly<Record<LimitView['layer'], string>> = {
   pause: 'Pause by an operator',
   hold: 'Wait requested by a provider',
-  cooldown: 'Cooldown between actions of the same kind',
+  cooldown: 'Minimum time between actions of the same kind',
   hourly_cap: 'Actions per hour',
-  breaker: 'Circuit breaker for repeated failures',
+  breaker: 'Automatic pause after repeated failures',
   thermal: 'Automatic pause after too many actions in a short time',
 };
 
@@ -68,9 +75,9 @@ const STATES: Readonly<Record<LimitView['state'], readonly [ResultKind, string]>
   off: ['idle', 'Not set'],
   ready: ['done', 'Actions are allowed'],
   closed: ['done', 'Actions are allowed'],
-  waiting: ['open', 'Actions wait'],
-  paused: ['open', 'Actions wait'],
-  open: ['failed', 'Actions wait'],
+  waiting: ['open', 'Actions are on hold'],
+  paused: ['open', 'Actions are on hold'],
+  open: ['failed', 'Actions are on hold'],
   half_open: ['running', 'Testing one action'],
   probing: ['running', 'Testing one action'],
 };
@@ -87,8 +94,13 @@ export function LimitsPage({
       {!hasAgentLimits && rows.every(({ state }) => state === 'off') && (
         <p class="head byline">
           <span>
-            No limits are configured, so actions run as often as they are approved. To set limits, add the section{' '}
-            <code>hardening</code> to the file that <code>MANDATE_CONFIG</code> names.
+            No limits are configured, so actions run as often as they are approved.
+            {viewer.isOperator && (
+              <>
+                {' '}
+                To set limits, add a <code>hardening</code> section to your <code>MANDATE_CONFIG</code> file.
+              </>
+            )}
           </span>
         </p>
       )}
@@ -97,7 +109,7 @@ export function LimitsPage({
           <li class="row">
             <ResultIcon kind={STATES[state][0]} />
             <p class="row-title">
-              {LAYERS[layer]} {tool !== null && <small>{tool.replaceAll('_', ' ')}</small>}
+              {LAYERS[layer]} {tool !== null && <small>{escapeNonAscii(nameToolInWords(tool))}</small>}
             </p>
             <p class="row-meta small">
               <span>

@@ -1,28 +1,39 @@
 import { describeCallAction, toSessionCall } from '../../agent-runtime/view-agent-session.ts';
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
+import type { ShownCall } from '../../contract/call/shown-call.ts';
 import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { EvidenceCall } from '../../contract/run/evidence.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { callResultText } from '../../policy/approval/agent-call-text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { readCallToShow } from '../../policy/call/call-to-show.ts';
 import { hasRow } from '../../policy/request-row.ts';
 import { REMOVED } from '../../policy/retention.ts';
+import type { DisplayStore } from '../../rules/display/show-calls.ts';
 import type { TimelineItem } from '../../store/agent/timeline.ts';
+import { asText } from '../../values/own-value.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { requestPath } from '../approval/request-summary.ts';
+import type { Clock } from '../frame/clock.ts';
 import type { ResultKind } from '../frame/result.tsx';
 import { findUrlInReceipt } from './agent-actions.ts';
 import { actionTitle } from './action-title.ts';
 import { decisionSourceText, getApprovalOutcome, getDraftOutcome, getRequestOutcome } from './outcome.ts';
+import { explainVerdict, showRecordedCalls } from './recorded-calls.ts';
 
 /** The texts and links of one row of a timeline. */
 export interface TimelineEvent {
   readonly at: string;
-  readonly title: string;
-  readonly isCall: boolean;
+  /** A call, or the title of another kind of action. */
+  readonly subject: ShownCall | string;
   readonly kind: ResultKind;
   readonly result: string;
-  /** The reason, the rule and the approvers. */
+  /** The reason and the approvers. */
   readonly notes: readonly string[];
+  /** Technical texts for a fold, such as the rule and what the tool returned. */
+  readonly details: readonly string[];
+  readonly requestId?: string | undefined;
   /** The address of its request. */
   readonly href?: string | undefined;
   readonly sessionId?: string | undefined;
@@ -33,33 +44,57 @@ export interface TimelineEvent {
   readonly url?: string | undefined;
 }
 
-export function toTimelineEvents(items: readonly TimelineItem[]): TimelineEvent[] {
-  return items.flatMap(({ at, entry, state, answer }) => {
-    if (entry?.type === 'agent.event') return describeStageCall(entry) ?? [];
-    const call = entry === undefined ? state && describeCallAction(state, at) : toSessionCall(entry, state, answer);
-    if (call === undefined) return entry === undefined && state !== undefined ? describeAction(at, state) : [];
-    const sessionId = entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run);
-    const notes = [call.output, ruleText(call), state && hasRow(state) ? decidedByText(state) : undefined];
-    const named = entry?.body['folder'];
-    const folder = typeof named === 'string' && named !== REMOVED ? named : state?.draft?.call?.folder;
-    return {
-      ...describeSessionCall(call),
-      notes: dropEmpty(notes),
-      sessionId,
-      folder,
-      runId: state?.draft?.request.run,
-    };
-  });
+export async function readTimelineEvents(
+  items: readonly TimelineItem[],
+  store: DisplayStore,
+  clock: Clock,
+): Promise<TimelineEvent[]> {
+  const sources = items.map(({ id, entry, state }) => ({ id, entry, record: state && readCallToShow(state) }));
+  const calls = await showRecordedCalls(sources, store, clock);
+  return items.flatMap((item) => toEvent(item, calls.get(item.id)) ?? []);
 }
 
-/** Describes a call of a session, without its details. */
-export function describeSessionCall(call: AgentSessionCall): TimelineEvent {
-  const { time: at, call: title, result, status, requestId, draftStatus } = call;
+function toEvent({ at, entry, state, answer }: TimelineItem, shown: ShownCall | undefined): TimelineEvent | undefined {
+  if (shown === undefined) return state && describeAction(at, state);
+  if (entry?.type === 'agent.event') return describeStageCall(entry, shown);
+  const call = entry === undefined ? state && describeCallAction(state, at) : toSessionCall(entry, state, answer);
+  if (call === undefined) return undefined;
+
+  const why = explainVerdict(call.rule, call.because);
+  const outcomeNotes = state === undefined ? [] : listOutcomeNotes(state, hasRow(state));
+  // A reason can start with the command that it's about.
+  const notes = dropEmpty([shown.namedBy === 'command' ? why : capitalizeFirstLetter(why), ...outcomeNotes]);
+  // Without a request, this may be the only place that shows the arguments.
+  const rawCall = shown.namedBy === 'tool' && state?.question === undefined ? call.call : undefined;
+  const output = call.output ?? (state && getRequestOutcome(state).detail);
+  const folder = asText(entry?.body['folder']);
+  return {
+    ...describeSessionCall(call, shown),
+    notes,
+    details: dropEmpty([output, ruleText(call), rawCall]).filter((text) => !notes.includes(text)),
+    sessionId: entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run),
+    folder: folder === undefined || folder === REMOVED ? state?.draft?.call?.folder : folder,
+    runId: state?.draft?.request.run,
+  };
+}
+
+/** Describes a call of a session, without its notes and details. */
+export function describeSessionCall(call: AgentSessionCall, subject: ShownCall): TimelineEvent {
+  const { time: at, result, status, requestId, draftStatus } = call;
   // A call that a rule has allowed has no request to show.
   const hasRequest = requestId !== undefined && (status !== undefined || result !== 'allowed');
   const request = hasRequest ? requestPath(requestId) : undefined;
   const href = draftStatus === 'needs_reconciliation' ? '/unknown' : request;
-  return { at, title, isCall: true, kind: getCallKind(call), result: callResultText(call), notes: [], href };
+  return {
+    at,
+    subject,
+    kind: getCallKind(call),
+    result: callResultText(call),
+    notes: [],
+    details: [],
+    requestId,
+    href,
+  };
 }
 
 function getCallKind({ result, status, draftStatus, askedIn, hasRun }: AgentSessionCall): ResultKind {
@@ -70,29 +105,39 @@ function getCallKind({ result, status, draftStatus, askedIn, hasRun }: AgentSess
   return result === 'asked' ? getApprovalOutcome({ status: status ?? 'pending' }).group : 'done';
 }
 
-function describeStageCall({ time: at, run: runId, body }: LedgerEntry): TimelineEvent | undefined {
+function describeStageCall({ time: at, run: runId, body }: LedgerEntry, subject: ShownCall): TimelineEvent | undefined {
   const { data: call } = EvidenceCall.safeParse(body);
   if (call === undefined) return undefined;
   const [kind, result] = call.verdict === 'deny' ? (['rejected', 'Denied'] as const) : (['done', 'Allowed'] as const);
-  return { at, title: call.title, isCall: true, kind, result, notes: dropEmpty([ruleText(call)]), runId };
+  const notes = dropEmpty([explainVerdict(call.rule, call.because)]);
+  return { at, subject, kind, result, notes, details: dropEmpty([ruleText(call)]), runId };
 }
 
 function describeAction(at: string, state: RequestState): TimelineEvent {
   const { requestId, draft, question } = state;
-  const { group, text, reason } = getRequestOutcome(state);
+  const { group, text, detail } = getRequestOutcome(state);
   const request = question && requestPath(requestId);
   return {
     at,
-    title: actionTitle(state),
-    isCall: false,
+    subject: actionTitle(state),
     kind: draft?.status === 'executing' ? 'running' : group,
     result: text,
-    // The reason of a rejection already names the approver.
-    notes: dropEmpty([reason, reason?.startsWith(`${text} by `) ? undefined : decidedByText(state)]),
+    notes: listOutcomeNotes(state, true),
+    details: dropEmpty([detail]),
     href: group === 'unknown' ? '/unknown' : request,
     runId: draft?.request.run,
     url: findUrlInReceipt(draft?.receipt),
   };
+}
+
+function listOutcomeNotes(state: RequestState, namesDecider: boolean): string[] {
+  const { text, reason = '' } = getRequestOutcome(state);
+  // The reason for a rejection already names the approver.
+  const isNamed = reason.startsWith(`${text} by `);
+  return dropEmpty([
+    capitalizeFirstLetter(redactSecrets(reason)),
+    namesDecider && !isNamed ? decidedByText(state) : undefined,
+  ]);
 }
 
 function ruleText({ rule = '', because = '' }: { readonly rule?: string; readonly because?: string }): string {
@@ -100,11 +145,12 @@ function ruleText({ rule = '', because = '' }: { readonly rule?: string; readonl
 }
 
 function decidedByText(state: RequestState): string {
+  if (state.draft?.mandate !== undefined) return 'Covered by a standing approval';
   const source = decisionSourceText(state);
-  const isByPolicy = state.draft?.approvedBy === 'policy' && state.draft.mandate === undefined && !state.question;
-  return source === '' || isByPolicy ? source : `Decided by ${source}`;
+  const isByPolicy = state.draft?.approvedBy === 'policy' && !state.question;
+  return source === '' || isByPolicy ? capitalizeFirstLetter(source) : `Decided by ${source}`;
 }
 
 function dropEmpty(texts: readonly (string | undefined)[]): string[] {
-  return texts.filter((text): text is string => text !== undefined && text !== '');
+  return texts.filter((text): text is string => text !== undefined && text !== '' && text !== REMOVED);
 }

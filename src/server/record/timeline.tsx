@@ -1,13 +1,15 @@
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { nameTool, nameWorkplace, type RunName } from '../../policy/display-names.ts';
+import { nameWorkplace, type RunName } from '../../policy/display-names.ts';
+import { CallTitle } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
 import type { TimelineEvent } from './timeline-event.ts';
 
-export const COUNTED_ONLY = 'Routine calls, such as ls or an MCP tool that only reads, are counted but not listed.';
+export const COUNTED_ONLY = 'Routine calls, such as reading a file, are counted but not listed.';
 
 interface TimelineProps {
   readonly events: readonly TimelineEvent[];
@@ -28,21 +30,21 @@ export function Timeline({ events, ...shown }: TimelineProps): Html {
 }
 
 function EventRow({ event, clock, runs }: Omit<TimelineProps, 'events'> & { event: TimelineEvent }): Html {
-  const { at, kind, result, title, isCall, href, notes, sessionId, folder = '', runId = '', url } = event;
-  const what = isCall ? <Command text={nameTool(title)} /> : escapeMisleadingCharacters(title);
+  const { at, kind, result, subject, href, notes, details, sessionId, folder = '', runId = '', url } = event;
+  const what = typeof subject === 'string' ? escapeMisleadingCharacters(subject) : <CallTitle call={subject} />;
   const run = runs?.get(runId);
   return (
     <li class={`row event is-${kind}`}>
       <ResultIcon kind={kind} />
       <p class="row-title">{href === undefined ? what : <a href={href}>{what}</a>}</p>
       <p class="event-result">{result}</p>
-      <p class="event-notes small">
+      <div class="event-notes small">
         {notes.map((note) => (
           <span>{escapeMisleadingCharacters(note)} </span>
         ))}
         {url !== undefined && (
           <a href={url} rel="noreferrer">
-            See it
+            View result
           </a>
         )}{' '}
         {run !== undefined && (
@@ -57,25 +59,17 @@ function EventRow({ event, clock, runs }: Omit<TimelineProps, 'events'> & { even
               escapeMisleadingCharacters(` ${folder === '' ? '' : 'in '}${nameWorkplace({ sessionId, folder })}`)}
           </a>
         )}
-      </p>
+        {details.length > 0 && (
+          <Fold>
+            {details.map((text) => (
+              <p>{escapeMisleadingCharacters(text)}</p>
+            ))}
+          </Fold>
+        )}
+      </div>
       <time class="deadline" datetime={at}>
         {clock.formatDateTime(at)}
       </time>
     </li>
-  );
-}
-
-/** Lets a long path or address wrap after its slashes, instead of inside its words. */
-function Command({ text }: { text: string }): Html {
-  const parts = text.split(/(?<=\S{12}\/)(?=[^\s/])/);
-  return (
-    <code>
-      {parts.map((part, index) => (
-        <>
-          {index > 0 && <wbr />}
-          {escapeMisleadingCharacters(part)}
-        </>
-      ))}
-    </code>
   );
 }

@@ -1,13 +1,14 @@
 import { describeDifference, describeScope, formatCount } from '../../policy/audit/verification-text.ts';
-import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
+import { AuditDetails, verifiesLedger } from './audit-details.tsx';
 import type { Audit } from './audit.ts';
 import type { VerificationProgress } from './verification.ts';
 
 /** Shows the progress of a verification, or its result. */
-export function VerificationNotice({ progress, clock }: { progress: VerificationProgress; clock: Clock }): Html {
+export function VerificationNotice({ progress, viewer }: { progress: VerificationProgress; viewer: Viewer }): Html {
   const { checked, total, rows, result } = progress;
   if (result === undefined) {
     const entries = `${checked.toLocaleString('en')} of ${total.toLocaleString('en')} entries checked.`;
@@ -21,26 +22,25 @@ export function VerificationNotice({ progress, clock }: { progress: Verification
   }
   const { found, endedAt } = result;
   const entries = formatCount(found.entries, 'entry', 'entries');
+  const details = (
+    <AuditDetails viewer={viewer}>
+      <Findings audit={found} />
+    </AuditDetails>
+  );
   if (found.ok) {
     return (
-      <Notice>
+      <Notice action={details}>
         <>
-          <b>No changes found.</b> The hashes of {entries} are valid ({clock.formatDateTime(endedAt)}).
-          <Scope audit={found} />
-          {found.head !== null && <small class="digest">Head hash: {found.head}</small>}
+          <b>No changes found.</b> The hashes of {entries} are valid ({viewer.clock.formatDateTime(endedAt)}).
         </>
       </Notice>
     );
   }
   if (found.report !== undefined) {
     return (
-      <Notice isBad>
+      <Notice isBad action={details}>
         <>
           <b>The report differs from the ledger.</b> The hashes of {entries} are valid.
-          {found.report.differences.map((each) => (
-            <Line text={`In ${describeDifference(each)}.`} />
-          ))}
-          <Scope audit={found} />
         </>
       </Notice>
     );
@@ -49,28 +49,26 @@ export function VerificationNotice({ progress, clock }: { progress: Verification
   return (
     <Notice isBad>
       <>
-        <b>The ledger was changed.</b> <a href={`/ledger/${position ?? line}`}>Entry {position ?? line}</a> is wrong:{' '}
-        {escapeMisleadingCharacters(reason)}. The hashes of the {entries} before it are valid.
+        <b>The ledger was changed.</b> <a href={`/ledger/${position ?? line}`}>Entry {position ?? line}</a> is wrong
+        {verifiesLedger(viewer) && <>: {escapeMisleadingCharacters(reason)}</>}. The hashes of the {entries} before it
+        are valid.
       </>
     </Notice>
   );
 }
 
-function Scope({ audit }: { audit: Audit }): Html {
+function Findings({ audit }: { audit: Audit }): Html {
+  const differences = (audit.report?.differences ?? []).map((each) => `In ${describeDifference(each)}.`);
+  const scope = describeScope(audit).map(({ label, text }) => `${label}: ${text}`);
   return (
-    <>
-      {describeScope(audit).map(({ label, text }) => (
-        <Line text={`${label}: ${text}`} />
+    <p>
+      {[...differences, ...scope].map((text) => (
+        <>
+          {escapeMisleadingCharacters(text)}
+          <br />
+        </>
       ))}
-    </>
-  );
-}
-
-function Line({ text }: { text: string }): Html {
-  return (
-    <>
-      <br />
-      {escapeMisleadingCharacters(text)}
-    </>
+      {audit.ok && audit.head !== null && <small class="digest">Head hash: {audit.head}</small>}
+    </p>
   );
 }

@@ -1,10 +1,11 @@
 import type { Context } from 'hono';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { SessionStage } from '../../store/agent/timeline.ts';
+import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
 import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
-import { toTimelineEvents } from '../record/timeline-event.ts';
+import { readTimelineEvents } from '../record/timeline-event.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CodingAgentSessionPage, type SessionRun } from './session.tsx';
 import { CodingAgentSessionListPage } from './sessions.tsx';
@@ -38,12 +39,13 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     // Redirects, so that a reload does not repeat the order.
     return result.isAccepted
       ? context.redirect(sessionPagePath(`${client}/${id}`), 303)
-      : showCodingAgentSession(context, result);
+      : showCodingAgentSession(context, result, asText(reason));
   });
 
   async function showCodingAgentSession(
     context: Context<PageEnv>,
     { notice, status = 200 }: PageNotice = {},
+    typedReason?: string,
   ): Promise<Response> {
     const client = context.req.param('client') ?? '';
     const sessionId = `${client}/${context.req.param('id') ?? ''}`;
@@ -60,14 +62,14 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
       store.timelines.listOfSession({ sessionId, stage, limit: CALLS_PER_PAGE + 1, after }),
       stage && readSessionRun(stage),
     ]);
-    const events = toTimelineEvents(items.slice(0, CALLS_PER_PAGE));
+    const viewer = context.get('viewer');
+    const events = await readTimelineEvents(items.slice(0, CALLS_PER_PAGE), store, viewer.clock);
     const last = items.length > CALLS_PER_PAGE ? items[CALLS_PER_PAGE - 1] : undefined;
     const more = last && new URLSearchParams({ after: createCursor(last, TIMELINE_ORDER) });
     const next = more && `${sessionPagePath(sessionId)}?${more.toString()}`;
     const revocations = { session: ofSession.revocation, client: ofClient.revocation };
-    const viewer = context.get('viewer');
     return context.html(
-      <CodingAgentSessionPage {...{ viewer, session, inRun, events, next, revocations, notice }} />,
+      <CodingAgentSessionPage {...{ viewer, session, inRun, events, next, revocations, notice, typedReason }} />,
       status,
     );
   }

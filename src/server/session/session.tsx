@@ -3,6 +3,7 @@ import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { nameAgent, nameSession } from '../../policy/display-names.ts';
 import type { SessionStage, ShownSession } from '../../store/agent/timeline.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Fold } from '../frame/fold.tsx';
 import { BackLink, Frame, ShowMoreButton, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { NoDefaultButton } from '../frame/no-default-button.tsx';
@@ -31,6 +32,8 @@ interface SessionProps {
   /** The revocation of this session, and that of all sessions of its client. */
   readonly revocations: { readonly session: Revocation; readonly client: Revocation };
   readonly notice?: Html | undefined;
+  /** What an operator typed into a form that was refused. */
+  readonly typedReason: string | undefined;
 }
 
 /** Shows a session of an agent with its calls, and forms to revoke or reinstate it. */
@@ -72,7 +75,7 @@ export function CodingAgentSessionPage(props: SessionProps): Html {
         <SessionCalls {...props} />
         <div class="agent-side">
           <SessionFacts {...props} />
-          {viewer.isOperator && <SessionTrustForm name={name} revocations={revocations} viewer={viewer} />}
+          {viewer.isOperator && <SessionTrustForm name={name} {...props} />}
         </div>
       </div>
     </Frame>
@@ -89,7 +92,7 @@ function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): H
       <div class="agent-timeline" data-live="timeline">
         <ResultCounts of="" counts={[...listCallCounts({ allowed, asked, denied }), ['done', approved, 'approved']]} />
         {events.length === 0 ? (
-          <p class="card small">No call was denied or needed an approval.</p>
+          <p class="card small">No calls were denied or needed approval.</p>
         ) : (
           <Timeline events={events} clock={viewer.clock} />
         )}
@@ -113,7 +116,6 @@ function SessionFacts({ session, inRun, viewer: { clock } }: SessionProps): Html
     Ended: endedAt === undefined ? '' : clock.formatDateTime(endedAt),
     'MCP server': server,
     Folder: folder,
-    Id: sessionId,
   });
   return (
     <section>
@@ -128,6 +130,11 @@ function SessionFacts({ session, inRun, viewer: { clock } }: SessionProps): Html
             </div>
           ))}
       </dl>
+      <Fold>
+        <p class="small">
+          Session ID: <code>{escapeMisleadingCharacters(sessionId)}</code>
+        </p>
+      </Fold>
     </section>
   );
 }
@@ -156,7 +163,8 @@ function SessionTrustForm({
   name: clientName,
   revocations,
   viewer,
-}: { name: string } & Pick<SessionProps, 'revocations' | 'viewer'>): Html {
+  typedReason,
+}: { name: string } & SessionProps): Html {
   const orders = [
     ['session', 'this session'],
     ['client', `${clientName} everywhere`],
@@ -167,7 +175,7 @@ function SessionTrustForm({
       <NoDefaultButton />
       <label class="field">
         Your reason
-        <input name="reason" maxlength={200} required autocomplete="off" />
+        <input name="reason" value={typedReason} maxlength={200} required autocomplete="off" />
       </label>
       <p class="small">
         Once revoked, the agent is told to stop, and all its calls are denied. A command that is already running will

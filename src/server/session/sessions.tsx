@@ -26,7 +26,11 @@ export function CodingAgentSessionListPage({ viewer, sessions, hasLaptops, next 
       <AgentTabs current="/sessions" hasLaptops={hasLaptops} />
       <div data-live="sessions">
         {sessions.length === 0 ? (
-          <Empty icon="agent" title="No sessions yet" commands={FIRST_COMMANDS.slice(1)}>
+          <Empty
+            icon="agent"
+            title="No sessions yet"
+            commands={viewer.isOperator ? FIRST_COMMANDS.slice(1) : undefined}
+          >
             A session appears here as soon as an agent makes its first call.
           </Empty>
         ) : (

@@ -2,10 +2,12 @@ import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { AgentSession } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun, toAnswerId } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { LoggedCall } from '../../policy/call/logged-call.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool, isCall } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import { asText } from '../../values/own-value.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { addContents } from '../ledger-contents.ts';
@@ -121,6 +123,19 @@ export function createTimelines(database: Database) {
       const ofStage = stage && sql`select time || '' as at, entry_id as id, position ${sqlFromStageCalls(stage)}`;
       return database.read((db) => readItems(db, ofStage === undefined ? [own] : [own, ofStage], query));
     },
+
+    /** Returns the stored titles of denied calls, by their id in the call log. Only the ledger records those. */
+    readDeniedTitles: (calls: readonly LoggedCall[]): Promise<Map<string, string | undefined>> =>
+      database.read(async (db) => {
+        const denied = calls.filter(({ requestId, isWatched }) => requestId === undefined && !isWatched);
+        if (denied.length === 0) return new Map();
+        const toEntryId = ({ agent, session, id }: LoggedCall): string =>
+          `${codingAgentSessionLedgerRun(`${agent}/${session}`)}/${id}`;
+        const rows = await db.selectFrom('ledger').selectAll().where('entryId', 'in', denied.map(toEntryId)).execute();
+        const entries = await addContents(db, rows.map(toLedgerEntry));
+        const titles = new Map(entries.map(({ entryId, body }) => [entryId, asText(body['call'])]));
+        return new Map(denied.map((call) => [call.id, titles.get(toEntryId(call))]));
+      }),
 
     /** Counts the calls of a stage for which no person was asked. */
     countStageCalls: (stage: SessionStage): Promise<{ readonly allowed: number; readonly denied: number }> =>

@@ -47,6 +47,20 @@ export function createCallLog(database: Database) {
       return rows.map(parseRow);
     },
 
+    /** Leaves out calls whose content was erased. */
+    async listByIds(ids: readonly string[]): Promise<LoggedCall[]> {
+      if (ids.length === 0) return [];
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('call_log')
+          .select(['id', 'time', 'agent', 'content'])
+          .where('id', 'in', ids)
+          .where('content', '!=', '')
+          .execute(),
+      );
+      return rows.map(parseRow);
+    },
+
     /** Returns the series of a call with its other calls, newest first. Calls from before version 0.3.0 have none. */
     listSeries: (id: string, limit: number): Promise<{ series: string; others: LoggedCall[] } | undefined> =>
       database.read(async (db) => {

@@ -108,7 +108,14 @@ async function openProject(fresh: Fresh, rules = RULES) {
   const decide = async (command: string, decisions: readonly object[], folder = hooks.project): Promise<void> => {
     const action = { kind: 'agent_call', target: { tool: 'Bash', folder }, payload: { command } };
     const context = command.includes('# ask:') ? { reason: 'It is needed.' } : {};
-    const terms = anAgentCall({ action, context, editable: ['command'], approvers: [{ id: 'ana' }, { id: 'ben' }] });
+    const title = command.replace(/ # ask:.*/, '');
+    const terms = anAgentCall({
+      title,
+      action,
+      context,
+      editable: ['command'],
+      approvers: [{ id: 'ana' }, { id: 'ben' }],
+    });
     for (const decision of decisions) {
       const answer = await (await openOn(store, terms)).decide({ by: 'ana', verdict: 'approve', ...decision });
       expect(answer.outcome).toBe('accepted');

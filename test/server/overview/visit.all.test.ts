@@ -96,11 +96,11 @@ describeOnSharedDatabases('the notice since the last visit', (use) => {
 
     const [expired, timedOut, notRun] = notice.split('<details').slice(1).map(textOf);
     expect(expired).toMatch(/6 expired since your last visit (Remind [A-F] support · \w+ [\d:]+ ){5}1 more/);
-    expect(timedOut).toMatch(/1 approved on timeout, without you Move the alerts/);
+    expect(timedOut).toMatch(/1 approved automatically at the deadline Move the alerts/);
     expect(notRun).toMatch(
       /4 of your approvals may not have run Refund unknown Unknown outcome .* Refund failed Failed/,
     );
-    expect(notRun).toContain('Refund waiting Approved, waits for the agent');
+    expect(notRun).toContain('Refund waiting Approved, not carried out yet');
     expect(notRun).toContain('Refund interrupted Expired unused');
     expect(notice).toMatch(/href="\/inbox\?tab=decided&amp;person=ana">2 of your approvals have run since/);
     expect(notice).toContain(`tab=decided&amp;missed=${encodeURIComponent(new Date(fridayMs).toISOString())}`);

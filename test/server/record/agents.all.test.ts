@@ -80,7 +80,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
 
     const page = textOf(await read('/agents/worker-1'));
 
-    expect(page).toMatch(/1 denied.*Track record It has worked in 1 run\. It has the trust tier/);
+    expect(page).toMatch(/1 denied.*Track record It has worked in 1 run\. By default/);
   });
 
   it('shows no agent as working during a global stop', async () => {
@@ -141,8 +141,8 @@ describeOnEachDatabase('agents on the page', (fresh) => {
 
     expect(listRows(page, 'event')).toEqual([
       expect.stringMatching(/^npm test Allowed Run: flaky-cart/),
-      expect.stringMatching(/^git commit -n Denied Rule skip-checks Session in shop/),
-      expect.stringMatching(/^Comment on acme\/site#7 Failed 404 no approval needed Run: flaky-cart/),
+      expect.stringMatching(/^git commit -n Denied Session in shop Details Rule skip-checks/),
+      expect.stringMatching(/^Comment on acme\/site#7 Failed No approval needed Run: flaky-cart Details 404/),
     ]);
     expect(page.match(/(?<=row event is-)\w+/g)).toEqual(['done', 'rejected', 'failed']);
     for (const path of ['/sessions/claude/s1', `/runs/${stage.runId}`]) expect(page).toContain(`href="${path}"`);

@@ -64,8 +64,8 @@ describeOnEachDatabase('sessions of coding agents on the page', (fresh) => {
 
     const shown = await (await page.get(PATH, cookies.ana)).text();
 
-    expect(textOf(shown)).toMatch(/git commit --no-verify Denied Rule skip-checks: it skips the checks/);
-    expect(textOf(shown)).toMatch(/npm publish Waiting for a decision Rule publish: it becomes public/);
+    expect(textOf(shown)).toMatch(/git commit --no-verify Denied it skips the checks Details Rule skip-checks/);
+    expect(textOf(shown)).toMatch(/npm publish --access public Waiting for a decision it becomes public/);
     expect(shown).toContain(`href="/requests/${requestId}"`);
     const ledger = await (await page.get('/ledger?run=session%2Fclaude%2F3f2a1b9c-7d4e', cookies.ana)).text();
     expect(textOf(ledger)).toContain('git commit --no-verify');

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { toTimelineEvents } from '../../../src/server/record/timeline-event.ts';
+import { Clock } from '../../../src/server/frame/clock.ts';
+import { readTimelineEvents } from '../../../src/server/record/timeline-event.ts';
 import type { AllowedCalls, RecordedCall } from '../../../src/store/agent/agent-sessions.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { openOn } from '../../support/requests.ts';
@@ -47,7 +48,8 @@ describeOnEachDatabase('sessions of coding agents', (fresh) => {
   });
 
   it('list a question in the terminal once, with its answer', async () => {
-    const { agentSessions, timelines } = await openFresh(fresh);
+    const store = await openFresh(fresh);
+    const { agentSessions, timelines } = store;
     const asked = aCall({ result: 'asked', askedIn: 'terminal' });
     const answer = { ...asked, time: at(9), hasRun: false };
     await agentSessions.recordCalls([
@@ -62,7 +64,7 @@ describeOnEachDatabase('sessions of coding agents', (fresh) => {
       await timelines.listOfAgent({ agent: 'claude', period: { from: at(0), to: at(59) }, limit: 10 }),
     ];
     for (const items of lists)
-      expect(toTimelineEvents(items)).toMatchObject([
+      expect(await readTimelineEvents(items, store, new Clock(0, 'UTC'))).toMatchObject([
         { result: 'Asked in the terminal', kind: 'idle', href: undefined },
         { result: 'Asked in the terminal, did not run', kind: 'rejected' },
       ]);

@@ -1,0 +1,96 @@
+import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import { rewordReason } from '../../judge/display/reword.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { readCallToShow, readLoggedCall, type CallToShow } from '../../policy/call/call-to-show.ts';
+import { REMOVED } from '../../policy/retention.ts';
+import { showCalls, showStoredCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
+import type { Store } from '../../store/open.ts';
+import { asText, isRecord } from '../../values/own-value.ts';
+import { toAudience, type Clock } from '../frame/clock.ts';
+
+export type CallsById = ReadonlyMap<string, ShownCall>;
+
+/** A row of a timeline or of the ledger. */
+interface CallSource {
+  readonly id: string;
+  readonly entry?: LedgerEntry | undefined;
+  /** What the request says about the call. Denied calls and a hook's allowed calls have no request. */
+  readonly record: CallToShow | undefined;
+}
+
+/** Returns the calls among some requests. */
+export async function showCallsById(
+  ids: readonly string[],
+  store: DisplayStore & Pick<Store, 'requests'>,
+  clock: Clock,
+): Promise<CallsById> {
+  if (ids.length === 0) return new Map();
+  return showStoredCalls(await store.requests.listStates({ ids, limit: ids.length }), store, toAudience(clock));
+}
+
+/** Returns the call of each row that is about one. */
+export async function showRecordedCalls(
+  sources: readonly CallSource[],
+  store: DisplayStore,
+  clock: Clock,
+): Promise<CallsById> {
+  const deniedIds = sources.flatMap(({ entry }) => (entry?.type === 'call.denied' ? toLogId(entry) : []));
+  const denied = new Map((await store.callLog.listByIds(deniedIds)).map((call) => [call.id, call]));
+  const readEntry = (entry: LedgerEntry): CallToShow | undefined => {
+    const title = readCallTitle(entry);
+    if (title === undefined) return undefined;
+    const logged = denied.get(toLogId(entry));
+    return logged === undefined || title === REMOVED ? readBareTitle(title, entry) : readLoggedCall(logged, title);
+  };
+
+  const records = new Map<string, CallToShow>();
+  for (const { id, entry, record } of sources) {
+    const found = record ?? (entry && readEntry(entry));
+    if (found !== undefined) records.set(id, found);
+  }
+  return showCalls(records, store, toAudience(clock));
+}
+
+const OPENING_ENTRIES: readonly string[] = ['call.asked', 'draft.created', 'approval.requested'];
+
+/** Returns a call as an entry recorded it. An agent that asked for 249.00 EUR didn't ask for the edited 60.00 EUR. */
+export function readCallAtEntry({ type, body }: LedgerEntry, state: RequestState): CallToShow | undefined {
+  const current = readCallToShow(state);
+  if (current === undefined || current.isFromHook) return current;
+  const title = asText(body['call']) ?? asText(body['title']);
+  const { action } = body;
+  const payload = isRecord(action) && isRecord(action['payload']) ? action['payload'] : undefined;
+  if (OPENING_ENTRIES.includes(type)) {
+    const { titleBeforeEdit = current.title, requested = current.input, ...call } = current;
+    return { ...call, input: payload ?? requested, title: title ?? titleBeforeEdit };
+  }
+  return { ...current, input: payload ?? current.input, title: title ?? current.title };
+}
+
+/** Says why a call got its verdict. The stored reason for missing facts can quote a line number and a server's error. */
+export function explainVerdict(rule: string | undefined, because = ''): string {
+  if (because === REMOVED) return '';
+  return rule === 'context' ? "the facts for this call couldn't be looked up" : rewordReason(because);
+}
+
+function toLogId({ entryId, run }: LedgerEntry): string {
+  return entryId.slice(`${run}/`.length);
+}
+
+function readCallTitle({ type, body }: LedgerEntry): string | undefined {
+  if (type.startsWith('call.')) return asText(body['call']);
+  return type === 'agent.event' && body['event'] === 'call' ? asText(body['title']) : undefined;
+}
+
+const FUNCTION_CALL = /^([^\s(]+)\((?:\)$|[^():]+: )/;
+const MCP_TOOL = /^mcp__[\w.-]+$/;
+
+/** An entry doesn't say whether a hook wrote it. But an application has no folder, and an MCP tool names its server. */
+function readBareTitle(title: string, { body }: LedgerEntry): CallToShow {
+  const tool = FUNCTION_CALL.exec(title)?.[1] ?? '';
+  if (body['folder'] === '' || tool.includes('/') || title === REMOVED)
+    return { tool, input: {}, title, isFromHook: false };
+  if (MCP_TOOL.test(title)) return { tool: title, input: {}, title, isFromHook: true };
+  return { tool: '', input: { command: title }, title, isFromHook: true };
+}
