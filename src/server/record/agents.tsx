@@ -2,7 +2,7 @@ import type { AgentActivity } from '../../contract/agent/roster.ts';
 import { sortsText } from '../../policy/agent/activity-text.ts';
 import { watchText } from '../../policy/call/watch-text.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { nameAgent, nameWorkplace, type RunName } from '../../policy/display-names.ts';
+import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { CallName } from '../frame/call-name.tsx';
@@ -13,6 +13,7 @@ import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
+import { findSessionPlace } from '../session/session-name.ts';
 import type { CallsById } from './recorded-calls.ts';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 
@@ -164,7 +165,9 @@ export function CurrentWork({ row: { activity, revocation }, runs, waitingCalls,
       {session && (
         <p class={look}>
           <b>{label}</b>{' '}
-          <a href={sessionPagePath(session.sessionId)}>{escapeMisleadingCharacters(`in ${nameWorkplace(session)}`)}</a>
+          <a href={sessionPagePath(session.sessionId)}>
+            {escapeMisleadingCharacters(`in ${findSessionPlace(session) ?? 'a session'}`)}
+          </a>
         </p>
       )}
       {watched && (

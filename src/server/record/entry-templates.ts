@@ -111,5 +111,5 @@ export const PLAIN_SENTENCES: Readonly<Partial<Record<LedgerEntryType, string>>>
   'restriction.restored': 'A rule, pause, stop or revocation was reapplied after a backup was restored',
   'restrictions.unknown': 'Restoring a backup may have undone rules, pauses, stops and revocations from after {since}',
   'mandate.granted': 'A standing approval was granted',
-  'rules.stored': 'A version of the rules was saved',
+  'rules.stored': 'The rules were saved',
 };

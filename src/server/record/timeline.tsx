@@ -1,5 +1,5 @@
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { nameWorkplace, type RunName } from '../../policy/display-names.ts';
+import type { RunName } from '../../policy/display-names.ts';
 import { CallTitle } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -7,6 +7,7 @@ import { Fold } from '../frame/fold.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
+import { findSessionPlace } from '../session/session-name.ts';
 import type { TimelineEvent } from './timeline-event.ts';
 
 export const COUNTED_ONLY = 'Routine calls, such as reading a file, are counted but not listed.';
@@ -56,7 +57,9 @@ function EventRow({ event, clock, runs }: Omit<TimelineProps, 'events'> & { even
           <a href={sessionPagePath(sessionId)}>
             Session
             {run === undefined &&
-              escapeMisleadingCharacters(` ${folder === '' ? '' : 'in '}${nameWorkplace({ sessionId, folder })}`)}
+              escapeMisleadingCharacters(
+                ` ${folder === '' ? '' : 'in '}${findSessionPlace({ sessionId, folder }) ?? ''}`,
+              )}
           </a>
         )}
         {details.length > 0 && (

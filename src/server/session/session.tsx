@@ -1,6 +1,6 @@
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
-import { nameAgent, nameSession } from '../../policy/display-names.ts';
+import { nameAgent } from '../../policy/display-names.ts';
 import type { SessionStage, ShownSession } from '../../store/agent/timeline.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
@@ -13,6 +13,7 @@ import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
 import type { TimelineEvent } from '../record/timeline-event.ts';
 import { COUNTED_ONLY, Timeline } from '../record/timeline.tsx';
 import { runPath } from '../run/run-text.ts';
+import { titleSession } from './session-name.ts';
 import { sessionStateText } from './sessions.tsx';
 
 type Revocation = AgentTrust['revocation'];
@@ -40,7 +41,7 @@ interface SessionProps {
 export function CodingAgentSessionPage(props: SessionProps): Html {
   const { viewer, session, inRun, revocations, notice } = props;
   const name = nameAgent(session.client);
-  const title = nameSession(session);
+  const title = titleSession(session);
   const state = sessionStateText(session, viewer.clock);
   const back = <BackLink href={agentPath(session.client)}>{escapeNonAscii(name)}</BackLink>;
   return (

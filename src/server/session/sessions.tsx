@@ -1,7 +1,6 @@
 import type { AgentSession } from '../../contract/agent/session.ts';
 import { getSessionState } from '../../policy/agent/session-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { nameSession, nameWorkplace } from '../../policy/display-names.ts';
 import type { ShownSession } from '../../store/agent/timeline.ts';
 import type { Clock } from '../frame/clock.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
@@ -11,6 +10,7 @@ import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { AgentTabs, LastActive } from '../record/agents.tsx';
 import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
+import { findSessionPlace, titleSession } from './session-name.ts';
 
 interface SessionsProps {
   readonly viewer: Viewer;
@@ -62,7 +62,7 @@ export function SessionRows({ sessions, clock, isBrief = false }: SessionRowsPro
             <ResultIcon kind={state === 'Active' ? 'running' : 'idle'} says={state} />
             <p class="row-title">
               <a href={sessionPagePath(sessionId)}>
-                {escapeMisleadingCharacters(isBrief ? nameWorkplace(session) : nameSession(session))}
+                {escapeMisleadingCharacters(isBrief ? (findSessionPlace(session) ?? 'Session') : titleSession(session))}
               </a>{' '}
               <small>{escapeMisleadingCharacters(sessionDetailsText(session, clock))}</small>
             </p>

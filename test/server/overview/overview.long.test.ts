@@ -14,7 +14,9 @@ describe.skipIf(inject('chromium') === '')('the overview in a browser', () => {
     const command = `npm publish --access public --registry https://registry.example.org/${'packages/'.repeat(8)}`;
     const action = { kind: 'agent_call', target: { tool: 'Bash', folder }, payload: { command } };
     for (let count = 0; count < 3; count += 1)
-      await (await openOn(store, anAgentCall({ action, editable: [] }))).decide({ by: 'ana', verdict: 'approve' });
+      await (
+        await openOn(store, anAgentCall({ title: command, action, editable: [] }))
+      ).decide({ by: 'ana', verdict: 'approve' });
   });
   afterAll(() => world.stop());
 

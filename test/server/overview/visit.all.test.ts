@@ -207,7 +207,7 @@ describeOnSharedDatabases('the notice since the last visit', (use) => {
     const [expired] = await page.store.requestTable.list({ missedBy: 'ben', limit: 1 });
 
     expect(await look()).not.toContain('<details open');
-    expect(await read('/inbox')).toContain('not decided in time expires');
+    expect(await read('/inbox')).toContain('expire at their deadline');
     expect(await read(`/requests/${id}`)).toContain('the request expires');
     expect(await read(`/requests/${expired?.row.requestId}`)).toContain('<b class="verdict is-expired">Expired</b>');
     expect(textOf(await read('/agents/support'))).toMatch(/ 1 rejected 6 expired /);

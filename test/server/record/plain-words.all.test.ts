@@ -41,13 +41,13 @@ beforeAll(async () => {
   const refund = (order: string, amount: number) => send('refund', { order, amount }, { context: { total: 30_000 } });
 
   await send('issue_voucher', { customerId: '<img src=x>', amount: 25.5 });
+  await send('issue_voucher', { amount: 5 }, { session: '3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10' });
   await send('book', { at: '2021-03-01T13:30:00Z' });
   await (await refund('A-1', 1250)).report('happened', { result: { refunded: 1250 } });
   await refund('A-2', 99_900);
   await decide((await refund('A-3', 24_900)).id, { edits: { amount: 6000 } });
-  const edited = await refund('A-3', 24_900);
-  console.log(edited); // TMP
-  await edited.report('failed', { error: 'connect ETIMEDOUT' });
+  const failing = await refund('A-5', 700);
+  await failing.report('failed', { error: 'connect ETIMEDOUT' });
   waitingId = (await refund('A-4', 24_900)).id;
 });
 afterAll(() => world.stop());
@@ -95,7 +95,6 @@ it('shows an approver technical details only in folds', async () => {
   for (const path of [...lists, ...ledger.map((end) => `/ledger${end}`)])
     expect(await read(path), path).not.toMatch(TECHNICAL);
   expect(await readHtml(SESSION)).toContain('connect ETIMEDOUT');
-  console.log(await read(SESSION), await read('/ledger?technical=yes'), await read('/overview')); // TMP
 });
 
 it('names an unused approval, and tells an approver whom to ask', async () => {
