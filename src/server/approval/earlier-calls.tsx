@@ -100,7 +100,7 @@ function toEvent(
   if (subject === undefined) return undefined;
   const notes = subject.namedBy === 'title' ? listOtherValues(subject) : [];
   const action = state && describeCallAction(state, call.time);
-  if (action !== undefined) return { ...describeSessionCall(action, subject), notes };
+  if (action !== undefined) return { ...describeSessionCall(action, subject, state), notes };
   const isDenied = call.verdict === 'deny' && !call.isWatched;
   const [kind, result] = isDenied ? (['rejected', 'Denied'] as const) : (['done', 'Watched'] as const);
   return { at: call.time, subject, kind, result, notes, details: [] };

@@ -61,16 +61,23 @@ export function readCallAtEntry({ type, body }: LedgerEntry, state: RequestState
   const title = asText(body['call']) ?? asText(body['title']);
   const { action } = body;
   const payload = isRecord(action) && isRecord(action['payload']) ? action['payload'] : undefined;
-  if (OPENING_ENTRIES.includes(type)) {
+  const isEarlierVote = type === 'approval.decision' && title !== undefined && title !== current.title;
+  // A vote between two edits has its title, but not its arguments.
+  if (isEarlierVote && title !== current.titleBeforeEdit)
+    return { tool: current.tool, input: {}, title, isFromHook: false };
+  if (isEarlierVote || OPENING_ENTRIES.includes(type)) {
     const { titleBeforeEdit = current.title, requested = current.input, ...call } = current;
     return { ...call, input: payload ?? requested, title: title ?? titleBeforeEdit };
   }
   return { ...current, input: payload ?? current.input, title: title ?? current.title };
 }
 
+// These only repeat the result.
+const DEFAULT_REASONS = ['the rules file allows this call', 'the rules file requires an approval for this call'];
+
 /** Says why a call got its verdict. The stored reason for missing facts can quote a line number and a server's error. */
 export function explainVerdict(rule: string | undefined, because = ''): string {
-  if (because === REMOVED) return '';
+  if (because === REMOVED || DEFAULT_REASONS.includes(because)) return '';
   return rule === 'context' ? "the facts for this call couldn't be looked up" : rewordReason(because);
 }
 

@@ -23,7 +23,7 @@ export async function describeStandingScope(
   const where = run === undefined ? '' : ` in one ${sessionIdOfLedgerRun(run) === undefined ? 'run' : 'session'}`;
 
   // Different tools and agents can count in different units.
-  const [tool = '*', agent = '*'] = [targets[0]?.['tool']?.toString(), agents[0]];
+  const [tool = '*', agent = '*'] = [targets[0]?.['tool'], agents[0]];
   const hasOneUnit = isOnlyCalls && targets.length === 1 && agents.length === 1 && !`${tool}${agent}`.includes('*');
   const rules = hasOneUnit ? (await loadRules?.(agent))?.rules : undefined;
   const limits = Object.entries(maxAmounts).map(([pointer, amount]) => {
@@ -42,7 +42,7 @@ export async function describeStandingScope(
 type Target = StandingApprovalScope['targets'][number];
 
 function describeTool({ tool = '*', ...others }: Target): string {
-  const name = tool === '*' ? 'Any tool' : nameToolInWords(String(tool));
+  const name = tool === '*' ? 'Any tool' : nameToolInWords(tool);
   return Object.keys(others).length === 0 ? name : `${name} for ${describeTarget(others)}`;
 }
 

@@ -69,7 +69,7 @@ function toEvent({ at, entry, state, answer }: TimelineItem, shown: ShownCall | 
   const output = call.output ?? (state && getRequestOutcome(state).detail);
   const folder = asText(entry?.body['folder']);
   return {
-    ...describeSessionCall(call, shown),
+    ...describeSessionCall(call, shown, state),
     notes,
     details: dropEmpty([output, ruleText(call), rawCall]).filter((text) => !notes.includes(text)),
     sessionId: entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run),
@@ -79,17 +79,23 @@ function toEvent({ at, entry, state, answer }: TimelineItem, shown: ShownCall | 
 }
 
 /** Describes a call of a session, without its notes and details. */
-export function describeSessionCall(call: AgentSessionCall, subject: ShownCall): TimelineEvent {
+export function describeSessionCall(
+  call: AgentSessionCall,
+  subject: ShownCall,
+  state: RequestState | undefined,
+): TimelineEvent {
   const { time: at, result, status, requestId, draftStatus } = call;
   // A call that a rule has allowed has no request to show.
   const hasRequest = requestId !== undefined && (status !== undefined || result !== 'allowed');
   const request = hasRequest ? requestPath(requestId) : undefined;
   const href = draftStatus === 'needs_reconciliation' ? '/unknown' : request;
+  // The status says "failed" even if the call will be retried.
+  const exact = state?.draft?.call?.isInterrupted ? getRequestOutcome(state) : undefined;
   return {
     at,
     subject,
-    kind: getCallKind(call),
-    result: callResultText(call),
+    kind: exact?.group ?? getCallKind(call),
+    result: exact?.text ?? callResultText(call),
     notes: [],
     details: [],
     requestId,

@@ -4,6 +4,7 @@ import { Clock } from '../../../src/server/frame/clock.ts';
 import { readUnusedApprovals, UnusedApprovalsAlarm } from '../../../src/server/overview/unused-approvals.tsx';
 import { describeStandingScope } from '../../../src/server/record/standing-scope.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { pruneContent } from '../../support/erasure.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { createChatApi } from '../calls/chat-api.ts';
@@ -20,6 +21,7 @@ ask:
     show: { Amount: { money: input.amount, currency: EUR, cents: true } }
   - { tool: book, title: 'Book {{ input.at }}', show: { Time: { date: input.at } } }
   - { tool: issue_voucher }
+  - { tool: credit, editable: [amount], approvers: [ana, ben], quorum: 2 }
 allow:
   - { tool: refund, when: input.amount <= 5000 }
 `;
@@ -48,6 +50,10 @@ beforeAll(async () => {
   await decide((await refund('A-3', 24_900)).id, { edits: { amount: 6000 } });
   const failing = await refund('A-5', 700);
   await failing.report('failed', { error: 'connect ETIMEDOUT' });
+  await (await refund('A-6', 800)).failTemporarily();
+  const credit = await send('credit', { amount: 90 });
+  await castVote(world.client, credit.id, { by: 'ana', verdict: 'approve' });
+  await castVote(world.client, credit.id, { by: 'ben', verdict: 'approve', edits: { amount: 7 } });
   waitingId = (await refund('A-4', 24_900)).id;
 });
 afterAll(() => world.stop());
@@ -93,7 +99,7 @@ it('shows an approver technical details only in folds', async () => {
   ];
 
   for (const path of [...lists, ...ledger.map((end) => `/ledger${end}`)])
-    expect(await read(path), path).not.toMatch(TECHNICAL);
+    expect(await read(path)).not.toMatch(TECHNICAL);
   expect(await readHtml(SESSION)).toContain('connect ETIMEDOUT');
 });
 
@@ -110,6 +116,11 @@ it('names an unused approval, and tells an approver whom to ask', async () => {
 
 it('keeps the requested amount in ledger entries from before an edit', async () => {
   expect(await read('/ledger')).toContain('asked for approval of Refund 249.00 EUR for order A-3');
+  expect(await read('/ledger')).toMatch(/ben approved Credit 7 .*ana approved Credit 90 /);
+});
+
+it('tells a temporary failure from a final one', async () => {
+  expect(await read(SESSION)).toContain('A-6 Failed temporarily');
 });
 
 it('keeps stored titles in the CSV export', async () => {
