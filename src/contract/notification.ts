@@ -129,6 +129,8 @@ export interface Delivery {
   readonly channel: string;
   /** The recipient, for channels that address people individually. */
   readonly to?: string;
+  /** Set for the copy of an alert that goes to approvers instead of operators. */
+  readonly isToApprovers?: boolean;
   /** When the notification was created. */
   readonly time: string;
 }

@@ -1,6 +1,6 @@
-import type { InboxItem } from '../contract/approval/request.ts';
 import type { Verdict } from '../contract/approval/terms.ts';
 import type { Notification, NotificationClass } from '../contract/notification.ts';
+import type { MessageRequest } from '../policy/notification/message-request.ts';
 import type { Hidden } from '../policy/notification/shown.ts';
 
 /** A message for one person, or for all people in a shared place. */
@@ -17,7 +17,7 @@ export interface Message {
   /** The address of the request's page. */
   readonly link?: string;
   /** The request in its current state, for messages about requests. */
-  readonly request?: InboxItem;
+  readonly request?: MessageRequest;
   /** Authorizes an answer. Missing if the recipient cannot decide here. */
   readonly code?: string;
   /** The files of the request, as text. Part of `text`. */

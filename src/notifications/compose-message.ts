@@ -1,24 +1,13 @@
 import type { InboxItem } from '../contract/approval/request.ts';
 import { mayBeIrreversible } from '../policy/approval/request-undo.ts';
-import { TOOL_CALL } from '../contract/call/call.ts';
 import { sha256Hex } from '../contract/canonical.ts';
-import {
-  isForApprovers,
-  isDecisionNeeded,
-  MAIL_CHANNEL,
-  type Delivery,
-  type Notification,
-} from '../contract/notification.ts';
+import { isForApprovers, isDecisionNeeded, MAIL_CHANNEL, type Delivery } from '../contract/notification.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { hasDiff } from '../policy/approval/request-files.ts';
-import {
-  operatorAlertMail,
-  requestMailWithoutReplyCode,
-  requestEndedMail,
-  type MailText,
-} from '../policy/notification/mail-text.ts';
-import { filesText, hiddenText, type Hidden } from '../policy/notification/shown.ts';
-import { describeByRules } from '../rules/judging-rules.ts';
+import { requestMailWithoutReplyCode } from '../policy/notification/mail-text.ts';
+import { createRequestLink, type MessageRequest } from '../policy/notification/message-request.ts';
+import { summarizeMessage } from '../policy/notification/request-progress.ts';
+import { filesText } from '../policy/notification/shown.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
 import type { Store } from '../store/open.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';
@@ -26,16 +15,21 @@ import { usesLinkedAddresses, Undeliverable, type Channel, type Message } from '
 import type { MessageSettings } from './channels.ts';
 import { hashReplyToken } from './mail-secret.ts';
 import { readShownFiles } from './shown-files.ts';
+import { wordAlert } from './word-alert.ts';
+import { wordRequest } from './word-request.ts';
 
 export interface ComposeDeps {
-  readonly store: Pick<Store, 'addresses' | 'mails' | 'notifications' | 'principals' | 'requests' | 'rules'>;
+  readonly store: Pick<
+    Store,
+    'addresses' | 'callLog' | 'ledger' | 'mails' | 'notifications' | 'principals' | 'requests' | 'rules' | 'toolCalls'
+  >;
   readonly channels: MessageSettings;
   readonly artifacts: ArtifactStore;
 }
 
 /**
- * Composes the message of a delivery, the same for each attempt. The code is stored before the message is sent, so that
- * an early answer finds it.
+ * Composes the message of a delivery, with the same ID and code for each attempt. The code is stored before the message
+ * is sent, so that an early answer finds it.
  */
 export async function prepareDeliveryMessage(
   delivery: Delivery,
@@ -43,17 +37,13 @@ export async function prepareDeliveryMessage(
   deps: ComposeDeps,
 ): Promise<Message> {
   const { notification, to: person = '', time } = delivery;
-  const { class: type, message: summary } = notification;
-  // Notifications about requests contain the whole request.
-  const request = isForApprovers(type)
-    ? await explainRequest(notification.details as unknown as InboxItem, deps)
-    : undefined;
-  const { subject: title, text } = createMessageText(notification, request);
-  const { codes, page } = deps.channels;
-  const link = request && page && `${page}/requests/${encodeURIComponent(request.requestId)}`;
+  const { class: type } = notification;
+  const { codes } = deps.channels;
+  const content = await composeContent(delivery, deps);
+  const { request, title } = content;
   const previousMessageId = request && (await findRequestMessageId(delivery, deps));
   const to = await requireAddresses(delivery, channel, deps);
-  const common = { type, title, text, summary, time, notification, to, ...omitUndefined({ request, link }) };
+  const common = { type, time, notification, to, ...content };
   if (channel.takesAnswers !== true || codes === undefined || to.length === 0)
     return { ...common, id: createDeliveryId(delivery), ...omitUndefined({ previousMessageId }) };
 
@@ -88,31 +78,38 @@ export async function prepareDeliveryMessage(
   return answerable;
 }
 
-/** Adds what the stored rules say about a call: why it asks, and which arguments count cents. */
-async function explainRequest(item: InboxItem, { store }: ComposeDeps): Promise<InboxItem> {
-  const stored = item.kind === TOOL_CALL ? await store.requests.get(item.requestId) : undefined;
-  if (stored === undefined) return item;
-  return { ...item, ...(await describeByRules(item, stored.state, store)) };
+async function composeContent(
+  delivery: Delivery,
+  { store, channels: { page } }: ComposeDeps,
+): Promise<Pick<Message, 'link' | 'request' | 'summary' | 'text' | 'title'>> {
+  const { class: type, details } = delivery.notification;
+  if (!isForApprovers(type)) {
+    const { subject: title, text, summary, link } = await wordAlert(delivery, store, page);
+    return { title, text, summary, ...omitUndefined({ link }) };
+  }
+  // Notifications about requests contain the whole request.
+  const request = await wordRequest(details as unknown as InboxItem, store, page);
+  const link = createRequestLink(page, request.requestId);
+  const { subject: title, text } = requestMailWithoutReplyCode(type, request, { link });
+  return { title, text, summary: summarizeMessage(type, request), request, ...omitUndefined({ link }) };
 }
 
 /** Adds the files of a request to its message. If the channel cannot show everything, the message says so instead. */
 async function attachFiles(
   message: Message,
-  { action, requestId }: InboxItem,
+  request: MessageRequest,
   channel: Channel,
   { artifacts }: ComposeDeps,
 ): Promise<Message> {
-  const mark = (hidden: Hidden): Message => ({
-    ...message,
-    hidden,
-    text: `${hiddenText(hidden, requestId, message.link)}\n\n${message.text}`,
-  });
-  if (hasDiff(action)) return mark('diff');
-  const found = await readShownFiles(action, artifacts);
-  if (found === undefined) return mark('file');
-  const files = filesText(found);
-  const whole = files === '' ? message : { ...message, files, text: `${message.text}\n${files}\n` };
-  return channel.fits?.(whole) === false ? mark('length') : whole;
+  const extend = (parts: Pick<Message, 'files' | 'hidden'>): Message => {
+    const { text } = requestMailWithoutReplyCode(message.type, request, { link: message.link, ...parts });
+    return { ...message, ...parts, text };
+  };
+  if (hasDiff(request.action)) return extend({ hidden: 'diff' });
+  const found = await readShownFiles(request.action, artifacts);
+  if (found === undefined) return extend({ hidden: 'file' });
+  const whole = found.length === 0 ? message : extend({ files: filesText(found) });
+  return channel.fits?.(whole) === false ? extend({ hidden: 'length' }) : whole;
 }
 
 /** Returns the current address of an active person in a channel. */
@@ -182,13 +179,6 @@ async function findRequestMessageId(
   const earlier = (await store.notifications.listStoredAbout(notification.subject)).flatMap(({ over }) => over);
   const ids = earlier.flatMap((each) => (each.channel === channel && each.to === to ? (each.messageId ?? []) : []));
   return channel === MAIL_CHANNEL ? ids[0] : ids.at(-1);
-}
-
-function createMessageText(notification: Notification, request: InboxItem | undefined): MailText {
-  if (request === undefined) return operatorAlertMail(notification);
-  return isDecisionNeeded(notification.class)
-    ? requestMailWithoutReplyCode(notification.class, request)
-    : requestEndedMail(request, notification.message);
 }
 
 /** Returns the id of a delivery. Standard Webhooks separates signed fields with full stops, so ids have none. */

@@ -1,3 +1,4 @@
+import { listDuplicateLinks } from '../policy/notification/message-request.ts';
 import { truncateWithNote, type WebhookFormat } from './webhook-format.ts';
 
 // Discord's limit for the description of an embed, in characters.
@@ -13,13 +14,14 @@ export const discordWebhook: WebhookFormat = {
   query: { wait: 'true' },
   // Discord may block requests without a header of this form.
   userAgent: 'DiscordBot (mandate, 1)',
-  createBody: ({ title, text, link }) => ({
+  createBody: ({ title, text, link, request }) => ({
     embeds: [
       {
         title: link === undefined ? 'Mandate' : 'Open the request in Mandate',
         ...(link === undefined ? {} : { url: link }),
         description: formatTruncatedCodeBlock(`${title}\n\n${text}`),
       },
+      ...listDuplicateLinks(request).map(({ label, url }) => ({ title: label, url })),
     ],
     allowed_mentions: { parse: [] },
   }),

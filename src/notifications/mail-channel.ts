@@ -13,10 +13,11 @@ export function createMailChannel(server: MailServer): Channel {
     takesReasons: true,
     findAddress: async (_person, email) => email,
     async send(message) {
-      const { id, type, to, title, text, request, code, previousMessageId, time } = message;
+      const { id, type, to, title, text, link, request, code, previousMessageId, time } = message;
+      const linked = link === undefined ? text : `${text}\nOpen the request:\n${link}\n`;
       const body =
         request === undefined || code === undefined
-          ? text
+          ? linked
           : answerableRequestMailText(type, request, { ...message, code });
       for (const { address } of to) {
         await mailer.send({

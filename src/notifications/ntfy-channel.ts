@@ -3,7 +3,10 @@ import { z } from 'zod';
 import { sha256Hex } from '../contract/canonical.ts';
 import { tryParseJson } from '../contract/json.ts';
 import { isDecisionNeeded, PHONE_CHANNEL } from '../contract/notification.ts';
+import { truncate } from '../contract/text.ts';
+import { escapeControls } from '../values/plain-text.ts';
 import { createAllowForSessionEdit } from '../policy/approval/agent-call-request.ts';
+import { getMessageName } from '../policy/notification/message-request.ts';
 import { phoneText } from '../policy/notification/phone-text.ts';
 import { parseRetryAfterSeconds } from '../lib/http/answer.ts';
 import { sendHttpRequest } from '../lib/http/api.ts';
@@ -20,6 +23,7 @@ export interface NtfySetting {
 const PRIORITIES: Readonly<Record<string, number>> = { P0: 5, P1: 4 };
 // ntfy allows 4,096 bytes, and its push services a little less. The rest is for the title and the buttons.
 const MAX_TEXT_BYTES = 2_000;
+const MAX_TITLE = 200;
 // ntfy's limit.
 const MAX_BUTTONS = 3;
 /** The answers of the buttons, which are sent together with the message's code. */
@@ -135,7 +139,7 @@ function createMessageContent(message: Message, phone: PhoneAddress): object {
   const open =
     link === undefined || buttons.length === MAX_BUTTONS ? [] : [{ action: 'view', label: 'Open', url: link }];
   return {
-    title: request?.title ?? title,
+    title: request === undefined ? title : truncate(escapeControls(getMessageName(request)), MAX_TITLE),
     message: createText(message),
     priority: PRIORITIES[notification.priority ?? ''] ?? 3,
     actions: [...buttons, ...open],

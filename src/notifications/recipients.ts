@@ -140,6 +140,7 @@ export async function expiryDeliveries(
     .filter(({ to }) => to === undefined || approvers.includes(to))
     .map(({ channel, to }) => ({
       notification: { ...notification, to: approvers },
+      isToApprovers: true,
       channel,
       time,
       ...omitUndefined({ to }),

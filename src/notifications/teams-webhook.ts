@@ -1,4 +1,5 @@
 import { truncate } from '../contract/text.ts';
+import { listDuplicateLinks } from '../policy/notification/message-request.ts';
 import type { Message } from './channel.ts';
 import type { WebhookFormat } from './webhook-format.ts';
 
@@ -32,9 +33,11 @@ export const teamsWebhook: WebhookFormat = {
   },
 };
 
-const MORE = '… This message was shortened. Read the rest on the page of Mandate.';
+const MORE = '… This message was shortened. Read the rest in the web UI.';
 
-function createTeamsMessage({ title, link }: Message, lines: readonly string[]): object {
+function createTeamsMessage({ title, link, request }: Message, lines: readonly string[]): object {
+  const links = link === undefined ? [] : [{ label: 'Open the request', url: link }, ...listDuplicateLinks(request)];
+  const actions = links.map(({ label, url }) => ({ type: 'Action.OpenUrl', title: label, url }));
   const card = {
     $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
     type: 'AdaptiveCard',
@@ -44,7 +47,7 @@ function createTeamsMessage({ title, link }: Message, lines: readonly string[]):
       createTruncatedTextBlock(title, { weight: 'Bolder', size: 'Medium' }),
       ...lines.map((line) => createTruncatedTextBlock(line)),
     ],
-    ...(link === undefined ? {} : { actions: [{ type: 'Action.OpenUrl', title: 'Open the request', url: link }] }),
+    ...(actions.length === 0 ? {} : { actions }),
   };
   return {
     type: 'message',

@@ -20,7 +20,7 @@ export interface WebhookFormat {
   readonly findHttpStatus?: (text: string) => number | undefined;
 }
 
-const MORE = '\n… This message was shortened. Read the rest on the page of Mandate.';
+const MORE = '\n… This message was shortened. Read the rest in the web UI.';
 
 /** Truncates a text to the service's limit and refers to the page. */
 export function truncateWithNote(text: string, maxLength: number): string {

@@ -49,7 +49,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
 
     await world.answer(toAna!, { as: ANA, text: 'Approve: looks right' });
     await world.letterTo(ANA, ({ parsed }) =>
-      /Your approval counts\. The request is still open/.test(parsed.text ?? ''),
+      /Your approval was recorded\. The request is still open/.test(parsed.text ?? ''),
     );
     await world.answer(toBen!, { as: BEN, text: 'APPROVE' });
 
@@ -69,9 +69,9 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
       [ANA, toAna],
       [BEN, toBen],
     ] as const) {
-      const ended = await world.letterTo(address, about(requestId, 'has ended'));
+      const ended = await world.letterTo(address, about(requestId, /^Approved: /));
       expect(ended.parsed).toMatchObject({ inReplyTo: letter?.parsed.messageId });
-      expect(ended.parsed.text).toMatch(/^status: approved$/m);
+      expect(ended.parsed.text).toMatch(/^Decision: ana approved.*; ben approved/m);
     }
   });
 
@@ -84,7 +84,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
     const after = await world.letterTo(ANA, about(requestId, 'Ship it on Tuesday'));
 
     await world.answer(before!, { as: ANA, text: 'APPROVE' });
-    const told = await world.letterTo(ANA, ({ parsed }) => (parsed.text ?? '').includes('DigestMismatch'));
+    const told = await world.letterTo(ANA, ({ parsed }) => (parsed.text ?? '').includes('was edited after'));
     await world.answer(after, { as: ANA, text: 'APPROVE' });
 
     expect(told.parsed.text).toContain('answer the newer message');
@@ -105,8 +105,8 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
 
     await world.answer(letter, { as: ANA, text: 'APPROVE' });
 
-    const told = await world.letterTo(ANA, ({ parsed }) => (parsed.text ?? '').includes('AlreadyDecided'));
-    expect(told.parsed.text).toContain('the request had ended already');
+    const told = await world.letterTo(ANA, ({ parsed }) => (parsed.text ?? '').includes('had closed'));
+    expect(told.parsed.text).toContain('The request was cancelled.');
     const entries = await mandate.store.ledger.listEntries({ run: handle.workflowId });
     expect(entries.filter(({ type }) => type === 'mail.refused').map(({ body }) => body)).toMatchObject([
       { why: 'AlreadyDecided', verdict: 'approve' },

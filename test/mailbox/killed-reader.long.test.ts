@@ -91,7 +91,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a mail reader that stops after
     expect(await repliesSince(began)).toBe(1);
     const told = world.people.messages.filter(({ to }) => to.includes('ana@example.org'));
     expect(told.map(({ parsed }) => parsed.text)).toEqual([
-      expect.stringContaining('not a reply to a request for your decision'),
+      expect.stringContaining("isn't a reply to an approval request"),
     ]);
   });
 });

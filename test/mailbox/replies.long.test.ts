@@ -145,7 +145,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a reply in the mailbox', () =>
     expect(first.told.map(({ to }) => to)).toEqual([[ANA]]);
     expect(first.told[0]?.parsed).toMatchObject({
       subject: `Re: ${asked.letter.parsed.subject}`,
-      text: expect.stringContaining('must be exactly APPROVE or REJECT') as string,
+      text: expect.stringContaining("the first line of your reply isn't a decision") as string,
     });
     expect(first.told[0]?.parsed.headers.get('auto-submitted')).toBe('auto-replied');
     expect(second.told).toEqual([]);

@@ -64,12 +64,12 @@ describeOnSqlite('the mail channel', (fresh) => {
     expect(headers.get('auto-submitted')).toBe('auto-generated');
     expect(headers.get('in-reply-to')).toBeUndefined();
     expect(text).toMatch(/^APPROVE$/m);
-    expect(text).toMatch(/^REJECT: and your reason$/m);
-    expect(text).toMatch(/^ +note: hello$/m);
-    expect(text).toMatch(/^digest +sha256:a{64}$/m);
-    expect(text).toMatch(/^may decide +ana, ben; needed: 2 more$/m);
-    expect(text).toMatch(/^votes +ben approved$/m);
-    expect(text).toMatch(/^deadline +Fri, 02 Jan 2026 00:00:00 GMT; then the request expires$/m);
+    expect(text).toMatch(/^REJECT: your reason$/m);
+    expect(text).toMatch(/^Approval needed: "Tell the team" \(written by agent teller\)\n/);
+    expect(text).toMatch(/^\| url: https:\/\/team\.example\/in$.*^\| +note: hello$/ms);
+    expect(text).toContain('Approvers: ana, ben\nSo far: ben approved\nNeeds 2 more approvals.');
+    expect(text).toContain('Decide by 2 Jan 2026, 00:00 UTC. After that, the request expires.');
+    expect(text).not.toMatch(/sha256|mandate inbox/);
     const [token = ''] = findFirstDistinctReplyTokens(text);
     expect(text).toMatch(new RegExp(`^Code: ${token}$`, 'm'));
     expect(text).toMatch(/^https:\/\/mandate\.example\/requests\/q1$/m);
@@ -91,6 +91,14 @@ describeOnSqlite('the mail channel', (fresh) => {
         channel: null,
       },
     ]);
+  });
+
+  it('puts the code before a long action, where no mail program cuts it off', async () => {
+    const action = { kind: 'note', target: {}, payload: { text: 'word '.repeat(3_000) } };
+
+    await deliver({ item: anInboxItem({ action }) });
+
+    expect(inbox.messages[0]?.parsed.text?.slice(0, 1_000)).toMatch(/^Code: mdt_/m);
   });
 
   it('notifies an operator without a code', async () => {
@@ -142,8 +150,8 @@ describeOnSqlite('the mail channel', (fresh) => {
     expect(first?.subject).toBe(`[Mandate approval] ${'x'.repeat(80)}`);
     expect(reminder).toMatchObject({ inReplyTo: first?.messageId, references: first?.messageId });
     expect(ended).toMatchObject({ inReplyTo: first?.messageId });
-    expect(ended?.text).toMatch(/^status: rejected$/m);
-    expect(ended?.text).toMatch(/^decided by: ben rejected \(no\)$/m);
+    expect(ended?.text).toMatch(/^Rejected: /);
+    expect(ended?.text).toMatch(/^Decision: ben rejected \(no\)\.$/m);
     expect(findFirstDistinctReplyTokens(ended?.text ?? '')).toEqual([]);
     expect(ended?.text).not.toMatch(/^APPROVE/m);
   });

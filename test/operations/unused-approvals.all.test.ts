@@ -108,7 +108,7 @@ describeOnSharedDatabases('unused approvals', (useDatabase) => {
       (await store.notifications.listStoredAbout(id)).find((each) => each.notification.class === 'effect_refused');
     if ((await find()) === undefined) return undefined;
     await until('the mails', async () => (await find())?.toldAt ?? false);
-    const about = mail.messages.filter(({ parsed: { text = '' } }) => text.includes(`mandate show ${id}`));
+    const about = mail.messages.filter(({ parsed: { text = '' } }) => text.includes(id));
     return about.flatMap(({ to, parsed }) => (parsed.text?.includes('has expired without running') ? to : [])).sort();
   }
 

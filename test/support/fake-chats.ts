@@ -33,7 +33,7 @@ const DiscordBody = z.strictObject({
       z.strictObject({
         title: z.string().max(256),
         url: z.url().optional(),
-        description: z.string().max(4_096),
+        description: z.string().max(4_096).optional(),
       }),
     )
     .min(1)

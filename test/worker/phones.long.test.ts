@@ -206,7 +206,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
 
     const actions = message.actions?.map((each) => ({ ...each, body: each.body?.replace('reject', 'approve') ?? '' }));
     await ntfy.tap({ ...message, actions: actions ?? [] }, 'Reject');
-    await messageTo('ana', (each) => each.message.includes('does not show the whole request'));
+    await messageTo('ana', (each) => each.message.includes('show the whole request'));
     await ntfy.tap(message, 'Reject');
 
     expect(await handle.result()).toMatchObject({ status: 'rejected' });
@@ -255,7 +255,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
     const after = await messageTo('ana', (message) => isAbout(message) && message.id !== before.id);
 
     await ntfy.tap(before, 'Approve');
-    await messageTo('ana', ({ message }) => message.includes('DigestMismatch'));
+    await messageTo('ana', ({ message }) => message.includes('answer the newer message'));
     await ntfy.tap(after, 'Approve');
 
     expect(await handle.result()).toMatchObject({ status: 'approved', action: { payload: edits } });

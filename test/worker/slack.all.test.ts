@@ -145,7 +145,7 @@ describe.each([
     await slack.press(message, 'Approve', 'UEVE');
 
     const told = await until('the refusal', () =>
-      slack.messages.find(({ text }) => text.includes('You are not an approver')),
+      slack.messages.find(({ text }) => text.includes("aren't an approver")),
     );
     expect(told.onlyFor ?? told.channel).toBe(sharedChannel === undefined ? toAna : 'UEVE');
     slack.messages.splice(slack.messages.indexOf(told), 1);
@@ -161,7 +161,7 @@ describe.each([
     const after = await messageIn(toAna, ({ blocks }) => JSON.stringify(blocks).includes('Tuesday'));
 
     await slack.press(before, 'Approve', 'UANA');
-    await until('the refusal', () => slack.messages.find(({ text }) => text.includes('DigestMismatch')));
+    await until('the refusal', () => slack.messages.find(({ text }) => text.includes('answer the newer message')));
     await slack.press(after, 'Approve', 'UANA');
 
     expect(await handle.result()).toMatchObject({ status: 'approved', action: { payload: edits } });

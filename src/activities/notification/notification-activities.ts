@@ -39,6 +39,7 @@ export interface NotificationDeps extends RecipientDeps {
   readonly store: Pick<
     Store,
     | 'addresses'
+    | 'callLog'
     | 'calls'
     | 'globalStops'
     | 'ledger'
@@ -49,6 +50,7 @@ export interface NotificationDeps extends RecipientDeps {
     | 'routes'
     | 'rules'
     | 'runs'
+    | 'toolCalls'
   >;
   readonly artifacts: ArtifactStore;
 }

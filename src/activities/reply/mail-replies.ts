@@ -1,7 +1,7 @@
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import { ReplyInput, type AnswerToSender, type MailEvidence } from '../../contract/reply.ts';
 import { parseExternalInput } from '../../failures.ts';
-import { decisionResultMail, refusedReplyMail } from '../../policy/notification/mail-text.ts';
+import { decisionResultMail, refusedReplyMail } from '../../policy/notification/answer-text.ts';
 import { parseMessageIds } from '../../policy/reply/sender.ts';
 import type { Store } from '../../store/open.ts';
 import type { MailOauth } from '../../notifications/mail-oauth.ts';
@@ -20,7 +20,7 @@ export interface MailReplySettings {
 }
 
 /** Answers by mail, which count by their code and the sender's authenticated address. */
-export function createMailReplies(settings: MailReplySettings, store: Store): ReplySource {
+export function createMailReplies(settings: MailReplySettings, store: Store, page: string | undefined): ReplySource {
   const { smtpUrl, from, oauth } = settings;
   const secret = settings.secret === undefined ? undefined : createMailCodeDeriver(settings.secret, from);
   const mailer = smtpUrl === undefined || from === undefined ? undefined : createMailer({ smtpUrl, from, oauth });
@@ -31,7 +31,7 @@ export function createMailReplies(settings: MailReplySettings, store: Store): Re
       const judged = requireSecret(secret).isSignedEvidence(evidence, signature)
         ? await judgeMail(evidence, { store, now, ours: from })
         : FORGED;
-      return { via: evidence.via, judged, replyTo: (answer) => createAnswerToSender(evidence, judged, answer) };
+      return { via: evidence.via, judged, replyTo: (answer) => createAnswerToSender(evidence, judged, answer, page) };
     },
 
     async send({ evidenceId, to, thread, onceFor, ...text }) {
@@ -74,6 +74,7 @@ function createAnswerToSender(
   { id: evidenceId, unread, messageId: named }: MailEvidence,
   judged: MailJudgement,
   answer: DecisionAnswer | undefined,
+  page: string | undefined,
 ): AnswerToSender | undefined {
   const { sender } = judged;
   if (sender === null) return undefined;
@@ -86,5 +87,9 @@ function createAnswerToSender(
     return answer && { ...common, ...decisionResultMail(subject, judged.verdict, answer) };
   const { why, requestId } = judged;
   if (why === 'forged' || why === 'automatic') return undefined;
-  return { ...common, onceFor: messageId ?? NONE_OF_OURS, ...refusedReplyMail(subject, why, requestId, unread) };
+  return {
+    ...common,
+    onceFor: messageId ?? NONE_OF_OURS,
+    ...refusedReplyMail(subject, { why, requestId, unread }, page),
+  };
 }

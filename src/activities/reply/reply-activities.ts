@@ -29,7 +29,7 @@ interface ReplyDeps {
 }
 
 export function createReplyActivities({ store, channels, mail }: ReplyDeps): ReplyActivities {
-  const byMail = createMailReplies(mail, store);
+  const byMail = createMailReplies(mail, store, channels.page);
   const byButton = createButtonReplies(channels, store);
 
   return {

@@ -1,109 +1,86 @@
-import type { InboxItem } from '../../contract/approval/request.ts';
-import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
-import {
-  readCodingAgentCall,
-  sessionPagePath,
-  formatShortSessionId,
-  splitConcern,
-  type CodingAgentCallRequest,
-} from '../approval/agent-call-request.ts';
-import { timeoutEffectText, missingVotesText } from '../approval/request-text.ts';
-import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
+import { toLabel } from '../../values/label.ts';
+import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
+import { redactSecrets } from '../../values/secrets.ts';
+import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { quoteLines } from '../review/values-text.ts';
-import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
-import { hiddenText, type Hidden } from './shown.ts';
+import { listActionLines } from './action-lines.ts';
+import { listMessageWarnings, type MessageRequest } from './message-request.ts';
+import { nameCaller, type BodyParts } from './request-body.ts';
+import { describeStatusToApprover, formatDeadlineLine, formatNeededLine } from './request-progress.ts';
+import { hiddenText } from './shown.ts';
 
-export interface PhoneMessage {
+export interface PhoneMessage extends BodyParts {
   readonly isDecisionNeeded: boolean;
   /** Whether the message has buttons. */
   readonly canAnswer: boolean;
-  readonly link: string | undefined;
-  /** The files of the request, as text. */
-  readonly files?: string | undefined;
-  readonly hidden?: Hidden | undefined;
 }
 
 // ntfy limits a message with its buttons to 4,096 bytes, and a character can take four.
 const MAX_SUMMARY = 300;
+const MAX_WARNING = 250;
 const MAX_LINE = 200;
+const MAX_NAME = 60;
 
 /**
- * Returns the text of a message for a phone. The server that delivers it can read it, so it has the content of an action,
- * without credentials, only if it offers Approve. For a call of a coding agent, the text explains why a person must decide.
+ * Returns the text of a message for a phone, whose title names the request. The server that delivers it can read it, so
+ * it only includes the action if it offers Approve, and never includes credentials.
  */
 export function phoneText(
-  summaryIfNoDecisionNeeded: string,
-  request: InboxItem | undefined,
+  alertSummary: string,
+  request: MessageRequest | undefined,
   { isDecisionNeeded, canAnswer, link, files, hidden }: PhoneMessage,
 ): string {
-  if (request === undefined || !isDecisionNeeded)
-    return escapeControls(truncate(summaryIfNoDecisionNeeded, MAX_SUMMARY));
-  const { kind, requester, deadline, requestId, irreversible } = request;
-  const { concern } = request.context;
-  const howToDecide =
-    link === undefined ? `Decide with: mandate approve ${requestId}` : 'To decide on the page, tap this message.';
+  if (request === undefined) return escapeControls(truncate(alertSummary, MAX_SUMMARY));
+  // The summary would reveal the approvers' reasons.
+  if (!isDecisionNeeded)
+    return escapeControls(truncate(request.withdrawal ?? describeStatusToApprover(request), MAX_SUMMARY));
+  const { requestId, shownCall, irreversible, kind } = request;
   const call = readCodingAgentCall(request);
   const isWhole = canAnswer && hidden === undefined;
-  const about =
-    call === undefined
-      ? [
-          `${escapeControls(truncate(kind, 60))}, requested by ${escapeControls(truncate(requester, 60))}`,
-          ...(typeof concern === 'string' ? [escapeControls(truncate(redactSecrets(concern), MAX_LINE))] : []),
-          ...(irreversible ? ['This action cannot be undone.'] : []),
-          `Needed: ${truncate(missingVotesText(request), 120)}`,
-        ]
-      : [
-          ...codingAgentCallLines(call, link, isWhole),
-          ...(call.isFromHook && request.needs['sets'] === undefined
-            ? []
-            : [`Needed: ${truncate(missingVotesText(request), 120)}`]),
-        ];
-  return [
-    ...(hidden === undefined ? [] : [hiddenText(hidden, requestId, link)]),
-    ...(isWhole ? contentLines(request, call) : []),
-    ...(files === undefined ? [] : [files]),
-    ...about,
-    `Deadline: ${new Date(deadline).toUTCString()}; then ${timeoutEffectText(request)}`,
-    ...(canAnswer ? [] : [howToDecide]),
-  ].join('\n');
-}
-
-function contentLines({ action }: InboxItem, call: CodingAgentCallRequest | undefined): string[] {
-  if (call === undefined) return [...memberLines(action.target), ...memberLines(action.payload)];
-  const { command, tool, input } = call;
-  const lines = command === undefined ? [tool] : redactSecrets(command).split('\n');
-  return [...lines.map((line) => `| ${escapeControls(line)}`), ...memberLines(input)];
-}
-
-/** The prefix keeps untrusted text from imitating the other lines. */
-function memberLines(members: JsonObject): string[] {
-  return Object.entries(redactSecretsIn(members)).map(([name, value]) =>
-    typeof value === 'string' && value.includes('\n')
-      ? `| ${escapeControls(name)}:\n${quoteLines(value).replaceAll(/^\|/gm, '| |')}`
-      : `| ${escapeControls(name)}: ${toEscapedJson(value)}`,
-  );
-}
-
-function codingAgentCallLines(
-  { why, folder, reason, concern, session }: CodingAgentCallRequest,
-  requestUrl: string | undefined,
-  isWhole: boolean,
-): string[] {
-  const line = (name: string, text: string, maxLength = MAX_LINE): string => {
-    const redacted = redactSecrets(text);
-    return `${name}${escapeControls(redacted.length > maxLength ? `${truncate(redacted, maxLength)}…` : redacted)}`;
-  };
-  const { sentence, diff } = splitConcern(concern ?? '');
-  return [
-    line('', why),
-    ...(concern === undefined ? [] : [line('', sentence)]),
-    ...(isWhole && diff !== '' ? [quoteLines(redactSecrets(diff.trimEnd()))] : []),
-    ...(folder === undefined ? [] : [line('Folder: ', folder, isWhole ? Infinity : MAX_LINE)]),
-    ...(reason === undefined ? [] : [line('Reason of the agent: ', reason)]),
-    ...(session === undefined ? [] : [line('Session: ', formatShortSessionId(session))]),
-    ...(session === undefined || requestUrl === undefined
-      ? []
-      : [new URL(`..${sessionPagePath(session)}`, requestUrl).href]),
+  const mayQuoteArguments = isWhole && shownCall?.redactedValues === undefined;
+  const howToDecide =
+    link === undefined
+      ? `Decide with: mandate approve ${quoteIdForShell(requestId)}`
+      : 'Tap this message to decide in the web UI.';
+  const lines = [
+    ...listWarningLines(request, isWhole),
+    hidden && hiddenText(hidden, requestId, link),
+    ...(isWhole
+      ? listActionLines(request, { hidesSecrets: true })
+      : [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)]),
+    formatLine('Folder: ', call?.folder, isWhole ? Infinity : MAX_LINE),
+    files,
+    formatLine('Why: ', mayQuoteArguments ? shownCall?.why : shownCall?.ruleReason),
+    formatLine('Reason given: ', call?.reason),
+    // Every call of a coding agent is declared irreversible.
+    irreversible && call?.isFromHook !== true ? "This can't be undone." : undefined,
+    formatLine('Requested by: ', nameCaller(request), MAX_NAME),
+    formatLine('', formatNeededLine(request)),
+    formatDeadlineLine(request),
+    canAnswer ? undefined : howToDecide,
   ];
+  return lines.filter((line) => line !== undefined).join('\n');
+}
+
+function listWarningLines(request: MessageRequest, isWhole: boolean): (string | undefined)[] {
+  const warnings = listMessageWarnings(request);
+  if (isWhole) {
+    return warnings.flatMap(({ text, url, diff }) => [
+      formatLine('Warning: ', text, Infinity),
+      url,
+      diff && quoteLines(redactSecrets(diff.trimEnd())),
+    ]);
+  }
+  // This is the fallback for a message that is too long, so its own length must be bounded.
+  const [first, ...others] = warnings;
+  const more = others.length === 0 ? undefined : 'Open the request to see its other warnings.';
+  const url = (first?.url?.length ?? 0) <= MAX_LINE ? first?.url : undefined;
+  return [formatLine('Warning: ', first?.text, MAX_WARNING), url, more];
+}
+
+function formatLine(start: string, text: string | undefined, maxLength = MAX_LINE): string | undefined {
+  if (!text) return undefined;
+  const redacted = redactSecrets(text);
+  return start + escapeControls(redacted.length > maxLength ? `${truncate(redacted, maxLength)}…` : redacted);
 }

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../values/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 
 /** Why a message does not show all that approvers decide about. Such a message can reject, but not approve. */
@@ -13,14 +13,14 @@ export interface ShownFile {
 }
 
 const REASONS: Readonly<Record<Hidden, string>> = {
-  diff: 'This message does not show the diff.',
-  file: 'This message does not show the content of the files.',
-  length: 'This message is shortened, because the request is too long for it.',
+  diff: "This message doesn't show the code changes.",
+  file: "This message doesn't show the contents of the files.",
+  length: 'This request is too long for a message, so it was shortened.',
 };
 
 /** Says what a message leaves out, and where to approve. */
 export function hiddenText(hidden: Hidden, requestId: string, link: string | undefined): string {
-  const where = link === undefined ? `with: mandate inbox ${requestId}` : `on the page: ${link}`;
+  const where = link === undefined ? `with: mandate inbox ${quoteIdForShell(requestId)}` : `in the web UI: ${link}`;
   return `${REASONS[hidden]} To approve, read the whole request ${where}`;
 }
 

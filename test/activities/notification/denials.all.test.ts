@@ -62,10 +62,10 @@ describeOnEachDatabase('notifications of denied calls', (fresh) => {
 
     const [ofB, ofA, ...others] = await sendAfter(2);
 
-    expect(ofB?.summary).toBe(
+    expect(ofB?.notification.message).toBe(
       'Agent support was denied 1 call in session support/b: refund(amount: 700), by rule refund: it is too much. List its calls with: mandate show support/b',
     );
-    expect(ofA?.text).toMatch(/denied 2 calls.*Denied calls:\n- refund\(amount: 900\).*\n- refund\(amount: 800\)/s);
+    expect(ofA?.text).toMatch(/denied 2 calls.*Denied calls:\n- Refund, .*\n- Refund, /s);
     expect([...others, ...(await sendAfter(60))]).toEqual([]);
   });
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
 import { attachRunReport } from '../../../src/activities/notification/run-report.ts';
-import { operatorAlertMail } from '../../../src/policy/notification/mail-text.ts';
+import { operatorAlertMail } from '../../../src/policy/notification/alert-text.ts';
 import { openSharedStore } from '../../support/databases.ts';
 
 it('sends the report with the end of a run', async () => {

@@ -12,6 +12,7 @@ import type { Verdict } from '../../../src/contract/approval/terms.ts';
 import { sha256Hex } from '../../../src/contract/canonical.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { answerableRequestMailText } from '../../../src/policy/notification/mail-text.ts';
+import { phoneText } from '../../../src/policy/notification/phone-text.ts';
 import { batchDecisionKey } from '../../../src/server/approval/similar-requests.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
@@ -84,6 +85,39 @@ describeOnSqlite('a message with buttons', (fresh) => {
     expect(await answer(message, 'approve')).toBe('approve');
   });
 
+  const aCall = (tool: string, payload: JsonObject): Action => ({
+    kind: 'agent_call',
+    target: { tool, folder: '/srv' },
+    payload,
+  });
+  it.each([
+    [
+      'a command as typed',
+      aCall('Bash', { command: 'cd "a b"\nrm x', timeout: 5 }),
+      'Command (Bash):\n| cd "a b"\n| rm x\nOptions:\n| Timeout: 5\nFolder: /srv',
+    ],
+    [
+      'a file edit as a diff',
+      aCall('Edit', { file_path: 'a.ts', old_string: 'a', new_string: 'b' }),
+      'Action: Edit\n| File path: a.ts\nChange:\n| -a\n| +b\nFolder: /srv',
+    ],
+    [
+      'the paragraphs of an argument',
+      aCall('mail', { body: 'Dear Mia,\n\nhello' }),
+      '| Body:\n| | Dear Mia,\n| | \n| | hello',
+    ],
+    [
+      "a tool's arguments that are named like those of a hook",
+      { kind: 'tool_call', target: { tool: 'deploy' }, payload: { command: 'up', allowed_for: 'all' } },
+      'Action: Deploy\n| Command: up\n| Allowed for: all',
+    ],
+  ])('shows %s, also on a phone', async (_what, action, lines) => {
+    const { text, request } = await compose(action);
+
+    expect(text).toContain(lines);
+    expect(phoneText('', request, { isDecisionNeeded: true, canAnswer: true })).toContain(lines);
+  });
+
   const missing = { artifact: 'notes.md', digest: `sha256:${'5'.repeat(64)}` };
   it.each<[string, string, () => Promise<Action> | Action]>([
     ['a long payload', 'length', () => ({ kind: 'note', target: {}, payload: { text: 'x '.repeat(2_000) } })],
@@ -97,7 +131,7 @@ describeOnSqlite('a message with buttons', (fresh) => {
     const message = await compose(action);
 
     expect(message.hidden).toBe(hidden);
-    expect(message.text.split('\n')[0]).toContain(message.link);
+    expect(message.text.split('\n\n')[1]).toContain(message.link);
     expect(answerableRequestMailText(message.type, message.request!, { ...message, code: '' })).not.toContain(
       'APPROVE',
     );

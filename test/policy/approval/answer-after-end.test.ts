@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { createClosedRequestAnswer } from '../../../src/policy/approval/request-state.ts';
-import { requestEndedMail, decisionResultText } from '../../../src/policy/notification/mail-text.ts';
+import { decisionReplyText } from '../../../src/policy/notification/answer-text.ts';
+import { requestMailWithoutReplyCode } from '../../../src/policy/notification/mail-text.ts';
 import { anInboxItem as anItem } from '../../support/inbox-items.ts';
 
 it('marks an approval by default in the answer to a late decision, on the page and by mail', () => {
@@ -11,8 +12,10 @@ it('marks an approval by default in the answer to a late decision, on the page a
   expect(answer.message).toBe(
     `Request q1 has ended as expired(approve), because the deadline ${item.deadline} has passed. If a decision is still needed, ask ${item.requester} for a new request.`,
   );
-  expect(decisionResultText('reject', answer)).toContain('The request is expired(approve).');
-  expect(requestEndedMail(item, 'It has ended.').text).toMatch(/^status: expired\(approve\): nobody decided in time$/m);
+  expect(decisionReplyText('reject', answer)).toBe(
+    "Your rejection wasn't accepted: it missed the deadline of 2 Jan 2026, 00:00 UTC. The request wasn't decided in time, so it was approved automatically.",
+  );
+  expect(requestMailWithoutReplyCode('approval_ended', item).text).toMatch(/^Approved automatically: /);
 });
 
 it('a decision that comes after the end is told how it ended, by whom and why', () => {

@@ -8,11 +8,11 @@ import { anInboxItem } from '../../support/inbox-items.ts';
 const REQUEST = anInboxItem({ irreversible: true });
 const ASKED = { isDecisionNeeded: true, canAnswer: false } as const;
 
-it('leads to the page to decide about an action that cannot be undone', () => {
+it('leads to the web UI to decide about an action that cannot be undone', () => {
   const text = phoneText('A request', REQUEST, { ...ASKED, link: 'https://mandate.example/requests/q1' });
 
-  expect(text).toContain('This action cannot be undone.');
-  expect(text).toMatch(/To decide on the page, tap this message\.$/);
+  expect(text).toContain("This can't be undone.");
+  expect(text).toMatch(/Tap this message to decide in the web UI\.$/);
 });
 
 it('names the command if no page is configured', () => {
@@ -29,42 +29,29 @@ it('keeps the content of an action from the server that delivers it, unless the 
   expect(text).not.toContain('secret plan');
 });
 
-it('says why a person decides about a call of a coding agent, and links to its session', () => {
-  const text = phoneText('A request', anAgentCallItem(), { ...ASKED, link: 'https://mandate.example/app/requests/q1' });
+it('gives the folder and the reason of a coding agent, without the ID of its session', () => {
+  const text = phoneText('A request', anAgentCallItem(), { ...ASKED, link: 'https://mandate.example/requests/q1' });
 
-  expect(text.split('\n').slice(0, 5)).toEqual([
-    'npm publish: everybody gets it (rule publish)',
-    'Folder: /srv/shop',
-    'Reason of the agent: The release is ready.',
-    'Session: claude 3f2a1b9c',
-    'https://mandate.example/app/sessions/claude/3f2a1b9c-7d4e',
-  ]);
+  expect(text).toContain('Folder: /srv/shop\nReason given: The release is ready.\nRequested by: Claude Code\n');
+  expect(text).not.toContain('3f2a1b9c');
 });
 
-it('shows a tool call with all its arguments, the spent budget and a changed definition', () => {
-  const action = { kind: 'tool_call', target: { tool: 'deploy' }, payload: { command: 'up', allowed_for: 'all' } };
-  const concern = 'The definition has changed.\n@@ -1 +1 @@\n-old\n+new\n';
-  const context = { session: 'support/customer-1234', rule: 'deploy', because: 'over the budget', concern };
-  const request = anAgentCallItem({ kind: action.kind, action, context });
+it('shows a changed definition before it offers Approve', () => {
+  const shownWarnings = [{ text: 'The definition has changed.', diff: '@@ -1 +1 @@\n-old\n+new\n' }];
 
-  expect(
-    phoneText('A request', request, { ...ASKED, canAnswer: true, link: undefined })
-      .split('\n')
-      .slice(0, 9),
-  ).toEqual([
-    '| deploy',
-    '| command: "up"',
-    '| allowed_for: "all"',
-    'over the budget (rule deploy)',
-    'The definition has changed.',
-    '| @@ -1 +1 @@',
-    '| -old',
-    '| +new',
-    'Session: support customer-1234',
-  ]);
+  expect(phoneText('', { ...REQUEST, shownWarnings }, { ...ASKED, canAnswer: true })).toContain(
+    'Warning: The definition has changed.\n| @@ -1 +1 @@\n| -old\n| +new\n',
+  );
 });
 
-it('shows the paragraphs of an argument without \\n: in the title, on a phone, and in mails and chats', () => {
+it("says how a request ended, without the approvers' reasons", () => {
+  const votes = [{ by: 'ben', verdict: 'reject', reason: 'private', at: REQUEST.createdAt } as const];
+  const rejected = anInboxItem({ status: 'rejected', votes });
+
+  expect(phoneText('private', rejected, { ...ASKED, isDecisionNeeded: false })).toBe('The request was rejected.');
+});
+
+it('shows the paragraphs of an argument without \\n: in the title and in a terminal', () => {
   const payload = { to: 'mia', body: 'Dear Mia,\n\nit is late.' };
   const request = anAgentCallItem({
     kind: 'tool_call',
@@ -72,8 +59,5 @@ it('shows the paragraphs of an argument without \\n: in the title, on a phone, a
   });
 
   expect(summarizeCall('mail', payload)).toBe('mail(to: "mia", body: "Dear Mia, ↵ it is late.")');
-  expect(phoneText('', request, { ...ASKED, canAnswer: true, link: undefined })).toContain(
-    '| body:\n| | Dear Mia,\n| | \n| | it is late.',
-  );
   expect(requestText(request, String)).toMatch(/"body":\n +\| Dear Mia,\n +\| \n +\| it is late\./);
 });

@@ -1,0 +1,59 @@
+import { TOOL_CALL } from '../contract/call/call.ts';
+import type { Delivery } from '../contract/notification.ts';
+import {
+  operatorAlertMail,
+  unusedApprovalMail,
+  type AlertSubject,
+  type AlertText,
+} from '../policy/notification/alert-text.ts';
+import { createRequestLink, MESSAGE_AUDIENCE } from '../policy/notification/message-request.ts';
+import { showStoredCalls, type DisplayStore } from '../rules/display/show-calls.ts';
+import type { Store } from '../store/open.ts';
+import { asText } from '../values/own-value.ts';
+import { wordDenials } from './word-denials.ts';
+
+type AlertStore = DisplayStore & Pick<Store, 'ledger' | 'requests'>;
+
+/** Returns the text of an alert, with the name of its call or request in place of an ID or a stored title. */
+export async function wordAlert(
+  delivery: Delivery,
+  store: AlertStore,
+  page: string | undefined,
+): Promise<AlertText & { readonly link?: string | undefined }> {
+  const { notification, isToApprovers } = delivery;
+  if (notification.class === 'calls_denied') return operatorAlertMail(await wordDenials(notification, store));
+  const requestId = findRequestId(delivery);
+  const about = requestId === undefined ? undefined : await readSubject(requestId, store, page);
+  const text = about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(notification, about);
+  return { ...text, link: about?.link };
+}
+
+function findRequestId({
+  notification: { class: type, subject, details },
+  isToApprovers,
+}: Delivery): string | undefined {
+  switch (type) {
+    case 'effect_refused':
+    case 'effect_unknown':
+      return isToApprovers || details['kind'] === TOOL_CALL ? subject : undefined;
+    case 'approval_undelivered':
+    case 'decision_refused':
+    case 'request_overdue':
+      return asText(details['requestId']);
+    default:
+      return undefined;
+  }
+}
+
+async function readSubject(
+  requestId: string,
+  store: AlertStore,
+  page: string | undefined,
+): Promise<AlertSubject | undefined> {
+  const state = (await store.requests.get(requestId))?.state;
+  if (state === undefined) return undefined;
+  const calls = await showStoredCalls([state], store, MESSAGE_AUDIENCE);
+  const name = calls.get(requestId)?.name ?? state.question?.subject.title;
+  // A call that needed no approval has no request to open.
+  return name ? { requestId, name, link: state.question && createRequestLink(page, requestId) } : undefined;
+}

@@ -1,0 +1,57 @@
+import type { InboxItem } from '../contract/approval/request.ts';
+import type { ShownArgument } from '../contract/call/shown-call.ts';
+import { capitalizeFirstLetter } from '../contract/text.ts';
+import { nameToolInWords } from '../judge/display/call-name.ts';
+import { rewordReason } from '../judge/display/reword.ts';
+import { isOpen } from '../policy/approval/request-state.ts';
+import { readCallToShow, type CallToShow } from '../policy/call/call-to-show.ts';
+import { MESSAGE_AUDIENCE, type MessageRequest } from '../policy/notification/message-request.ts';
+import { showCalls, type DisplayStore } from '../rules/display/show-calls.ts';
+import { listStoredWarnings, showCallRequest } from '../rules/display/show-request.ts';
+import type { Store } from '../store/open.ts';
+import { asText } from '../values/own-value.ts';
+import { ensureEndPunctuation } from '../values/plain-text.ts';
+import { redactSecretsIn } from '../values/secrets.ts';
+
+/**
+ * Adds what approvers read to the request in a notification. The arguments come from `item`, even if they were edited
+ * since, because an answer to the message decides that version.
+ */
+export async function wordRequest(
+  item: InboxItem,
+  store: DisplayStore & Pick<Store, 'requests' | 'toolCalls'>,
+  page: string | undefined,
+): Promise<MessageRequest> {
+  const { requestId, workflowId, createdAt, context } = item;
+  const stored = await store.requests.get(requestId);
+  const state = stored?.state ?? { requestId, workflowId, createdAtMs: Date.parse(createdAt) };
+  const record = readCallToShow(state, item);
+  const shown = await showCallRequest(item, state, store, MESSAGE_AUDIENCE);
+  if (record === undefined || shown === undefined)
+    return { ...item, shownWarnings: listStoredWarnings(item, state, MESSAGE_AUDIENCE.zone) };
+
+  const { call, why } = shown;
+  const warnings = isOpen(item) ? shown.warnings : [];
+  const because = rewordReason(asText(context['because']) ?? '');
+  return {
+    ...item,
+    shownWarnings: warnings.map((warning) => ({ url: page && warning.link && page + warning.link.path, ...warning })),
+    shownCall: {
+      ...call,
+      why,
+      toolName: nameToolInWords(record.tool),
+      ruleReason: record.isFromHook ? why : because && ensureEndPunctuation(capitalizeFirstLetter(because)),
+      redactedValues: await listRedactedValues(record, store),
+    },
+  };
+}
+
+async function listRedactedValues(
+  record: CallToShow,
+  store: DisplayStore,
+): Promise<readonly ShownArgument[] | undefined> {
+  const input = redactSecretsIn(record.input);
+  if (JSON.stringify(input) === JSON.stringify(record.input)) return undefined;
+  const shown = await showCalls(new Map([[record, { ...record, input }]]), store, MESSAGE_AUDIENCE);
+  return shown.get(record)?.values;
+}

@@ -1,0 +1,55 @@
+import type { ShownArgument } from '../../contract/call/shown-call.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { toLabel } from '../../values/label.ts';
+import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
+import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { readCodingAgentCall } from '../approval/agent-call-request.ts';
+import { readFileEdit } from '../review/file-edit.ts';
+import { quoteLines, valuesText } from '../review/values-text.ts';
+import type { MessageRequest } from './message-request.ts';
+
+/** Returns the whole action of a request. Lines from its author start with `|`, so they can't pass for Mandate's. */
+export function listActionLines(request: MessageRequest, { hidesSecrets = false } = {}): string[] {
+  const { action, shownCall } = request;
+  const redact = (values: JsonObject): JsonObject => (hidesSecrets ? redactSecretsIn(values) : values);
+  const call = readCodingAgentCall(request);
+  if (call === undefined || shownCall === undefined) {
+    return [
+      `Action: ${escapeControls(toLabel(action.kind))}`,
+      ...quoteValuesUnder('Target', redact(action.target)),
+      ...quoteValuesUnder('Content', redact(action.payload)),
+    ];
+  }
+
+  const { command, input } = call;
+  const values = (hidesSecrets && shownCall.redactedValues) || shownCall.values;
+  if (command !== undefined) {
+    const options = values.filter(({ path }) => path !== 'command').map(quoteArgument);
+    const typed = quoteLines(hidesSecrets ? redactSecrets(command) : command);
+    return [
+      `Command (${escapeControls(shownCall.toolName)}):`,
+      typed,
+      ...(options.length === 0 ? [] : ['Options:', ...options]),
+    ];
+  }
+
+  const heading = `Action: ${escapeControls(shownCall.toolName)}`;
+  const edit = readFileEdit(redact(input));
+  if (edit === undefined) return [heading, ...values.map(quoteArgument)];
+  const inDiff = Object.keys(input).filter((name) => !Object.hasOwn(edit.others, name));
+  const others = values.filter(({ path }) => !inDiff.includes(path));
+  return [heading, ...others.map(quoteArgument), 'Change:', quoteLines(edit.diff)];
+}
+
+export function quoteValuesUnder(heading: string, values: JsonObject): string[] {
+  return Object.keys(values).length === 0 ? [] : [`${heading}:`, quoteLines(valuesText(values))];
+}
+
+function quoteArgument({ label, text, value }: ShownArgument): string {
+  // An argument named `Amount: 1.00 EUR` would otherwise look like the real amount.
+  const isPlain = /^[^:|"]+$/.test(label) && label.trim() === label;
+  const name = isPlain ? escapeControls(label) : toEscapedJson(label);
+  if (typeof value === 'object' && value !== null && Object.keys(value).length > 0)
+    return quoteLines(`${name}:\n${valuesText(value)}`.replaceAll('\n', '\n| '));
+  return quoteLines(text.includes('\n') ? `${name}:\n${quoteLines(text)}` : `${name}: ${text}`);
+}
