@@ -25,6 +25,8 @@ interface Reader {
   /** Unset if they are not known. The explanation then promises nothing about other calls. */
   readonly approvalRules?: MinimumApprovalRules | undefined;
   readonly seesFacts: boolean;
+  /** Default: UTC. */
+  readonly zone?: string | undefined;
 }
 
 /** Returns undefined for other requests, and for the rules of a hook on another machine, which may not be stored. */
@@ -32,7 +34,7 @@ export async function readJudgingRules(
   item: InboxItem,
   { draft }: RequestState,
   store: Pick<Store, 'rules'>,
-  { approvalRules, seesFacts }: Reader,
+  { approvalRules, seesFacts, zone }: Reader,
 ): Promise<JudgingRules | undefined> {
   const asked = readCodingAgentCall(item);
   const { line, rulesVersion, because } = item.context;
@@ -56,6 +58,7 @@ export async function readJudgingRules(
     rules,
     because,
     show,
+    zone,
     values: { input, ...omitUndefined({ context: seesFacts ? context : undefined }) },
     isEdited: draft !== undefined && findEdits(draft) !== undefined,
     doLinesSuffice:

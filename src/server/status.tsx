@@ -8,7 +8,7 @@ import { Frame, isOnlyApprover, type Viewer } from './frame/frame.tsx';
 import type { Html } from './frame/icon.tsx';
 import { ResultIcon } from './frame/result.tsx';
 import type { Readiness } from './health.ts';
-import { UnusedApprovalsAlarm } from './overview/unused-approvals.tsx';
+import { readUnusedApprovals, UnusedApprovalsAlarm } from './overview/unused-approvals.tsx';
 import type { Page, ServerOptions } from './routes.ts';
 
 const WAITS: Readonly<Record<WaitReason, string>> = {
@@ -40,7 +40,7 @@ export function addStatusRoute(
   app.get('/status', async (context) => {
     const [status, { checks }] = await Promise.all([store.readStatus(Date.now()), readReadiness()]);
     const viewer = context.get('viewer');
-    const unused = await store.unusedApprovals.list(viewer.clock.nowMs);
+    const unused = await readUnusedApprovals(store, viewer.clock);
     const roles = temporal === undefined || checks['temporal'] !== true ? [] : await describeRoles(temporal);
     const { executors, stopped } = status;
     const parts: Part[] = [
@@ -51,7 +51,11 @@ export function addStatusRoute(
     ];
     return context.html(
       <Frame title="Status" place="Status" viewer={viewer}>
-        <UnusedApprovalsAlarm unused={unused} clock={viewer.clock} />
+        <UnusedApprovalsAlarm
+          unused={unused}
+          clock={viewer.clock}
+          contact={viewer.isOperator ? undefined : viewer.operators}
+        />
         {isOnlyApprover(viewer) && <p>{summarizeParts(parts, viewer)}</p>}
         <FoldIf when={isOnlyApprover(viewer)}>
           <PartsTable parts={parts} />

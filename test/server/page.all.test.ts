@@ -375,8 +375,10 @@ describeOnEachDatabase('the page', (fresh) => {
       return (await (await world.get(`/requests/${id}`, ana)).text()).replaceAll(/<[^>]*>/g, '');
     };
 
-    expect(await factsOf(['ana', 'ben'])).toMatch(/2 more: You and benDeadlineDue [\w :]+\. Without a decision by /);
-    expect(await factsOf(['ana', 'ben', 'eve'])).toContain('2 more: You, ben or eve');
+    expect(await factsOf(['ana', 'ben'])).toMatch(
+      /2 more approvals: You and benDeadlineDue [\w :]+\. Without a decision by /,
+    );
+    expect(await factsOf(['ana', 'ben', 'eve'])).toContain('2 more approvals: You, ben or eve');
   });
 
   it('reveals foreign letters in names and commands, but not in sentences', async () => {

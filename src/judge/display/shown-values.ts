@@ -5,6 +5,7 @@ import type { ShowField } from '../rule-line.ts';
 import { findCurrency, findLink, formatField, readPath, type CallValues } from '../show.ts';
 import { toLabel } from '../../values/label.ts';
 import { guessMoney } from '../../values/money.ts';
+import type { DisplayField } from './formats.ts';
 
 /** An argument or a fact, as a row of a request shows it. */
 export interface ShownValue {
@@ -55,14 +56,16 @@ function isOmitted({ path, value, field }: ShownValue): boolean {
 export function listFactRows(
   values: Required<CallValues>,
   read: readonly string[],
-  show: readonly ShowField[],
+  show: readonly DisplayField[],
   zone: string | undefined,
 ): ShownValue[] {
   const toPlainRow = (path: string): ShownValue => {
+    const field = show.find((each) => each.path === `context.${path}`);
+    if (field !== undefined) return toRow(field, values, zone);
     const value = readPath(values.context, path);
     return { label: labelFact(path, []), path: `context.${path}`, value, text: guessMoney(path, value) };
   };
-  const named = show.filter(isFact).map((field) => toRow(field, values, zone));
+  const named = show.filter((field) => isFact(field) && !field.isShared).map((field) => toRow(field, values, zone));
   const paths = read.filter((path) => path !== '' && !read.some((other) => path.startsWith(`${other}.`)));
   if (named.length > 0) {
     // A missing fact is often why the call asks.

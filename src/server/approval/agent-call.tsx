@@ -9,12 +9,13 @@ import {
   readCodingAgentCall,
   type CodingAgentCallRequest,
 } from '../../policy/approval/agent-call-request.ts';
-import { nameAgent, nameSession } from '../../policy/display-names.ts';
+import { nameAgent, nameSession, type NamedSession } from '../../policy/display-names.ts';
 import { readInlineDiff } from '../../policy/review/diff.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Icon, type Html } from '../frame/icon.tsx';
+import { findSessionPlace } from '../session/session-name.ts';
 import { ActionRows, ActionView } from './action-view.tsx';
 import type { EditableFields } from './editable.tsx';
 import type { RequestRules, WrittenLine } from './rule-line.ts';
@@ -58,16 +59,23 @@ export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: Age
         )}
         {session !== undefined && (
           <li>
-            Session{' '}
-            <a href={sessionPagePath(session)}>
-              {escapeMisleadingCharacters(nameSession({ sessionId: session, folder: folder ?? '' }))}
-            </a>
+            <SessionLink session={{ sessionId: session, folder: folder ?? '' }} />
             {endedAt !== undefined && <b>, ended {clock.formatDateTime(endedAt)}</b>}
           </li>
         )}
         {isForSession && <li>Allowed until the session ends</li>}
       </ul>
     </section>
+  );
+}
+
+function SessionLink({ session }: { session: NamedSession }): Html {
+  const path = sessionPagePath(session.sessionId);
+  if (findSessionPlace(session) === undefined) return <a href={path}>Show the session</a>;
+  return (
+    <>
+      Session <a href={path}>{escapeMisleadingCharacters(nameSession(session))}</a>
+    </>
   );
 }
 

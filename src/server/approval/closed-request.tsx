@@ -28,7 +28,7 @@ interface ClosedProps {
 /** Says what became of a request, and what happens next. */
 export function ClosedRequest({ item, state, viewer, unused, continuation }: ClosedProps): Html {
   const { group, detail } = getRequestOutcome(state);
-  const details = [detail, unused && explainStuckCall(state, unused, viewer.clock)].filter(
+  const details = [detail, unused && explainUnusedCall(state, unused, viewer.clock)].filter(
     (each) => each !== undefined,
   );
   return (
@@ -76,9 +76,9 @@ function UnusedApprovalNote({ state, unused, viewer }: Pick<ClosedProps, 'state'
   );
 }
 
-function explainStuckCall(state: RequestState, unused: UnusedApproval, clock: Clock): string | undefined {
-  if (!isCall(state) || !isStuck(state, unused, clock)) return undefined;
-  return `The call hasn't run, because ${ensureEndPunctuation(explainUnused(unused))} ${adviseOnUnused(unused)}`;
+function explainUnusedCall(state: RequestState, unused: UnusedApproval, clock: Clock): string {
+  const cause = `The call hasn't run, because ${ensureEndPunctuation(explainUnused(unused))}`;
+  return isCall(state) && isStuck(state, unused, clock) ? `${cause} ${adviseOnUnused(unused)}` : cause;
 }
 
 function isStuck({ draft }: CallRequest, unused: UnusedApproval, { nowMs }: Clock): boolean {

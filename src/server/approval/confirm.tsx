@@ -6,13 +6,13 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { INVALID_FIELD, InvalidFieldNote, type FieldError } from '../frame/field-error.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { RepeatCallOption, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { DecisionCommentField, HiddenDecisionFields, HiddenUnitFields, type FormProps } from './decide-form.tsx';
 import type { EditSetting } from './edit-fields.ts';
-import { FieldErrorText, markInvalid, type FieldError } from './field-error.tsx';
 import {
   countMissingApprovals,
   doesMandateExecuteAction,
@@ -113,6 +113,7 @@ export function ConfirmIrreversibleActionPage({
         <RepeatCallOption item={item} isChecked={edits[ALLOWED_FOR] !== undefined} />
         <DecisionCommentField item={item} comment={comment} />
         <ConfirmationField confirmation={summary.confirmation} typedWord={typedWord} error={error} />
+        <InvalidFieldNote text={error?.text} />
         <p class="buttons">
           <a class="button" href={requestPath(item.requestId)}>
             Back
@@ -152,9 +153,8 @@ function ConfirmationField({
         autocapitalize="off"
         spellcheck={false}
         value={typedWord}
-        {...markInvalid('confirmation', error)}
+        {...(error && INVALID_FIELD)}
       />
-      <FieldErrorText field="confirmation" error={error} />
     </label>
   );
 }

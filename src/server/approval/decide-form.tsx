@@ -5,13 +5,13 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import { asText } from '../../values/own-value.ts';
+import { INVALID_FIELD, InvalidFieldNote, type FieldError } from '../frame/field-error.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
 import { digestUnits, type EditSetting } from './edit-fields.ts';
 import { DECIDE_FORM } from './editable.tsx';
-import { FieldErrorText, markInvalid, type FieldError } from './field-error.tsx';
 import type { Form } from './form-edits.ts';
 import {
   doesMandateExecuteAction,
@@ -76,7 +76,8 @@ export function DecideForm(props: DecideProps): Html {
       <HiddenUnitFields setting={props.setting} />
       <StandingApprovalOption item={item} isChecked={entered['again'] === 'on'} />
       <RepeatCallOption item={item} hasSessionEnded={hasSessionEnded} isChecked={`edit.${ALLOWED_FOR}` in entered} />
-      <DecisionCommentField item={item} comment={asText(entered['reason'])} error={error} />
+      <DecisionCommentField item={item} comment={asText(entered['reason'])} isInvalid={error?.field === 'reason'} />
+      {error?.field === 'reason' && <InvalidFieldNote text={error.text} />}
       <div class="decision-bar">
         <p class="bar-line small" aria-live="polite" data-live="bar-line">
           <span data-edited={hasApprovals ? '. Earlier approvals are cleared' : ''}>
@@ -183,10 +184,10 @@ function StandingApprovalOption({ item, isChecked }: { item: InboxItem; isChecke
 interface CommentProps {
   readonly item: InboxItem;
   readonly comment: string | undefined;
-  readonly error?: FieldError | undefined;
+  readonly isInvalid?: boolean;
 }
 
-export function DecisionCommentField({ item, comment, error }: CommentProps): Html {
+export function DecisionCommentField({ item, comment, isInvalid = false }: CommentProps): Html {
   const isRequired = item.needs['reason'] === true;
   return (
     <label class="field">
@@ -196,11 +197,10 @@ export function DecisionCommentField({ item, comment, error }: CommentProps): Ht
         rows={isRequired ? 2 : 1}
         required={isRequired}
         maxlength={10_000}
-        {...markInvalid('reason', error)}
+        {...(isInvalid && INVALID_FIELD)}
       >
         {comment}
       </textarea>
-      <FieldErrorText field="reason" error={error} />
     </label>
   );
 }

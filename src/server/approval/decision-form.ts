@@ -7,7 +7,7 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { escapeControls, ensureEndPunctuation } from '../../values/plain-text.ts';
-import type { FieldError } from './field-error.tsx';
+import type { FieldError } from '../frame/field-error.tsx';
 import { normalizeLineBreaks, type Form, type FormEdits } from './form-edits.ts';
 import { verdictText } from './request-summary.ts';
 

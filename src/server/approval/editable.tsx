@@ -1,7 +1,7 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { FieldError } from '../frame/field-error.tsx';
 import type { Html } from '../frame/icon.tsx';
-import type { FieldError } from './field-error.tsx';
 import type { FormEdits } from './form-edits.ts';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */

@@ -6,8 +6,8 @@ import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../values/money.ts';
+import type { FieldError } from '../frame/field-error.tsx';
 import { digestUnits, listEditFields, readValues, type EditField, type EditSetting } from './edit-fields.ts';
-import type { FieldError } from './field-error.tsx';
 
 export type Form = Readonly<Record<string, unknown>>;
 

@@ -4,10 +4,10 @@ import { findPatchProblem, readPatches } from '../../activities/review/read-patc
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import { readEditRefusal } from '../../judge/display/refused-edit.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import type { FieldError } from '../frame/field-error.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm, isFormError } from './decision-form.ts';
 import { mayDecide } from './decision-state.ts';
-import type { FieldError } from './field-error.tsx';
 import { readFormEdits, type Form, placeEditRefusal } from './form-edits.ts';
 import { Notice } from '../frame/message.tsx';
 import { findApprovalRequest, findPlaceInInbox, type FoundRequest } from './requests.tsx';

@@ -7,6 +7,7 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { findEdits } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
+import type { FieldError } from '../frame/field-error.tsx';
 import { RequestedCall, WhyItAsks } from './agent-call.tsx';
 import { Byline } from './byline.tsx';
 import { CallContext } from './call-context.tsx';
@@ -16,7 +17,6 @@ import { AllowAskingAgainForm, DecideForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { EarlierCallsSection, type EarlierCalls } from './earlier-calls.tsx';
 import type { EditSetting } from './edit-fields.ts';
-import type { FieldError } from './field-error.tsx';
 import { readFormEdits, type Form } from './form-edits.ts';
 import { RequestFacts } from './facts.tsx';
 import { RequestFiles, type RequestFile } from './files.tsx';

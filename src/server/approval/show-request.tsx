@@ -15,11 +15,11 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { asText } from '../../values/own-value.ts';
 import type { TypingPlace } from '../../values/typed-date.ts';
+import type { FieldError } from '../frame/field-error.tsx';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { mayDecide } from './decision-state.ts';
 import type { EditSetting } from './edit-fields.ts';
-import type { FieldError } from './field-error.tsx';
 import { readFormEdits, type Form } from './form-edits.ts';
 import { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';

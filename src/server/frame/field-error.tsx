@@ -1,6 +1,13 @@
 import { escapeMisleadingCharacters } from './escape-text.tsx';
 import type { Html } from './icon.tsx';
 
+/** An error that is shown next to its field, and nowhere else. */
+export interface FieldError {
+  /** The name in the form, such as `reason` or `edit.amount`. */
+  readonly field: string;
+  readonly text: string;
+}
+
 // A page shows at most one such error.
 const ERROR_ID = 'field-error';
 

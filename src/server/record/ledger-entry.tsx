@@ -2,11 +2,11 @@ import { computeLedgerHash, LEDGER_START, type LedgerEntry } from '../../contrac
 import { nameAgent } from '../../policy/display-names.ts';
 import { validateContent } from '../../policy/ledger-content.ts';
 import { Values } from '../approval/values.tsx';
-import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { FoldIf } from '../frame/fold.tsx';
+import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { AuditDetails, verifiesLedger } from './audit-details.tsx';
 import { entryTitle, describeEntry, type EntryNames } from './entry-sentence.tsx';
 
 interface EntryProps {
@@ -36,13 +36,13 @@ export function EntryPage(props: EntryProps): Html {
         {checks.some(({ holds }) => !holds) && (
           <p class="danger">
             The ledger was changed at or next to this entry.{' '}
-            {verifiesLedger(viewer)
+            {!isOnlyApprover(viewer)
               ? 'Find the first broken entry with: mandate ledger verify'
               : `Tell ${viewer.operators}.`}
           </p>
         )}
       </header>
-      <AuditDetails viewer={viewer}>
+      <FoldIf when={isOnlyApprover(viewer)}>
         <div class="card">
           <Values value={body} />
         </div>
@@ -58,7 +58,7 @@ export function EntryPage(props: EntryProps): Html {
             <code>{escapeNonAscii(run)}</code>.
           </p>
         </section>
-      </AuditDetails>
+      </FoldIf>
       <p class="hint buttons">
         {before !== undefined && (
           <a class="button" href={`/ledger/${before.position}`} data-key="k">

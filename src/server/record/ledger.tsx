@@ -4,12 +4,11 @@ import { CHAIN_PROMISE } from '../../policy/audit/verification-text.ts';
 import { Values } from '../approval/values.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
-import { Frame, ShowMoreButton, type Viewer } from '../frame/frame.tsx';
+import { Frame, ShowMoreButton, type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Notice } from '../frame/message.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { verifiesLedger } from './audit-details.tsx';
 import { describeEntry, entryTitle, type EntryNames } from './entry-sentence.tsx';
 import { showsEveryEntry, type LedgerSearch } from './ledger-rows.ts';
 import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
@@ -63,7 +62,7 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
           <ShowMoreButton next={next} />
         </div>
       )}
-      {verifiesLedger(viewer) && (
+      {!isOnlyApprover(viewer) && (
         <p class="small hint">
           {CHAIN_PROMISE} To verify the entries yourself,{' '}
           <a href={download} download="ledger.jsonl">

@@ -1,9 +1,9 @@
 import { describeDifference, describeScope, formatCount } from '../../policy/audit/verification-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { FoldIf } from '../frame/fold.tsx';
+import { type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
-import { AuditDetails, verifiesLedger } from './audit-details.tsx';
 import type { Audit } from './audit.ts';
 import type { VerificationProgress } from './verification.ts';
 
@@ -23,9 +23,9 @@ export function VerificationNotice({ progress, viewer }: { progress: Verificatio
   const { found, endedAt } = result;
   const entries = formatCount(found.entries, 'entry', 'entries');
   const details = (
-    <AuditDetails viewer={viewer}>
+    <FoldIf when={isOnlyApprover(viewer)}>
       <Findings audit={found} />
-    </AuditDetails>
+    </FoldIf>
   );
   if (found.ok) {
     return (
@@ -50,7 +50,7 @@ export function VerificationNotice({ progress, viewer }: { progress: Verificatio
     <Notice isBad>
       <>
         <b>The ledger was changed.</b> <a href={`/ledger/${position ?? line}`}>Entry {position ?? line}</a> is wrong
-        {verifiesLedger(viewer) && <>: {escapeMisleadingCharacters(reason)}</>}. The hashes of the {entries} before it
+        {!isOnlyApprover(viewer) && <>: {escapeMisleadingCharacters(reason)}</>}. The hashes of the {entries} before it
         are valid.
       </>
     </Notice>

@@ -128,7 +128,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
         stage={stage}
         outputs={outputs}
         events={events}
-        names={await loadEntryNames(events, store)}
+        names={await loadEntryNames(events, store, context.get('viewer'))}
         log={log}
       />,
     );

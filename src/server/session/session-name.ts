@@ -9,6 +9,7 @@ export function findSessionPlace(session: NamedSession): string | undefined {
   return isOnlyId && GENERATED_ID.test(place) ? undefined : place;
 }
 
-export function titleSession(session: NamedSession & { readonly client: string }): string {
-  return findSessionPlace(session) === undefined ? `Session of ${nameAgent(session.client)}` : nameSession(session);
+export function titleSession(session: NamedSession): string {
+  const [agent = ''] = session.sessionId.split('/', 1);
+  return findSessionPlace(session) === undefined ? `Session of ${nameAgent(agent)}` : nameSession(session);
 }

@@ -346,7 +346,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const page = await world.signIn('gus', look, '/stop');
       await page.getByRole('button', { name: 'Stop everything now' }).click();
       const hers = await show(id, ana, look);
-      await hers.getByText('An operator has to allow decisions again').waitFor();
+      await hers.getByText('You can decide once an operator allows it again').waitFor();
 
       await page.getByRole('button', { name: 'Let people decide again' }).click();
       await page.getByRole('button', { name: 'Execute approved actions' }).waitFor();
@@ -458,7 +458,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     const order = (its: 'stop' | 'start') => mandate.orderAll({ order: its, by: 'ben', reason: 'a drill' });
 
     await order('stop');
-    await page.getByText('An operator has to allow decisions again').waitFor();
+    await page.getByText('You can decide once an operator allows it again').waitFor();
     expect(await page.getByRole('button', { name: /^Approve/ }).isDisabled()).toBe(true);
     for (let step = 1; step <= 3; step += 1) await order('start');
     await approve(page);

@@ -70,12 +70,12 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     send({ tool: 'refund', input: { order, amount: 24_900, ...input }, context: FACTS, later: true, ...more });
 
   async function read(): Promise<string> {
-    expect.soft(await findJargon(page, raw), page.url()).toEqual([]);
+    expect.soft((await findJargon(page, raw)).map((line) => `${page.url()}: ${line}`)).toEqual([]);
     return page.locator('main').innerText();
   }
 
   async function open(path: string): Promise<string> {
-    expect((await page.goto(world.url + path))?.status(), path).toBe(200);
+    expect([path, (await page.goto(world.url + path))?.status()]).toEqual([path, 200]);
     return read();
   }
 

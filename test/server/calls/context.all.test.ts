@@ -196,7 +196,7 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
     const item = await createReader(readDirectly(createReadActivities(world.mandate))).request(id);
     expect(item.facts).toMatchObject({ context, read: ['order.user', 'user', 'order.status', 'order.total'] });
     expect(requestText(item, String)).toMatch(/order\.total: 70[^]*other facts[^]*a gift/);
-    expect(requestText(await world.client.request(id), String)).toMatch(/facts +see the request on Mandate's page/);
+    expect(requestText(await world.client.request(id), String)).toMatch(/facts +see the request in the web UI/);
   });
 
   it('judges a request by its stored facts when the rules change', async () => {

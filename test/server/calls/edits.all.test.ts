@@ -98,7 +98,7 @@ it('says in a notification why a call asks, and about how much money', async () 
 
   const { text } = await prepareDeliveryMessage(delivery, { name: 'board', shared: true } as Channel, deps);
 
-  expect(text).toMatch(/title +Pay out 129.90 EUR.*why +The amount is 129.90 EUR, which is not less than/s);
+  expect(text).toMatch(/^Approval needed: Pay out 129.90 EUR.*Why: The amount is 129.90 EUR, which is not less than/s);
 });
 
 it('promises nothing about smaller amounts if a line restricts the call by its alias', async () => {

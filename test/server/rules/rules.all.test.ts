@@ -125,7 +125,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
 
   it('searches the ledger for a text as typed, a person, and the calls behind a figure', async () => {
     expect(await rowsOf('q=a-2')).toEqual([expect.stringContaining('A-2')]);
-    expect(await rowsOf(`q=${encodeURIComponent('%_ü')}`)).toContainEqual(expect.stringMatching(/was rejected$/));
+    expect(await rowsOf(`q=${encodeURIComponent('%_ü')}`)).toContainEqual(expect.stringMatching(/was rejected/));
     expect([await rowsOf('q=A_2'), await rowsOf('q=%00%22%5C'), await rowsOf('person=ANA')]).toEqual([[], [], []]);
     expect(await rowsOf('person=ana&q=much')).toEqual([expect.stringMatching(/^ana rejected .*50%/)]);
     const link = /href="\/ledger\?(calls=allowed[^"]*)"/.exec(await read('/overview'))?.[1] ?? 'none';
@@ -186,8 +186,8 @@ allow:
     });
 
     it('names the approvers of a call that ran, also in the download and for the filter by person', async () => {
-      const ran = /^support called .*C-1.* with approval from ana and ben/;
-      const both = [expect.stringMatching(/C-2.* with approval from ben and ana/), expect.stringMatching(ran)];
+      const ran = /^support called .* with approval from ana and ben.*C-1/;
+      const both = [expect.stringMatching(/with approval from ben and ana.*C-2/), expect.stringMatching(ran)];
 
       expect(await rowsOf('type=call.approved')).toEqual(both);
       expect(await rowsOf('person=ben&type=call.approved')).toEqual(both);
@@ -198,7 +198,7 @@ allow:
     it('marks the votes that a take-back or an edit has removed', async () => {
       const listVotes = async (order: string): Promise<string[]> =>
         (await rowsOf(`type=approval.decision&q=${order}`)).map((row) =>
-          row.replace(/credit.*\)/, '').replaceAll(/ +/g, ' '),
+          row.replaceAll(/Credit \d+( \(edited\))?| Order: .*/g, '').replaceAll(/ +/g, ' '),
         );
 
       expect(await listVotes('C-3')).toEqual(
@@ -209,9 +209,9 @@ allow:
           expect.stringMatching(`^${text} ?$`),
         ),
       );
-      expect((await rowsOf('agent=support')).filter((row) => / edited credit/.test(row))).toHaveLength(1);
+      expect((await rowsOf('agent=support')).filter((row) => / edited Credit/.test(row))).toHaveLength(1);
       expect(await read('/ledger/found.csv?q=C-3')).toMatch(/was approved, but ben took the approval back later/);
-      expect(textOf(await read('/sessions/support/answers'))).toMatch(/C-3.* wrong customer .*?Decided by ben /);
+      expect(textOf(await read('/sessions/support/answers'))).toMatch(/C-3.*Rejected by ben.* wrong customer/);
     });
 
     it('names the standing approval under which a call ran', async () => {
@@ -220,8 +220,9 @@ allow:
       await apply('approvers: [ana]\nask: [{ tool: coupon }]', 'coupons');
       await ask('S-1', 'coupon');
 
-      expect(await rowsOf('q=S-1')).toContainEqual(expect.stringContaining(`under the standing approval ${id}`));
-      expect(textOf(await read('/sessions/support/answers'))).toContain(`Decided by standing approval ${id}`);
+      expect(await rowsOf('q=S-1')).toContainEqual(expect.stringContaining('under a standing approval'));
+      expect(textOf(await read('/sessions/support/answers'))).toContain('Covered by a standing approval');
+      expect(await read('/ledger/found.csv?q=S-1')).toContain(`under the standing approval ${id}`);
     });
 
     it("shows the answers to a project's built-in rules, also to a denial that its agent has asked about", async () => {
