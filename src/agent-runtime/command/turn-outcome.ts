@@ -52,7 +52,7 @@ const MAX_REASON = 500;
  * ended, and the last lines of the log.
  */
 export function describeTurnFailure(
-  { failure, message, cause, stderrTail }: Failure & { readonly stderrTail: string },
+  { failure, message, cause, exitCode, stderrTail }: Failure & { readonly stderrTail: string },
   phase: string,
   reportedError?: string,
 ): string {
@@ -64,7 +64,11 @@ export function describeTurnFailure(
   const others = [...lastLines.slice(0, messageStart), ...(isOwn || error === undefined ? [] : [error])].filter(
     (line) => line !== reason,
   );
-  const what = cause instanceof Error ? `${message} (${cause.message})` : message;
+  // `fail()` reports an error, logs it and exits with 1. If the log goes on, the agent may have crashed later.
+  const endsWithReport = reportedError !== undefined && stderrTail.trimEnd().endsWith(reportedError.trim());
+  const hasGivenUp = failure === 'exited' && exitCode === 1 && endsWithReport;
+  const ending = hasGivenUp ? 'The agent reported this error and stopped.' : message;
+  const what = cause instanceof Error ? `${ending} (${cause.message})` : ending;
   return [
     ...(reason === undefined ? [] : [ensureEndPunctuation(truncate(reason, MAX_REASON))]),
     `${phase} failed: ${what}`,

@@ -19,3 +19,17 @@ it.each([
 ])('a failure begins with the last message of the log: %j', (stderrTail, text) => {
   expect(describeTurnFailure({ ...createTurnFailure('exited', 'gone'), stderrTail }, 'EXECUTE')).toBe(text);
 });
+
+const EXITED = createTurnFailure('exited', 'exited with code 1', { exitCode: 1 });
+
+it('says that an agent stopped on purpose after fail()', () => {
+  expect(describeTurnFailure({ ...EXITED, stderrTail: 'The shop is closed\n' }, 'EXECUTE', 'The shop is closed')).toBe(
+    'The shop is closed. EXECUTE failed: The agent reported this error and stopped.',
+  );
+});
+
+it('keeps the exit code if an agent crashes after it reported an error', () => {
+  expect(
+    describeTurnFailure({ ...EXITED, stderrTail: 'TypeError: oops\n' }, 'EXECUTE', 'The shop is closed'),
+  ).toContain(EXITED.message);
+});
