@@ -41,6 +41,7 @@ import { nextCallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
 import { readSituation } from './read-situation.ts';
 import { createRecheck } from './recheck.ts';
+import { recordDuplicate } from './record-duplicate.ts';
 import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
 import type { Ruling } from './ruling.ts';
 import type { CallStep } from './step.ts';
@@ -113,6 +114,7 @@ export function createCalls(deps: CallDeps): Calls {
       const call = await findForm(toCall(given), former && toCall(former), deps);
       if ('status' in call) return call;
       const { step, answer } = await passGate(call, deps);
+      if (step !== undefined) await recordDuplicate(call, step, answer, deps.store);
       if (call.entrance.offersLater !== true) return answer;
       if (step !== undefined) await recordForPollers(call, given, { step, answer, laterId }, deps);
       return addAdvice(call, answer, deps.store);

@@ -3,6 +3,7 @@ import { createCodingAgentSessions } from './agent/agent-sessions.ts';
 import { createHookCopy } from './agent/hook-copy.ts';
 import { createLaptops } from './agent/laptops.ts';
 import { createAgentLogs } from './agent/logs.ts';
+import { createDuplicateCalls } from './call/duplicate-calls.ts';
 import { createAttestations } from './dispatch/attestations.ts';
 import { createCallAttemptLog } from './dispatch/calls.ts';
 import { createEffectClaimQueries } from './dispatch/claims.ts';
@@ -154,6 +155,7 @@ function createStore(
     callLog: createCallLog(database),
     laterCalls: createLaterCalls(database),
     unknownCalls: createUnknownCalls(database),
+    duplicateCalls: createDuplicateCalls(database),
     unusedApprovals: createUnusedApprovals(database, notifications),
     watchedCalls: createWatchedCalls(database),
     tokens: createTokens(database),

@@ -44,6 +44,7 @@ import { laptops } from './migrations/0052-laptops.ts';
 import { sessionOrder } from './migrations/0053-session-order.ts';
 import { entryIdOrder } from './migrations/0054-entry-id-order.ts';
 import { allowedRequests } from './migrations/0055-allowed-requests.ts';
+import { duplicateCalls } from './migrations/0056-duplicate-calls.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -107,4 +108,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0053_session_order': sessionOrder,
   '0054_entry_id_order': { ...entryIdOrder, worksFrom: '0053_session_order' },
   '0055_allowed_requests': { ...allowedRequests, worksFrom: '0053_session_order' },
+  '0056_duplicate_calls': { ...duplicateCalls, worksFrom: '0053_session_order' },
 };

@@ -515,6 +515,14 @@ export const TABLES = {
     result: text,
   },
 
+  /** Calls that were answered with the result of an earlier action. Only used for display. */
+  duplicate_calls: {
+    actionId: asKey(text),
+    id: asKey(text),
+    session: text,
+    time: text,
+  },
+
   /** What allowed calls took from budgets, in millionths. `agent` can also be a project. */
   budget_uses: {
     draftId: asKey(text),

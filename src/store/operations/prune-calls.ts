@@ -25,6 +25,7 @@ export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly s
   );
   if (ids.length === 0) return;
   await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
+  await tx.deleteFrom('duplicate_calls').where('actionId', 'in', ids).execute();
   await tx.updateTable('call_log').set({ content: '', series: null }).where('id', 'in', ids).execute();
   await tx.deleteFrom('call_facts').where('requestId', 'in', ids).execute();
   await tx.updateTable('later_calls').set({ content: '', error: null }).where('actionId', 'in', ids).execute();
