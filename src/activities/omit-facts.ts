@@ -4,6 +4,7 @@ import type { ReadActivities } from '../contract/read-activities.ts';
 export function omitFacts(reads: ReadActivities): ReadActivities {
   return {
     ...reads,
+    readCallDisplay: (query) => reads.readCallDisplay({ ...query, omitsFacts: true }),
     async readRequest(input) {
       const view = await reads.readRequest(input);
       if (view?.item === undefined) return view;

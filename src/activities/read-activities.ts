@@ -66,6 +66,12 @@ export function createReadActivities({
 
     readUnusedApprovals: () => store.unusedApprovals.list(Date.now()),
 
+    async readCallDisplay({ omitsFacts = false, zone = 'UTC', ...query }) {
+      // Loading the rules' code up front would slow down every command that reads.
+      const { buildCallDisplay } = await import('./call-display.ts');
+      return buildCallDisplay(query, store, { zone, seesFacts: !omitsFacts });
+    },
+
     async readRuns(query) {
       return limitToAnswerSize(await store.runs.listRuns(query));
     },

@@ -21,8 +21,26 @@ export async function viewCodingAgentSession(
 ): Promise<AgentSessionView | null> {
   const session = await store.agentSessions.get(sessionId);
   if (session === undefined) return null;
+  const entries = await listSessionEntries(sessionId, store, maxCalls);
+  return { ...session, calls: entries.map(({ call }) => call) };
+}
+
+interface SessionEntry {
+  /** For a denied call, this is also its ID in the call log. */
+  readonly id: string;
+  readonly call: AgentSessionCall;
+  readonly state: RequestState | undefined;
+}
+
+/** Returns a session's latest calls with their requests, newest first. */
+export async function listSessionEntries(
+  sessionId: string,
+  store: Pick<Store, 'ledger' | 'requests'>,
+  maxCalls = MAX_CALLS,
+): Promise<SessionEntry[]> {
+  const run = codingAgentSessionLedgerRun(sessionId);
   const all = await store.ledger.listEntries({
-    run: codingAgentSessionLedgerRun(sessionId),
+    run,
     beforePosition: Number.MAX_SAFE_INTEGER,
     // The session also has the entries of each call's action.
     limit: maxCalls * 10,
@@ -34,13 +52,17 @@ export async function viewCodingAgentSession(
   const statesById = new Map<unknown, RequestState>(states.map((state) => [state.requestId, state]));
   const calls = entries.flatMap((entry) => {
     const answer = entriesById.get(toAnswerId(entry.entryId));
-    return toSessionCall(entry, statesById.get(entry.body['request']), answer) ?? [];
+    const state = statesById.get(entry.body['request']);
+    const call = toSessionCall(entry, state, answer);
+    return call === undefined ? [] : { id: entry.entryId.slice(run.length + 1), call, state };
   });
   const used = new Set<string | undefined>(
-    calls.flatMap(({ result, requestId = [] }) => (result === 'approved' || result === 'allowed' ? requestId : [])),
+    calls.flatMap(({ call: { result, requestId = [] } }) =>
+      result === 'approved' || result === 'allowed' ? requestId : [],
+    ),
   );
   // An approved call replaces the earlier entry of its request.
-  return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
+  return calls.filter(({ call }) => call.result !== 'asked' || !used.has(call.requestId));
 }
 
 /** Returns the title of an edited call. The ledger's entry about asking has the call as the model made it. */

@@ -7,6 +7,7 @@ import { quoteInvalidValue } from '../values/plain-text.ts';
 import { withReader } from './access/reader.ts';
 import { readRequestText } from './approval/inbox.ts';
 import { actionResultText, actionText } from './dispatch/action-text.ts';
+import { fetchDisplay, fetchDisplayedCall } from './displayed-calls.ts';
 import { findId } from './ids.ts';
 import { printAnswer } from './output.ts';
 import { runText } from './run/run-text.ts';
@@ -44,13 +45,16 @@ const VIEWS = {
 
   session: async (reader: Reader, id: string): Promise<Shown> => {
     const value = await reader.agentSession(id);
-    return { value, text: sessionText(value) };
+    const { sessionCalls = value.calls } = await fetchDisplay(reader, { session: id });
+    return { value, text: sessionText(value, sessionCalls) };
   },
 
   request: async (reader: Reader, id: string): Promise<Shown> => {
     const execution: DispatchOutcome | undefined = await reader.draft(id).catch(ignoreUnknown);
-    if (execution !== undefined && execution.requestId === undefined)
-      return { value: execution, text: actionText(execution) };
+    if (execution !== undefined && execution.requestId === undefined) {
+      const call = await fetchDisplayedCall(reader, { requestId: id, kind: execution.kind });
+      return { value: execution, text: actionText(execution, call) };
+    }
     const item = await reader.request(id);
     const parts = [await readRequestText(reader, item), execution && actionResultText(execution, item)];
     return { value: { ...item, ...omitUndefined({ execution }) }, text: parts.filter(Boolean).join('\n\n') };

@@ -1,5 +1,6 @@
 import type { AgentSession } from '../contract/agent/session.ts';
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
 import type { UnusedApprovals } from '../contract/call/unused-approval.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { RunState } from '../contract/run/run.ts';
@@ -11,6 +12,7 @@ import { countText } from '../policy/review/phrases.ts';
 import type { CoverageGap } from './agent/check/coverage.ts';
 import { listTeamRows, type TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox-table.ts';
+import type { CallNames } from './displayed-calls.ts';
 import { shortenId } from './ids.ts';
 import type { Outage } from './operations/outages.ts';
 import type { UndecidableRequest } from './status-undecidable.ts';
@@ -69,13 +71,22 @@ const MAX_LINES = 5;
 const SERVER: Readonly<Record<ShownStatus['server'], string>> = {
   running: 'running',
   starting: 'starting',
-  unreachable: 'does not answer. If it is suspended, continue it with: mandate dev',
+  unreachable: 'not responding. If it is suspended, resume it with: mandate dev',
   stopped: 'not running. Start it with: mandate dev --detach',
 };
 
 const ON_DEMAND = 'not running. Hooks start it when a call needs the inbox. Start it now with: mandate dev --detach';
 
-export function statusText(status: ShownStatus): string {
+/** Returns the requests and actions that the status may need a call's name for. */
+export function listStatusCallIds({ requests, undecidable = [], unusedApprovals }: Activity): string[] {
+  const calls = requests.slice(0, MAX_LINES).filter(({ kind }) => kind === TOOL_CALL);
+  return [
+    ...[...calls, ...undecidable.slice(0, MAX_LINES)].map(({ requestId }) => requestId),
+    ...unusedApprovals.oldest.slice(0, MAX_LINES).map(({ actionId }) => actionId),
+  ];
+}
+
+export function statusText(status: ShownStatus, callNames: CallNames = new Map()): string {
   const { server, page, error, clients, team, outages } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
   const listProblems = (label: string, hasHook: boolean): Row[] =>
@@ -94,9 +105,9 @@ export function statusText(status: ShownStatus): string {
   const state = status.startsOnDemand ? ON_DEMAND : SERVER[server];
   const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : state],
-    ['page', page],
+    ['web UI', page],
     ['for colleagues', status.shared],
-    ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
+    ...(error === undefined ? listActivityRows(status, callNames) : [['not known', error] as const]),
   ];
   const rows: readonly Row[] = [
     ...(team === undefined ? [] : listTeamRows(team)),
@@ -123,7 +134,7 @@ export function statusText(status: ShownStatus): string {
   return formatFields(rows.map(([label, text]) => [label, text && escapeControls(text)]));
 }
 
-function listActivityRows(status: ShownStatus): readonly Row[] {
+function listActivityRows(status: ShownStatus, names: CallNames): readonly Row[] {
   const { server, requests, sessions, runs, pauses, unknowns, unusedApprovals } = status;
   const isStopped = server === 'stopped';
   const running = runs
@@ -138,10 +149,14 @@ function listActivityRows(status: ShownStatus): readonly Row[] {
   ];
   const paused = pauses.map((pause) => `${describePausedScope(pause)}, by ${pause.by}: ${pause.resume}`);
   return [
-    ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
-    ...listUndecidableRows(status.undecidable ?? []),
-    ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to settle: mandate inbox --unknown`],
-    ...listUnusedRows(unusedApprovals),
+    ...listRows(
+      'your inbox',
+      requests.map((row) => describeRequest(row, names)),
+      'mandate inbox --mine',
+    ),
+    ...listUndecidableRows(status.undecidable ?? [], names),
+    ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to check: mandate inbox --unknown`],
+    ...listUnusedRows(unusedApprovals, names),
     // A stopped Mandate may miss the end of a session, so it cannot know who still works.
     ...listRows(
       isStopped && working.length > 0 ? 'last seen' : 'working',
@@ -153,17 +168,19 @@ function listActivityRows(status: ShownStatus): readonly Row[] {
   ];
 }
 
-function listUndecidableRows(requests: readonly UndecidableRequest[]): readonly Row[] {
+function listUndecidableRows(requests: readonly UndecidableRequest[], names: CallNames): readonly Row[] {
   if (requests.length === 0) return [];
-  const lines = requests.map(({ requestId, title, cause }) => `${title} (${shortenId(requestId)}): ${cause}`);
+  const lines = requests.map(
+    ({ requestId, title, cause }) => `${names.get(requestId) ?? title} (${shortenId(requestId)}): ${cause}`,
+  );
   return listRows('lacks approvers', lines, 'mandate inbox');
 }
 
-function listUnusedRows({ count, oldest }: UnusedApprovals): readonly Row[] {
+function listUnusedRows({ count, oldest }: UnusedApprovals, names: CallNames): readonly Row[] {
   if (count === 0) return [];
   const shown = oldest.slice(0, MAX_LINES);
   const lines = shown.flatMap((each) => [
-    `${each.title}: mandate show ${shortenId(each.actionId)}`,
+    `${names.get(each.actionId) ?? each.title}: mandate show ${shortenId(each.actionId)}`,
     `  ${each.agent}, ${formatAge(each.since)}: ${explainUnused(each)}`,
   ]);
   return [
@@ -173,9 +190,12 @@ function listUnusedRows({ count, oldest }: UnusedApprovals): readonly Row[] {
   ];
 }
 
-function describeRequest({ requestId, title, summary = title, repository, waitsUntil }: InboxRow): string {
+function describeRequest(
+  { requestId, title, summary = title, repository, waitsUntil }: InboxRow,
+  names: CallNames,
+): string {
   const notes = [repository, waitsUntil && formatTimeLeft(waitsUntil)].filter((note) => note !== undefined);
-  return `${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}: mandate inbox ${shortenId(requestId)}`;
+  return `${names.get(requestId) ?? summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}: mandate inbox ${shortenId(requestId)}`;
 }
 
 function listRows(label: string, lines: readonly string[], command: string): readonly Row[] {

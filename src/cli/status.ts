@@ -28,13 +28,14 @@ import { hasLocalCalls } from './agent/import-calls.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
 import { findStartingServerPid, mayStartServer } from '../hook/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
+import { fetchCallNames, type CallNames } from './displayed-calls.ts';
 import { EXIT } from './errors.ts';
 import { listOutages, type Outage } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
 import { readRulesInForce, type RulesInForce } from './rules/agent-rules.ts';
 import { readKnownNames } from './rules/findings.ts';
 import { findRunningPageServer, type RunningServer } from './setup/running-server.ts';
-import { statusText, type Activity, type ShownStatus } from './status-text.ts';
+import { statusText, type Activity, type ShownStatus, listStatusCallIds } from './status-text.ts';
 import { listUndecidable } from './status-undecidable.ts';
 
 const LATEST = 200;
@@ -52,7 +53,7 @@ export function addStatusCommand(program: Command): void {
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
       const known = await readKnownNames(config);
-      const { globalStop, gap, ...activity } = await readActivity(config, known);
+      const { globalStop, gap, names, ...activity } = await readActivity(config, known, json);
       const running = await findRunningPageServer(config.dataFolder, { wakes: false });
       const team = await readTeamStatus(config.dataFolder);
       // If the rules cannot be read, `error` names the cause.
@@ -73,7 +74,7 @@ export function addStatusCommand(program: Command): void {
         })),
         ...omitUndefined({ team }),
       };
-      printAnswer(json, status, () => statusText(status));
+      printAnswer(json, status, () => statusText(status, names));
       const hasProblem = status.server === 'unreachable' || status.error !== undefined || status.outages.length > 0;
       process.exitCode = hasProblem ? EXIT.failed : EXIT.ok;
     });
@@ -100,7 +101,14 @@ async function readServer(
 async function readActivity(
   config: Config,
   { accounts }: SeenNames,
-): Promise<Activity & { readonly globalStop?: GlobalStop | undefined; readonly gap?: Gap | undefined }> {
+  json: boolean,
+): Promise<
+  Activity & {
+    readonly names?: CallNames;
+    readonly globalStop?: GlobalStop | undefined;
+    readonly gap?: Gap | undefined;
+  }
+> {
   const none = { requests: [], sessions: [], runs: [], pauses: [], unknowns: 0, unusedApprovals: NONE_UNUSED };
   if (hasLocalCalls(config.dataFolder)) await createStoreForHooks(config);
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
@@ -112,7 +120,7 @@ async function readActivity(
       const runs = await mandate.runs({ limit: LATEST });
       const { standstill: globalStop, gap } = await mandate.standstill();
       const undecidable = accounts === undefined ? [] : listUndecidable(await mandate.inbox(), accounts);
-      return {
+      const activity = {
         requests,
         ...(undecidable.length > 0 && { undecidable }),
         sessions: sessions.filter((session) => getSessionState(session, Date.now()) === 'active'),
@@ -123,6 +131,7 @@ async function readActivity(
         globalStop,
         gap,
       };
+      return json ? activity : { ...activity, names: await fetchCallNames(mandate, listStatusCallIds(activity)) };
     });
   } catch (error) {
     return { ...none, error: errorMessage(error) };

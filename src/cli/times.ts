@@ -1,4 +1,5 @@
 import type { InboxItem } from '../client.ts';
+import type { DisplayedCall } from '../contract/call/call-display.ts';
 import { parseDurationToSeconds as parseSeconds } from '../values/duration.ts';
 import { requestText as textOf, type PlaceInRun } from '../policy/approval/request-text.ts';
 import { formatFields, type Cell } from './output.ts';
@@ -83,6 +84,6 @@ export function formatMoment(iso: string, now = Date.now()): string {
 }
 
 /** Formats a request with local times. */
-export function formatRequest(item: InboxItem, place: PlaceInRun = {}, width = Infinity): string {
-  return textOf(item, formatMoment, place, (rows) => formatFields(rows, width));
+export function formatRequest(item: InboxItem, place: PlaceInRun = {}, width = Infinity, call?: DisplayedCall): string {
+  return textOf(item, formatMoment, place, (rows) => formatFields(rows, width), call);
 }

@@ -3,6 +3,7 @@ import type { AgentSession, AgentSessionView } from '../contract/agent/session.t
 import type { AgentView } from '../contract/agent/trust.ts';
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../contract/approval/request.ts';
+import type { CallDisplay, CallDisplayQuery } from '../contract/call/call-display.ts';
 import type { UnusedApprovals } from '../contract/call/unused-approval.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
 import type { LimitView } from '../contract/dispatch/limits.ts';
@@ -65,6 +66,8 @@ export interface Reader {
   unknowns(): Promise<DispatchOutcome[]>;
   /** Counts the approved tool calls that no program has run for ten minutes, and lists the oldest. */
   unusedApprovals(): Promise<UnusedApprovals>;
+  /** Names tool calls and formats their values for people. Leaves out IDs that aren't tool calls. */
+  displayCalls(query: CallDisplayQuery): Promise<CallDisplay>;
   /** Lists the agents of all sorts by id, with what they are doing. Default limit: 100. */
   agents(options?: { readonly after?: string; readonly limit?: number }): Promise<readonly ListedAgent[]>;
   /** Returns an agent's trust tier and history. */
@@ -136,6 +139,7 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
 
     unknowns: () => read('readUnknowns'),
     unusedApprovals: () => read('readUnusedApprovals'),
+    displayCalls: (query) => read('readCallDisplay', query),
     agents: async ({ after, limit = 100 } = {}) =>
       listRows<ListedAgent>(limit, (page) => read('readAgents', { ...page, after: page.after?.agent ?? after })),
     agent: (agent) => read('readAgent', { agent }),

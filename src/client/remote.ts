@@ -103,6 +103,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
     draft: async (draftId) => call('draft', { draftId }),
     unknowns: async () => [...(await call('unknowns', {}))],
     unusedApprovals: async () => call('unusedApprovals', {}),
+    displayCalls: async ({ ids, ...query }) => call('displayCalls', {}, { ...query, ids: ids?.join(',') }),
     reconcile: async (draftId, settlement) =>
       call(
         'reconcile',

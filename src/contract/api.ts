@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isZone } from '../values/wall-time.ts';
 import { AgentSession, AgentSessionView } from './agent/session.ts';
 import { CopyUpdate } from './agent/team-copy.ts';
 import { HookAnswer, HookMessage } from './agent/team-hook.ts';
@@ -8,6 +9,7 @@ import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
 import { ApprovalStatus } from './approval/terms.ts';
+import { CallDisplay, MAX_DISPLAYED_IDS } from './call/call-display.ts';
 import {
   CallAnswer,
   CallOutcome,
@@ -316,6 +318,21 @@ export const OPERATIONS = {
   unknowns: defineGet('/unknowns', {
     what: 'list drafts with an unknown outcome',
     answer: z.array(DispatchOutcome).readonly(),
+  }),
+  displayCalls: defineGet('/call-display', {
+    what: 'name tool calls and format their values for people; the wording can change in any release',
+    input: z.strictObject({
+      ids: Line.refine(
+        (ids) => ids.split(',').length <= MAX_DISPLAYED_IDS,
+        `must list at most ${MAX_DISPLAYED_IDS} IDs`,
+      )
+        .describe('requests or actions to name, separated by commas')
+        .optional(),
+      request: Id.optional(),
+      session: Line.max(1_000).optional(),
+      zone: Id.refine(isZone, 'must be a time zone such as Europe/Berlin').optional(),
+    }),
+    answer: CallDisplay,
   }),
   unusedApprovals: defineGet('/unused-approvals', {
     what: 'list approved tool calls that no application has run within ten minutes',

@@ -3,6 +3,7 @@ import type { AgentSession, AgentSessionView } from './agent/session.ts';
 import type { AgentView } from './agent/trust.ts';
 import type { InboxRow } from './approval/inbox-row.ts';
 import type { InboxItem } from './approval/request.ts';
+import type { CallDisplay, CallDisplayQuery } from './call/call-display.ts';
 import type { UnusedApprovals } from './call/unused-approval.ts';
 import type { DispatchOutcome } from './dispatch/dispatch.ts';
 import type { LimitView } from './dispatch/limits.ts';
@@ -81,6 +82,7 @@ export interface ReadActivities {
   readIds(query: IdQuery): Promise<readonly FoundId[]>;
   readUnknowns(): Promise<DispatchOutcome[]>;
   readUnusedApprovals(): Promise<UnusedApprovals>;
+  readCallDisplay(query: CallDisplayQuery & { readonly omitsFacts?: true }): Promise<CallDisplay>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
   readRunWorkflowId(input: { readonly runId: string }): Promise<string | null>;

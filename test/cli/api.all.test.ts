@@ -5,6 +5,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
+import { ToolCall } from '../../src/contract/call/call.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { aRequest } from '../support/ask.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
@@ -12,6 +13,7 @@ import { aGate, aRunRequest } from '../support/pipelines.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 import { built } from './support/built.ts';
+import { createCallsOn } from '../support/call-deps.ts';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let mandate: Mandate;
@@ -181,4 +183,14 @@ it('runs the commands in docs/reference/api.md', async () => {
     expect.stringMatching(/^\{"runId":/),
     expect.stringMatching(/^event: run\.started\n/),
   ]);
+});
+
+it('names a tool call in words through the API, and keeps its stored title for --json', async () => {
+  const call = ToolCall.parse({ session: 'chat', tool: 'issue_voucher', input: { amount: 25.5 } });
+  const { id = '' } = await createCallsOn(mandate).govern('shop', call);
+  await until('the request', async () => (await mandate.store.requests.get(id))?.state.question);
+
+  for (const args of [['inbox'], ['status'], ['show', id], ['show', 'shop/chat'], ['approve', id], ['take-back', id]])
+    expect((await ana.run(args)).stdout).toContain('Issue voucher 25.50');
+  expect(await ana.json(['inbox', id])).toMatchObject({ title: 'issue_voucher(amount: 25.5)' });
 });

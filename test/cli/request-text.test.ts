@@ -22,7 +22,7 @@ describe('the text of a request', () => {
       /^digest +sha256:a{64}$/,
       /^risk +The whole team reads it$/,
       /^reversible +no: the action cannot be undone$/,
-      /^may decide +ana, ben; needed: 2 more$/,
+      /^may decide +ana, ben; needed: 2 more approvals$/,
       /^votes +ben approved$/,
       /^deadline +.*; then the request expires$/,
     ]) {
@@ -36,7 +36,7 @@ describe('the text of a request', () => {
     ['reject', 'the request expires'],
     ['approve', 'the request is approved'],
     ['suspend', 'the request stays open, and the run keeps waiting'],
-    ['escalate', 'further approvers are asked'],
+    ['escalate', 'more approvers are asked'],
     ['cancelRun', 'the run is cancelled'],
   ])('shows the effect of the deadline: %s', (onTimeout, then) => {
     expect(rowsOf(formatRequest(anItem({ onTimeout }))).at(-1)).toMatch(new RegExp(`^deadline +.*; then ${then}$`));

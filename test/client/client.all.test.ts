@@ -52,6 +52,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   standingApprovals: [[], []],
   standstill: [[], { runs: [] }],
   draft: [['gone'], 'UnknownRequest'],
+  displayCalls: [[{ ids: ['gone'], request: 'gone' }], { names: [] }],
   unknowns: [[], []],
   unusedApprovals: [[], { count: 0, oldest: [] }],
   reconcile: [['gone', { outcome: 'happened', by: 'ada' }], 'UnknownRequest'],

@@ -37,7 +37,7 @@ it('announces a waiting call on the desktop, in the terminal and in the status, 
       { client: 'copilot', hasHook: true },
     ],
   });
-  expect(await home.mandate(['status'])).toMatch(/waits for you +npm publish \(shop, .* left\)/);
+  expect(await home.mandate(['status'])).toMatch(/your inbox +npm publish \(shop, .* left\)/);
   expect(notice).toContain(
     `Claude Code waits for approval in shop ${status.page}/requests/${await approve()}\nnpm publish`,
   );

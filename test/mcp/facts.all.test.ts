@@ -177,7 +177,7 @@ describe('a call that asks', () => {
     const refused = await world.cli.run(['approve', id, '--edit', 'amount=900']);
     await world.decide('edited', 'approve', '--edit', 'order=cheap');
 
-    expect(refused.stdout).toContain('that is more than the order cost');
+    expect(refused.stdout).toBe('Not approved: that is more than the order cost.');
     expect(await waiting).toEqual(TOO_MUCH);
     expect(shop.project.calls()).toEqual(['get_order edited', 'get_order cheap']);
   });

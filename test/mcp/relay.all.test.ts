@@ -205,7 +205,7 @@ describe('changing', () => {
       ['sql=DROP TABLE users', 'drop-data'],
       ['path=mandate.rules.yaml', 'change-guardrails'],
     ] as const) {
-      const { exitCode, stdout, stderr } = await world.cli.run(['approve', requestId, '--edit', edit]);
+      const { exitCode, stdout, stderr } = await world.cli.run(['approve', requestId, '--edit', edit, '--json']);
       expect(exitCode).not.toBe(0);
       expect(stdout + stderr).toContain(`Rule ${rule} denies the edited arguments`);
     }

@@ -160,6 +160,7 @@ describe('the API for the owner of a token', () => {
     await call('reconcile', draft, { outcome: 'did_not_happen', proof: 'mp1.x' });
     await call('unknowns', {});
     await call('unusedApprovals', {});
+    await call('displayCalls', {}, { ids: draft.draftId, zone: 'Europe/Berlin' });
 
     const wanted = aMandate();
     expect(await call('grant', {}, { mandate: wanted, approval: people })).toMatchObject({ status: 'pending' });

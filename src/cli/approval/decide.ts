@@ -1,22 +1,27 @@
 import { Option, type Command } from 'commander';
 import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate } from '../../client.ts';
-import { readConfig } from '../../config/config.ts';
+import { readConfig, isNoServerConfigured } from '../../config/config.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
-import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { isOpen, requestStatusText } from '../../policy/approval/request-state.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
+import { fetchDisplayedCall } from '../displayed-calls.ts';
 import { EXIT, usageError } from '../errors.ts';
-import { printAnswer } from '../output.ts';
+import { printAnswer, printToStderr } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { currentUser } from '../access/current-user.ts';
 import { createDecider, type Decider } from './decider.ts';
-import { fieldChangeText, previewEdit, parseEditOptions, addEditOption, refuseDecimalCents } from './edits.ts';
+import {
+  acceptedDecisionText,
+  listEditSentences,
+  type RequestSnapshot,
+  unacceptedDecisionText,
+} from './decision-text.ts';
+import { previewEdit, parseEditOptions, addEditOption, refuseDecimalCents } from './edits.ts';
 import { resolveId } from '../ids.ts';
-import { localizeTimes } from '../times.ts';
 
 interface DecideOptions {
   readonly reason?: string;
@@ -35,7 +40,7 @@ const NOTES =
 export function addApproveCommand(program: Command): void {
   addEditOption(
     addDecisionCommand(program, 'approve', 'approve a request'),
-    'the value of a text field is read as JSON only if it starts with a quote, bracket or brace',
+    "amounts are in the tool's unit, such as cents; the value of a text field is read as JSON only if it starts with a quote, bracket or brace",
   )
     .option(
       '--session',
@@ -94,69 +99,67 @@ async function runDecision(
   const decider = createDeciderFromOptions(options.as);
   const requestId = await resolveId(typedId, 'request', 'change');
   const notFound = `Request ${quoteInvalidValue(requestId)} not found`;
-  const { shown, digest, edited, by, decided, isAlone } = await withMandate(async (mandate, { source }) => {
-    const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
-    const item = needed ? await mandate.request(requestId) : undefined;
-    if (changes !== undefined && item !== undefined) requireRounds(item);
-    refuseDecimalCents(options.edit, item?.inCents);
-    const given = parseEditOptions(options.edit, item?.action.payload);
-    const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
-    const digest = options.digest ?? (item && requireSingleDigest(item));
-    const decision = { verdict, ...omitUndefined({ reason, digest, group, edits }) };
-    const decided = await mandate.decide(requestId, decider.attribute(requestId, decision));
-    const edited = item && edits && isDecisionStored(decided) ? previewEdit(item.action, edits) : undefined;
-    const counted = decider.hasToken && decided.outcome === 'accepted';
-    const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
-    // The decision counts even if the request cannot be read.
-    const isShown = !json && decided.outcome === 'accepted';
-    // An edit has changed the title.
-    const mustRead = isShown && (item === undefined || given !== undefined);
-    const shown = mustRead ? await mandate.request(requestId).catch(() => undefined) : item;
-    return { shown, digest, edited, by, decided, isAlone: source === 'embedded' };
-  }, notFound);
-  const message = 'message' in decided ? decided.message : undefined;
+  const { after, editSentences, digest, edited, by, decided, isAlone } = await withMandate(
+    async (mandate, { source }) => {
+      const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
+      const item = needed ? await mandate.request(requestId) : undefined;
+      if (changes !== undefined && item !== undefined) requireRounds(item);
+      refuseDecimalCents(options.edit, item?.inCents);
+      const given = parseEditOptions(options.edit, item?.action.payload);
+      const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
+      const digest = options.digest ?? (item && requireSingleDigest(item));
+      const decision = { verdict, ...omitUndefined({ reason, digest, group, edits }) };
+      const before = !json && item && given ? await takeSnapshot(mandate, item) : undefined;
+      const decided = await mandate.decide(requestId, decider.attribute(requestId, decision));
+      const edited = item && edits && isDecisionStored(decided) ? previewEdit(item.action, edits) : undefined;
+      const counted = decider.hasToken && decided.outcome === 'accepted';
+      const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
+      const isShown = !json && decided.outcome === 'accepted';
+      // The decision stands even if the request can't be read.
+      const current = isShown ? await mandate.request(requestId).catch(() => undefined) : undefined;
+      const after = current && (await takeSnapshot(mandate, current));
+      const editSentences = before && given && edited ? listEditSentences(given, before, after) : [];
+      return { after, editSentences, digest, edited, by, decided, isAlone: source === 'embedded' };
+    },
+    notFound,
+  );
   const details = { requestId, digest, ...(edited && { ...edited, digests: [digest, edited.digest] }), by };
+  const isToolCall = after?.item.kind === TOOL_CALL;
+  const { status } = decided;
   printAnswer(json, { ...details, ...decided }, () => {
-    const who =
-      by === undefined ? escapeControls(decider.name) : `${escapeControls(by)}, ${escapeControls(decider.name)}`;
-    const why = message === undefined ? '' : `. ${escapeControls(localizeTimes(message))}`;
+    const accepted = {
+      requestId,
+      verdict,
+      status,
+      after,
+      by: decider.hasToken ? by : decider.name,
+      requestsChanges: changes !== undefined,
+    };
     return [
-      ...(shown !== undefined && decided.outcome === 'accepted'
-        ? [describeDecided(shown, verdict, decided.status, changes)]
-        : []),
-      changes !== undefined && decided.outcome === 'accepted' && decided.status === 'rejected'
-        ? `Changes requested by ${who}. The work returns to the agent.`
-        : `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${requestStatusText(decided)}${why}`,
-      ...(session && shown !== undefined && isDecisionStored(decided) ? [describeSessionGrant(shown)] : []),
-      ...(edited === undefined || session ? [] : Object.entries(edited.changes).map(fieldChangeText)),
-      ...(digest === undefined || !isDecisionStored(decided) ? [] : [describeActionDigest(digest, edited?.digest)]),
-      ...(shown?.kind === TOOL_CALL && decided.outcome === 'accepted' && decided.status === 'approved'
-        ? [`Until the agent makes the call, undo this with: mandate take-back ${escapeControls(requestId)}`]
-        : []),
+      decided.outcome === 'accepted'
+        ? acceptedDecisionText(accepted, editSentences)
+        : [unacceptedDecisionText(verdict, decided), ...editSentences].join(' '),
+      ...(session && after !== undefined ? [describeSessionGrant(after.item)] : []),
       // The embedded server ends with this command.
-      ...(isAlone && isDecisionStored(decided)
-        ? [
-            shown?.kind === TOOL_CALL
-              ? 'Mandate is not running. Start it with: mandate dev --detach'
-              : 'Continue the run with "mandate dev", or with: mandate run --resume',
-          ]
-        : []),
+      ...(isAlone && isDecisionStored(decided) ? [isToolCall ? START_MANDATE : CONTINUE_RUN] : []),
     ].join('\n');
   });
+  // An edit in the wrong unit only becomes visible now.
+  if (isToolCall && status === 'approved' && editSentences.length > 0)
+    printToStderr(`Until the call runs, you can undo this with: mandate take-back ${escapeControls(requestId)}`);
   process.exitCode = isDecisionStored(decided) ? EXIT.ok : EXIT.denied;
 }
 
-/** Returns, for example, `Approved: refund(order: "A-17", amount: 90)`. */
-function describeDecided(
-  item: InboxItem,
-  verdict: DecisionRequest['verdict'],
-  status: string,
-  changes?: string,
-): string {
-  const { summary, title } = toInboxRow(item);
-  const ended = verdict === 'approve' ? 'Approved' : changes === undefined ? 'Rejected' : 'Returned';
-  const what = summary === undefined ? title : `${summary}${item.digests.length > 1 ? ' (edited)' : ''}`;
-  return `${status === 'approved' || status === 'rejected' ? ended : `Voted to ${verdict}`}: ${escapeControls(what)}`;
+const START_MANDATE = 'Mandate is not running. Start it with: mandate dev --detach';
+const CONTINUE_RUN = 'Continue the run with "mandate dev", or with: mandate run --resume';
+
+async function takeSnapshot(mandate: Mandate, item: InboxItem): Promise<RequestSnapshot> {
+  // A currency can be a fact, and facts don't pass through Temporal.
+  const hasLocalFacts = item.context['hasFacts'] === true && isNoServerConfigured(process.env);
+  if (!hasLocalFacts) return { item, call: await fetchDisplayedCall(mandate, item) };
+  const { withReader } = await import('../access/reader.ts');
+  const reading = withReader((reader) => fetchDisplayedCall(reader, item), { prefersStore: true });
+  return { item, call: await reading.catch(() => undefined) };
 }
 
 function describeSessionGrant(item: InboxItem): string {
@@ -214,10 +217,6 @@ async function findOnlyNewVoter(
     !before.some((vote) => vote.by === by && vote.at === at);
   const [vote, ...others] = item?.votes.filter((each) => each.verdict === verdict && isNew(each)) ?? [];
   return others.length === 0 ? vote?.by : undefined;
-}
-
-function describeActionDigest(seen: string, edited?: string): string {
-  return `Digest of the action: ${edited === undefined ? seen : `${edited} (before this decision: ${seen})`}`;
 }
 
 function createDeciderFromOptions(as: string | undefined): Decider {

@@ -5,7 +5,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
-import { escapeControls, quoteInvalidValue, toEscapedJson } from '../../values/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { explainCents } from '../../values/typed-money.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
@@ -72,10 +72,6 @@ export function previewEdit(action: Action, edits: JsonObject): Edit {
     Object.entries(edits).map(([field, after]) => [field, { before: ownValue(action.payload, field), after }]),
   );
   return { digest: digestOf(edited), action: edited, changes };
-}
-
-export function fieldChangeText([field, { before, after }]: [string, Change]): string {
-  return `${escapeControls(field)}: ${before === undefined ? 'new' : toEscapedJson(before)} becomes ${toEscapedJson(after)}`;
 }
 
 function parseEditOption(text: string, payload: JsonObject): [string, unknown] {

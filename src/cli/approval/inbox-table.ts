@@ -57,7 +57,7 @@ function describeTitle({ priority, title }: InboxRow): string {
 }
 
 function describeNeeds(row: InboxRow): string {
-  return missingVotesText(row).replace(/^1 more$/, '');
+  return missingVotesText(row, { isBrief: true }).replace(/^1 more$/, '');
 }
 
 function describeAge({ createdAt }: InboxRow): string {

@@ -4,6 +4,8 @@ import type { InboxFilters, InboxItem, InboxRow } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
@@ -11,6 +13,7 @@ import { getDueTime } from '../../policy/approval/due-time.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
+import { fetchDisplay, withCallNames } from '../displayed-calls.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
@@ -105,24 +108,21 @@ export async function readRequestText(reader: Reader, item: InboxItem): Promise<
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
+  const display =
+    item.kind === TOOL_CALL ? await fetchDisplay(reader, { request: requestId, session: sessionId }) : undefined;
   const parts = [
-    process.stdout.isTTY && (await readCallHeading(reader, item)),
-    requestViewText(view, { colors, maxRows, more, width: readWidth() }),
-    session && requestSessionText(session, requestId),
+    requestViewText({ ...view, call: display?.request }, { colors, maxRows, more, width: readWidth() }),
+    process.stdout.isTTY && (await describeAgentWait(reader, item)),
+    session && requestSessionText(display?.sessionCalls ?? session.calls, requestId),
   ];
   return parts.filter(Boolean).join('\n\n');
 }
 
-/** Returns the title that a rule has given a call, and how long its agent waits, as the list shows them. */
-async function readCallHeading(reader: Reader, item: InboxItem): Promise<string> {
+async function describeAgentWait(reader: Reader, item: InboxItem): Promise<string> {
   // Requests for which an agent waits come first.
   const rows = isOpen(item) ? await reader.inbox({ limit: DEFAULT_LIMIT }) : [];
   const row = rows.find(({ requestId }) => requestId === item.requestId);
-  const lines = [
-    item.context['isTitled'] === true && colors.bold(fitText('', escapeControls(item.title))),
-    row?.waitsUntil !== undefined && fitText('', `The agent waits until ${formatMoment(getDueTime(row))}.`),
-  ];
-  return lines.filter(Boolean).join('\n');
+  return row?.waitsUntil === undefined ? '' : fitText('', `The agent waits until ${formatMoment(getDueTime(row))}.`);
 }
 
 /** Any program can ask about a call, and name a session that does not exist. */
@@ -132,11 +132,13 @@ function ignoreUnknownSession(error: unknown): undefined {
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
-  const list = (mandate: Reader, own = {}): Promise<InboxRow[]> =>
-    mandate.inbox({ ...filters, ...own, limit: limit + 1 });
+  const list = async (mandate: Reader, own = {}): Promise<InboxRow[]> => {
+    const stored = await mandate.inbox({ ...filters, ...own, limit: limit + 1 });
+    return json ? stored : withCallNames(mandate, stored);
+  };
   const isWhole = !json && Object.keys(filters).every((name) => name === 'who');
   const [exact, unknowns] = await withReader((mandate) =>
-    Promise.all([list(mandate), isWhole ? mandate.unknowns() : []]),
+    Promise.all([list(mandate), isWhole ? listNamedUnknowns(mandate) : []]),
   );
   // Requests can name a run that only their program knows, so the exact name comes first.
   const run = exact.length === 0 && filters.run !== undefined ? await resolveId(filters.run, 'run') : filters.run;
@@ -164,9 +166,13 @@ function explainEmptyInbox(filters: InboxFilters): string {
 }
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {
-  const drafts = await withReader((mandate) => mandate.unknowns());
+  const drafts = await withReader((mandate) => (json ? mandate.unknowns() : listNamedUnknowns(mandate)));
   printAnswer(json, drafts, () => formatUnknowns(drafts));
   if (!json && drafts.length > 0) {
-    printToStderr('Check at the receiver whether each action happened, before you settle it.');
+    printToStderr('Before you record an outcome, check the system that the action was sent to.');
   }
+}
+
+async function listNamedUnknowns(reader: Reader): Promise<DispatchOutcome[]> {
+  return withCallNames(reader, await reader.unknowns());
 }

@@ -39,7 +39,7 @@ export function requestViewText(view: RequestDetails, layout: Layout, place: Pla
   const { item } = view;
   const { diff: _diff, ...payload } = item.action.payload;
   const rest = readInlineDiff(item.action) === undefined ? item : { ...item, action: { ...item.action, payload } };
-  const terms = formatRequest(rest, { ...place, omitsAction: isPlainGate(item) }, layout.width);
+  const terms = formatRequest(rest, { ...place, omitsAction: isPlainGate(item) }, layout.width, view.call);
   return [reviewText(view, layout), terms].filter((part) => part !== '').join('\n\n');
 }
 

@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import { withReader } from '../access/reader.ts';
+import { fetchDisplay } from '../displayed-calls.ts';
 import { resolveId } from '../ids.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 
@@ -16,6 +18,14 @@ export function addTakeBackCommand(program: Command): void {
       const requestId = await resolveId(given, 'request', 'change');
       const order = { requestId, ...omitUndefined({ reason }) };
       const answer = await giveOrder('take-back', as, (orders) => orders.takeBack(order));
-      printOrderAnswer(json, answer, { requestId, ...answer });
+      const name = json !== true && answer.outcome === 'accepted' ? await findName(requestId) : undefined;
+      const message = name === undefined ? answer.message : `Took back your approval of “${name}”. It won't run.`;
+      printOrderAnswer(json, { ...answer, message }, { requestId, ...answer });
     });
+}
+
+/** The approval is already taken back, so a failed read must not fail the command. */
+async function findName(request: string): Promise<string | undefined> {
+  const reading = withReader((reader) => fetchDisplay(reader, { request }), { prefersStore: true });
+  return (await reading.catch(() => undefined))?.request?.name;
 }

@@ -34,7 +34,7 @@ function formatGroup({ agent, tool, error, ids, advice }: UnknownGroup, rows: re
     ...members.map(
       (row) => [row.draftId, `${describeAction(row)}${row.tool === undefined ? ` in ${row.run}` : ''}`] as const,
     ),
-    ['settle', `mandate reconcile ${shortenId(ids[0] ?? '')} ${OUTCOMES}${alike}`],
+    ['answer', `mandate reconcile ${shortenId(ids[0] ?? '')} ${OUTCOMES}${alike}`],
     ['avoid', advice],
   ]);
 }

@@ -1,7 +1,9 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { DisplayedCall } from '../../contract/call/call-display.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
+import { labelledValuesText } from '../../policy/approval/agent-call-text.ts';
 import { describeAttempt } from '../../policy/call/retry.ts';
 import { adviseOnUnused, explainUnused } from '../../policy/call/unused-approval.ts';
 import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
@@ -13,10 +15,12 @@ import { formatFields } from '../output.ts';
 type Rows = readonly (readonly [string, string | undefined])[];
 
 /** Formats an action that approvers were not asked about. */
-export function actionText(action: DispatchOutcome): string {
+export function actionText(action: DispatchOutcome, call?: DisplayedCall): string {
   const { draftId, kind, target, agent, run, mandate } = action;
   const session = /^session\/(.+)/s.exec(run)?.[1];
   return formatFields([
+    ['call', call && escapeControls(call.name)],
+    ['arguments', call && labelledValuesText(call.values)],
     ['action', escapeControls(draftId)],
     ['kind', escapeControls(kind)],
     ['target', target && valuesText(target)],

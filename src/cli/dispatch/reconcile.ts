@@ -4,6 +4,7 @@ import { proveSettlement } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
 import { escapeControls } from '../../values/plain-text.ts';
+import { fetchCallNames } from '../displayed-calls.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
@@ -57,19 +58,27 @@ async function reconcileAction(
   const token = getTokenRejectingAsConflict(options.as);
   const first = await resolveId(given, 'request', 'change');
   const found = { outcome: OUTCOMES[outcome], ...omitUndefined({ url, reason }) };
-  const answers = await withMandate(async (mandate) => {
+  const { answers, names } = await withMandate(async (mandate) => {
     const all = [];
     for (const draftId of alike === undefined ? [first] : await requireAlike(first, alike, mandate)) {
       const settlement =
         token === undefined ? { ...found, by: currentUser(options.as) } : proveSettlement(token, draftId, found);
       all.push({ draftId, ...(await mandate.reconcile(draftId, settlement)) });
     }
-    return all;
+    const recorded = json ? [] : all.filter((each) => each.outcome === 'accepted');
+    return {
+      answers: all,
+      names: await fetchCallNames(
+        mandate,
+        recorded.map(({ draftId }) => draftId),
+      ),
+    };
   });
+  const nameAction = (id: string): string => (names.has(id) ? `“${names.get(id)}”` : `action ${id}`);
   const lines = answers.map((settled) =>
     'message' in settled
       ? `Nothing was recorded${alike === undefined ? '' : ` for ${settled.draftId}`}. ${localizeTimes(settled.message)}`
-      : `Recorded that action ${settled.draftId} ${outcome.replaceAll('-', ' ')}.`,
+      : `Recorded that ${nameAction(settled.draftId)} ${outcome.replaceAll('-', ' ')}.`,
   );
   printAnswer(json, alike === undefined ? answers[0] : answers, () => lines.map(escapeControls).join('\n'));
   process.exitCode = answers.every((each) => each.outcome === 'accepted') ? EXIT.ok : EXIT.denied;

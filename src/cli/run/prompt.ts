@@ -110,18 +110,41 @@ const SHORT_ANSWERS = new Map([
 
 const printedWhole = new WeakSet<RequestDetails>();
 
+/** The start of an answer whose text the user was asked for, such as `reject because`. */
+const unfinished = new WeakMap<RequestDetails, string>();
+
+export function isAwaitingReason(view: RequestDetails): boolean {
+  return unfinished.has(view);
+}
+
+function askForReason(view: RequestDetails, start: string, question: string): DecisionOrProblem {
+  unfinished.set(view, start);
+  return refuse(`${question} (Leave this empty to go back.)`);
+}
+
 /**
  * Reads a line as the decision about a request. Other lines get a message, which for `diff` is the whole diff. At a
  * terminal, which has `edit`, `y` approves too, and a long diff is printed before it can be approved.
  */
 export async function readAnswer(line: string, view: RequestDetails, edit?: Editor): Promise<DecisionOrProblem> {
+  const start = unfinished.get(view);
+  unfinished.delete(view);
+  if (start === undefined) return readWholeAnswer(line, view, edit);
+  if (line.trim() === '') return refuse(`Nothing was decided. ${choicesText(view)}.`);
+  return readWholeAnswer(line.startsWith(`${start} `) ? line : `${start} ${line}`, view, edit);
+}
+
+async function readWholeAnswer(line: string, view: RequestDetails, edit?: Editor): Promise<DecisionOrProblem> {
   const { item, files, problem } = view;
+  // In a pipe, the next line may be meant for another request.
+  const canAsk = edit !== undefined;
   const printWhole = (note = ''): DecisionOrProblem => {
     printedWhole.add(view);
     return refuse(`${diffLines(files, { ...LAYOUT, maxRows: Infinity }).join('\n')}\n\n${note}${choicesText(view)}.`);
   };
   if (readAfterWord('diff', line) === '' && files.length > 0) return printWhole();
   const changes = item.review?.mayRequestChanges === true ? readAfterWord('changes', line) : undefined;
+  if (changes === '' && canAsk) return askForReason(view, 'changes', 'What should the agent change?');
   if (changes === '') return refuse('The text is missing. Type "changes TEXT", with what the agent should change.');
   if (changes !== undefined)
     return { ok: true, decision: { verdict: 'reject', reason: `${REQUEST_CHANGES} ${changes}` } };
@@ -130,6 +153,8 @@ export async function readAnswer(line: string, view: RequestDetails, edit?: Edit
   // A pipe from a program such as `yes` must not approve. What cannot be undone takes a whole word, as on the page.
   const mayBeShort = edit !== undefined && findActionReversibility(item)?.possible !== 'no';
   const spelledOut = mayBeShort ? SHORT_ANSWERS.get(line.trim().toLowerCase()) : undefined;
+  if (canAsk && readAfterWord('reject', spelledOut ?? line) === '')
+    return askForReason(view, 'reject because', 'Why are you rejecting this?');
   const read = readTypedDecision(spelledOut ?? line, choicesText(view));
   if (!read.ok || read.decision.verdict !== 'approve') return read;
   if (problem !== undefined) return refuse(`Nothing was approved. ${problem}`);

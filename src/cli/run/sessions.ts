@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
-import type { AgentSession, AgentSessionCall, AgentSessionView } from '../../contract/agent/session.ts';
+import type { AgentSession } from '../../contract/agent/session.ts';
+import type { DisplayedSessionCall } from '../../contract/call/call-display.ts';
 import { getSessionState } from '../../policy/agent/session-state.ts';
 import { displayNameOfAgent, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
 import { callResultText, quoteSession } from '../../policy/approval/agent-call-text.ts';
@@ -31,9 +32,8 @@ function toSessionCell(sessionId: string): Cell {
 }
 
 /** Formats a session with its calls and their results. */
-export function sessionText(session: AgentSessionView): string {
-  const { sessionId, client, folder, startedAt, endedAt, lastCallAt, allowed, denied, asked, approved, calls } =
-    session;
+export function sessionText(session: AgentSession, calls: readonly DisplayedSessionCall[]): string {
+  const { sessionId, client, folder, startedAt, endedAt, lastCallAt, allowed, denied, asked, approved } = session;
   const summary = formatFields([
     ['session', escapeControls(sessionId)],
     ['agent', escapeControls(displayNameOfAgent(client))],
@@ -42,7 +42,7 @@ export function sessionText(session: AgentSessionView): string {
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['last call', formatLocalTime(lastCallAt)],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
-    ['calls', `${allowed} allowed, ${denied} denied, ${asked} asked about, ${approved} approved`],
+    ['calls', `${allowed} allowed, ${denied} denied, ${asked} needed approval, ${approved} approved`],
     ['revoke', endedAt === undefined ? `mandate agents revoke ${quoteSession(sessionId)} --reason ...` : undefined],
   ]);
   return `${summary}\n\n${callsTable(calls)}`;
@@ -51,17 +51,17 @@ export function sessionText(session: AgentSessionView): string {
 const MAX_OTHER_CALLS = 5;
 
 /** Returns what a session adds to one of its requests: how the call stands, and the other calls. */
-export function requestSessionText({ calls }: AgentSessionView, requestId: string): string {
+export function requestSessionText(calls: readonly DisplayedSessionCall[], requestId: string): string {
   const own = calls.find((call) => call.requestId === requestId && call.draftStatus !== 'pending');
   const result = own?.draftStatus && [callResultText(own), own.output].filter(Boolean).join(': ');
   const others = calls.filter((call) => call.requestId !== requestId).slice(0, MAX_OTHER_CALLS);
   return [
     ...(result === undefined ? [] : [escapeControls(result)]),
-    ...(others.length === 0 ? [] : [`Other calls of this session:\n${callsTable(others)}`]),
+    ...(others.length === 0 ? [] : [`Other calls in this session:\n${callsTable(others)}`]),
   ].join('\n\n');
 }
 
-function callsTable(calls: readonly AgentSessionCall[]): string {
+function callsTable(calls: readonly DisplayedSessionCall[]): string {
   const hasOutput = calls.some(({ output }) => output !== undefined);
   const hasApprovers = calls.some(({ approvedBy }) => approvedBy !== undefined);
   return formatTable(
@@ -79,7 +79,8 @@ function callsTable(calls: readonly AgentSessionCall[]): string {
   );
 }
 
-function resultCell(call: AgentSessionCall): Cell {
+function resultCell(call: DisplayedSessionCall): Cell {
+  if (call.isDuplicate) return { text: 'duplicate, got the first result', short: 'duplicate, not run' };
   if (call.status !== 'pending') return callResultText(call).toLowerCase();
   const { requestId = '' } = call;
   return { text: `mandate approve ${requestId}`, short: `waiting (${shortenId(requestId)})` };

@@ -7,13 +7,15 @@ import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
 import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
+import { unacceptedDecisionText } from '../approval/decision-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';
 import { reviewHeadline } from '../approval/review-text.ts';
+import { fetchDisplayedCall } from '../displayed-calls.ts';
 import { abbreviateNameList } from '../output.ts';
 import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
 import { applyEvent, UNSTARTED_RUN, type LiveRun } from './live-run.ts';
-import { promptText, readAnswer } from './prompt.ts';
+import { promptText, readAnswer, isAwaitingReason } from './prompt.ts';
 import type { Screen } from './screen.ts';
 import { runTreeLines } from './tree.ts';
 import { parseAddressee, type InputLines } from './typed-lines.ts';
@@ -179,7 +181,7 @@ export class Watcher {
     const { screen, isBrief, viewRequest, linkTo } = this.options;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
-    const view = await viewRequest(item);
+    const view = { ...(await viewRequest(item)), call: await fetchDisplayedCall(mandate, item) };
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
     this.shown.set(requestId, view);
     screen.printLine(promptText(view, { isBrief, link, place: findRequestOrigin(this.run, requestId) }));
@@ -296,9 +298,10 @@ export class Watcher {
     const takeLine = (): string | undefined => lines.takeLine(lines.isTypedAtTerminal ? undefined : mayBeForRequest);
     for (let line = takeLine(); line !== undefined; line = takeLine()) {
       if (lines.isTypedAtTerminal && handleOtherAnswer(line)) continue;
-      if (!mayBeForRequest(line)) {
+      const isReason = isAwaitingReason(view);
+      if (!isReason && !mayBeForRequest(line)) {
         screen.printLine(
-          `Your decision is for ${toEscapedJson(parseAddressee(line))}, but the request shown is ${toEscapedJson(item.title)}. Decide the request shown first.`,
+          `Your decision is for ${toEscapedJson(parseAddressee(line))}, but the request shown is ${toEscapedJson(view.call?.name ?? item.title)}. Decide the request shown first.`,
         );
         continue;
       }
@@ -308,7 +311,7 @@ export class Watcher {
         lines.isTypedAtTerminal ? (text) => this.editAtTerminal(text) : undefined,
       );
       if (!read.ok) {
-        if (line.trim() !== '') screen.printLine(read.message);
+        if (isReason || line.trim() !== '') screen.printLine(read.message);
       } else if (!lines.isTypedAtTerminal && parseAddressee(line) === undefined && this.canHaveSeveralRequests()) {
         screen.printLine(
           `The stage is missing in the line ${quoteInvalidValue(line.trim())}. The run can have several requests, so each line must name a stage. Pipe this line instead: "${item.stage ?? item.requestId}: ${line.trim()}"`,
@@ -332,7 +335,7 @@ export class Watcher {
 
   private async submitDecision(
     mandate: Mandate,
-    { requestId, title, digest }: InboxItem,
+    { requestId, digest }: InboxItem,
     decision: Pick<DecisionRequest, 'verdict' | 'reason' | 'edits'>,
   ): Promise<DecisionOutcome['outcome'] | undefined> {
     const { decider, screen, printEventIfJson } = this.options;
@@ -342,9 +345,7 @@ export class Watcher {
     printEventIfJson({ type: 'decision', requestId, ...answer });
     // The event of an accepted decision follows.
     if (answer.outcome === 'accepted') return answer.outcome;
-    const said = 'message' in answer && answer.message !== undefined ? `: ${escapeControls(answer.message)}` : '';
-    const what = `${toEscapedJson(title)}: ${decision.verdict} by ${escapeControls(decider.name)}`;
-    screen.printLine(`${what}: ${answer.outcome} (now ${answer.status})${said}`);
+    screen.printLine(unacceptedDecisionText(decision.verdict, answer));
     return answer.outcome;
   }
 }

@@ -1,4 +1,6 @@
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
+import type { DisplayedCall } from '../../contract/call/call-display.ts';
+import type { LabelledText, ShownWarning } from '../../contract/call/shown-call.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { STATUS_LABELS } from '../dispatch/status-text.ts';
 import { escapeControls, quoteForShell, toEscapedJson } from '../../values/plain-text.ts';
@@ -6,22 +8,15 @@ import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { splitConcern, type CodingAgentCallRequest } from './agent-call-request.ts';
 
-/** Describes a call in rows: first the command or the tool, then the reason why a person must decide. */
-export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (readonly [string, string | undefined])[] {
-  const { command, tool, input, why, folder, reason, concern, session, isForSession } = call;
-  const edit = command === undefined ? readFileEdit(input) : undefined;
-  const { sentence, diff } = splitConcern(concern ?? '');
-  const { texts, others } = splitLongTexts(command === undefined ? (edit?.others ?? input) : {});
+type Row = readonly [string, string | undefined];
+
+/** Describes a call in rows: first what it does, then why it needs approval. Without `shown`, it uses the stored texts. */
+export function codingAgentCallRows(call: CodingAgentCallRequest, shown?: DisplayedCall): readonly Row[] {
+  const { command, input, why, folder, reason, concern, session, isForSession } = call;
   return [
-    command === undefined
-      ? ['call', `${escapeControls(tool)} ${toEscapedJson(others, 2)}`]
-      : ['command', command.split('\n').map(escapeControls).join('\n')],
-    ...texts.map(([name, text]) => ['text', `${toEscapedJson(name)}:\n${quoteLines(text)}`] as const),
-    ['change', edit === undefined ? undefined : quoteLines(edit.diff)],
-    ['options', command === undefined || Object.keys(input).length === 0 ? undefined : toEscapedJson(input, 2)],
+    ...(command === undefined ? toolRows(call, shown) : commandRows(command, input)),
     ['why', escapeControls(why)],
-    ['concern', concern === undefined ? undefined : escapeControls(sentence)],
-    ['definition', diff === '' ? undefined : quoteLines(diff.trimEnd())],
+    ...(shown === undefined ? concernRows(concern) : shown.warnings.flatMap(warningRows)),
     ['folder', folder === undefined ? undefined : escapeControls(folder)],
     ['reason', reason === undefined ? undefined : `| ${escapeControls(reason)}`],
     ['session', session === undefined ? undefined : `mandate show ${quoteSession(session)}`],
@@ -32,6 +27,58 @@ export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (rea
         : undefined,
     ],
   ];
+}
+
+function commandRows(command: string, options: JsonObject): Row[] {
+  return [
+    ['command', command.split('\n').map(escapeControls).join('\n')],
+    ['options', Object.keys(options).length === 0 ? undefined : toEscapedJson(options, 2)],
+  ];
+}
+
+function toolRows({ tool, input }: CodingAgentCallRequest, shown: DisplayedCall | undefined): Row[] {
+  const edit = readFileEdit(input);
+  const change: Row = ['change', edit && quoteLines(edit.diff)];
+  const rest = edit?.others ?? input;
+  if (shown !== undefined) {
+    const isInChange = (path: string): boolean => Object.hasOwn(input, path) && !Object.hasOwn(rest, path);
+    const values = shown.values.filter(({ path }) => !isInChange(path));
+    return [
+      ['call', escapeControls(shown.name)],
+      ['arguments', labelledValuesText(values)],
+      change,
+      ['tool', escapeControls(tool)],
+    ];
+  }
+  const { texts, others } = splitLongTexts(rest);
+  return [
+    ['call', `${escapeControls(tool)} ${toEscapedJson(others, 2)}`],
+    ...texts.map(([name, text]): Row => ['text', `${toEscapedJson(name)}:\n${quoteLines(text)}`]),
+    change,
+  ];
+}
+
+/** Returns a line for each value. A text with several lines is quoted, so that it can't pass for further values. */
+export function labelledValuesText(values: readonly LabelledText[]): string | undefined {
+  const lines = values.map(({ label, text }) => {
+    const value = text.includes('\n') ? `\n${quoteLines(text)}` : ` ${escapeControls(text)}`;
+    return `${escapeControls(label)}:${value}`;
+  });
+  return lines.join('\n') || undefined;
+}
+
+function concernRows(concern: string | undefined): Row[] {
+  if (concern === undefined) return [];
+  const { sentence, diff } = splitConcern(concern);
+  return [['concern', escapeControls(sentence)], definitionRow(diff)];
+}
+
+function warningRows({ text, diff = '' }: ShownWarning): Row[] {
+  return [['warning', escapeControls(text)], definitionRow(diff)];
+}
+
+function definitionRow(diff: string): Row {
+  return ['definition', diff === '' ? undefined : quoteLines(diff.trimEnd())];
 }
 
 /** Takes out the arguments with several lines, such as the body of a mail, which JSON would fill with `\n`. */

@@ -1,5 +1,6 @@
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { DisplayedCall } from '../../contract/call/call-display.ts';
 import { formatReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Json } from '../../contract/json.ts';
 import { factRows } from '../call/fact-rows.ts';
@@ -11,7 +12,7 @@ import { listNamedFiles } from './request-files.ts';
 import { findActionReversibility } from './request-undo.ts';
 import { openSetText } from './sets.ts';
 import { readCodingAgentCall, type CodingAgentCallRequest } from './agent-call-request.ts';
-import { codingAgentCallRows } from './agent-call-text.ts';
+import { codingAgentCallRows, labelledValuesText } from './agent-call-text.ts';
 import { isOpen, requestStatusText, voteText } from './request-state.ts';
 
 /** The place of a request in its run. */
@@ -31,6 +32,7 @@ export function requestText(
   timeText: (iso: string) => string,
   placeInRun: PlaceInRun = {},
   formatRows = formatTwoColumns,
+  shown?: DisplayedCall,
 ): string {
   const { barred, groups } = item;
   const { nonDelegable } = item.context;
@@ -42,7 +44,7 @@ export function requestText(
     .map(escapeControls)
     .join(', ');
   return formatRows([
-    ...(call === undefined ? actionRequestRows(item, placeInRun) : codingAgentCallRequestRows(item, call)),
+    ...(call === undefined ? actionRequestRows(item, placeInRun) : codingAgentCallRequestRows(item, call, shown)),
     ['digest', item.digest],
     ['risk', escapeOptional(item.risk)],
     ['reversible', reversibleText(item)],
@@ -50,7 +52,7 @@ export function requestText(
     isOpen(item) ? ['may decide', `${deciders}; needed: ${missingVotesText(item)}`] : ['asked', deciders],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
     ['editable', editable.length === 0 ? undefined : editable.map(escapeControls).join(', ')],
-    ['in cents', item.inCents?.map(escapeControls).join(', ')],
+    ['in cents', item.inCents?.map((path) => centsText(path, item, shown)).join(', ')],
     [
       'edited',
       item.digests.length === 1 || (offersSession && editable.length === 0)
@@ -73,16 +75,31 @@ type Rows = readonly (readonly [string, string | undefined])[];
 function codingAgentCallRequestRows(
   { requestId, requester, title, facts, context, explanation }: InboxItem,
   call: CodingAgentCallRequest,
+  shown: DisplayedCall | undefined,
 ): Rows {
-  const elsewhere: Rows = context['hasFacts'] === true ? [['facts', "see the request on Mandate's page"]] : [];
+  const why = shown?.why ?? explanation;
+  const elsewhere: Rows = context['hasFacts'] === true ? [['facts', 'see the request in the web UI']] : [];
   return [
     // A line's title has amounts as money, where the arguments may count cents.
-    ['title', context['isTitled'] === true ? escapeControls(title) : undefined],
-    ...codingAgentCallRows({ ...call, why: explanation === undefined ? call.why : citeRule(explanation, context) }),
-    ...(facts === undefined ? elsewhere : factRows(facts)),
+    [
+      'title',
+      context['isTitled'] === true && (shown === undefined || call.command !== undefined)
+        ? escapeControls(title)
+        : undefined,
+    ],
+    ...codingAgentCallRows({ ...call, why: why === undefined ? call.why : citeRule(why, context) }, shown),
+    ...(facts === undefined ? elsewhere : factRows(facts, labelledValuesText(shown?.facts ?? []))),
     ['request', escapeControls(requestId)],
     ['requester', escapeControls(requester)],
   ];
+}
+
+/** `--edit` takes the tool's unit, which a formatted amount hides. */
+function centsText(path: string, item: InboxItem, shown: DisplayedCall | undefined): string {
+  const text = shown?.values.find((value) => value.path === path)?.text;
+  const raw = item.action.payload[path];
+  const hasExample = item.editable.includes(path) && typeof raw === 'number' && text?.startsWith(`${raw} (`) === false;
+  return escapeControls(hasExample ? `${path} (--edit ${path}=${raw} means ${text})` : path);
 }
 
 function citeRule(explanation: string, { rule }: InboxItem['context']): string {
@@ -173,7 +190,7 @@ const DEFAULTS: Readonly<Record<string, string>> = {
   reject: 'the request expires',
   approve: 'the request is approved',
   suspend: 'the request stays open, and the run keeps waiting',
-  escalate: 'further approvers are asked',
+  escalate: 'more approvers are asked',
   cancelRun: 'the run is cancelled',
 };
 
@@ -194,9 +211,15 @@ export function timeoutEffectText({
   return (runId === undefined ? DEFAULTS_WITHOUT_RUN : DEFAULTS)[onTimeout] ?? escapeControls(onTimeout);
 }
 
-export function missingVotesText({ needs }: { readonly needs: Needs | InboxItem['needs'] }): string {
+/** Returns `2 more approvals`, or `2 more` if it must be brief. */
+export function missingVotesText(
+  { needs }: { readonly needs: Needs | InboxItem['needs'] },
+  { isBrief = false } = {},
+): string {
   const { approvals, groups = [], sets = [], reason } = needs as Partial<Needs>;
   const byGroup = groups.map(({ group, approvals: count }) => `${count} of ${escapeControls(group)}`);
-  const missing = sets.map(openSetText).join('; and ') || byGroup.join(', ') || `${approvals ?? '?'} more`;
+  const noun = approvals === 1 ? ' approval' : ' approvals';
+  const missing =
+    sets.map(openSetText).join('; and ') || byGroup.join(', ') || `${approvals ?? '?'} more${isBrief ? '' : noun}`;
   return reason === true ? `${missing}, each with a reason` : missing;
 }

@@ -46,7 +46,7 @@ function describeOpenQuestion(
   const deadline = status === 'suspended' ? `overdue since ${due}` : `deadline ${due}, then ${then}`;
   const needs = remainingVotes(approval);
   const from = needs.sets === undefined ? ` from ${people.slice(0, MOST_NAMES).join(', ')}${more}` : '';
-  const missing = `needs ${missingVotesText({ needs })}${from}`;
+  const missing = `needs ${missingVotesText({ needs }, { isBrief: true })}${from}`;
   const groups = [...new Set(approvers.flatMap((each) => each.groups))];
   const question = truncate(`${titleText(title, proposer)}: ${missing}`, MAX_QUESTION);
   return {

@@ -13,7 +13,7 @@ export function listOutdatedFacts({ context, seen = [] }: Facts): SeenFacts[] {
 }
 
 /** Describes facts in rows: their changes, those that the lines read, then the others, then those that approvers saw instead. */
-export function factRows(facts: Facts): readonly Row[] {
+export function factRows(facts: Facts, formatted?: string): readonly Row[] {
   const { lines, others } = formatFacts(facts);
   const earlier = listOutdatedFacts(facts).map((seen): Row => {
     const then = formatFacts(seen);
@@ -25,8 +25,10 @@ export function factRows(facts: Facts): readonly Row[] {
   );
   return [
     ['changed facts', changes.join('\n') || undefined],
-    ['facts', lines.join('\n') || undefined],
-    ['other facts', others.join('\n') || undefined],
+    ['facts', formatted ?? (lines.join('\n') || undefined)],
+    formatted === undefined
+      ? ['other facts', others.join('\n') || undefined]
+      : ['raw facts', [...lines, ...others].join('\n') || undefined],
     ...earlier,
   ];
 }

@@ -157,6 +157,7 @@ export function createApiHandlers(options: ServerOptions): ApiHandlers {
 
     unknowns: () => mandate.unknowns(),
     unusedApprovals: () => mandate.unusedApprovals(),
+    displayCalls: ({ input }) => mandate.displayCalls({ ...input, ids: input.ids?.split(',') }),
     async dispatch({ caller, input }) {
       const request = { ...input, requester: requireCallerAsRequester(caller, input) };
       await store.requesters.saveRequester({

@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createPersonalToken } from '../../../src/activities/approval/decision-proof.ts';
+import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { createMandate, type InboxItem, type InboxRow } from '../../../src/client.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { openStore } from '../../../src/store/open.ts';
@@ -134,8 +136,8 @@ describe('a tool call', () => {
 
     const { stdout } = await cli.run(['inbox', waiting]);
 
-    expect(stdout).toMatch(/^call +edit .*cart\.ts.*^change +\| -tax = 19\n +\| \+tax = 7$/ms);
-    expect(stdout).toMatch(/mandate show 'support\/chat 1'.*Approved, waits for the agent.*Other calls.*lint\(/s);
+    expect(stdout).toMatch(/^call +Edit\n.*cart\.ts.*^change +\| -tax = 19\n +\| \+tax = 7$/ms);
+    expect(stdout).toMatch(/mandate show 'support\/chat 1'.*Approved, .*Other calls.*Lint/s);
     expect((await cli.run(['show', 'support/chat 1'])).stdout).toMatch(/executed after approval .*\{"warnings":3\}/);
   });
 });
@@ -162,5 +164,92 @@ describe('mandate inbox --mine', () => {
     expect(unknown.stderr).toContain(
       `The token ${id} in MANDATE_TOKEN is not in this database. Use --for PERSON instead of --mine.\n  To use --mine, set MANDATE_DATA or DATABASE_URL to the database that has the token.`,
     );
+  });
+});
+
+const REFUND_RULES = `version: 2
+deny:
+  - { tool: refund, when: input.amount > 90000, because: that is more than the order cost }
+allow:
+  - { tool: refund, when: input.amount <= 5000 }
+ask:
+  - tool: refund
+    when: input.amount > 5000
+    title: Refund {{ input.amount }} for order {{ input.order }}
+    editable: [amount]
+    show:
+      Amount: { money: input.amount, currency: EUR, cents: true }
+      Total: { money: context.total, currency: EUR, cents: true }
+`;
+
+describe('a refund in cents', () => {
+  let calls: ReturnType<typeof createCallsOn>;
+  beforeAll(async () => {
+    const file = join(cli.folder, 'refunds.yaml');
+    await writeFile(file, REFUND_RULES);
+    calls = createCallsOn(mandate, file);
+  });
+
+  async function refund(session: string, input: object, more: object = {}): Promise<string> {
+    const call = { session, tool: 'refund', input: { order: session, ...input }, context: { total: 77700 } };
+    const { id = '', status } = await calls.govern('shop', ToolCall.parse({ ...call, attempt: randomUUID(), ...more }));
+    if (status === 'waiting')
+      await until('the request', async () => (await mandate.store.requests.get(id))?.state.question);
+    return id;
+  }
+  const print = async (...args: string[]): Promise<string> => (await cli.run(args)).stdout;
+
+  it('is shown as money, also in the warning about a duplicate', async () => {
+    await refund('A-1', { amount: 24900, reason: 'wet box' });
+    const id = await refund('A-1', { amount: 24900, reason: 'damaged items' });
+
+    const text = await print('inbox', id);
+
+    expect(text).toMatch(/^call +Refund 249.00 EUR for order A-1\narguments +Amount: 249.00 EUR/);
+    expect(text).toMatch(/^warning .*Refund 249.00 EUR for order A-1/m);
+    expect(text).toContain('--edit amount=24900 means 249.00 EUR');
+  });
+
+  it('has formatted facts, except through Temporal', async () => {
+    const request = await refund('A-2', { amount: 24900 });
+
+    const direct = await createReadActivities(mandate).readCallDisplay({ request });
+
+    expect(direct.request?.facts).toMatchObject([{ label: 'Total', text: '777.00 EUR' }]);
+    expect(await print('inbox', request)).not.toContain('777.00');
+  });
+
+  it('is approved in one line that shows what an edit amounts to', async () => {
+    const id = await refund('A-3', { amount: 24900 });
+
+    expect(await print('approve', id, '--as', 'ana', '--edit', 'amount=100')).toBe(
+      'Approved by ana: Refund 1.00 EUR for order A-3 (edited). Changed Amount from 249.00 EUR to 1.00 EUR.',
+    );
+  });
+
+  it('is rejected in one line', async () => {
+    const id = await refund('A-4', { amount: 24900 });
+
+    expect(await print('reject', id, '--as', 'ana', '--reason', 'no')).toBe(
+      'Rejected by ana: Refund 249.00 EUR for order A-4',
+    );
+  });
+
+  it('is listed in its session when it is denied, runs, or gets the first result', async () => {
+    const attempt = randomUUID();
+    const id = await refund('A-5', { amount: 4000 }, { attempt, callId: 'first' });
+    await calls.report('shop', id, { attempt, outcome: 'happened', result: 'paid' });
+    // Neither a replay of the first call nor a retry of the second is another duplicate.
+    for (const callId of ['first', 'second', 'second']) await refund('A-5', { amount: 4000 }, { callId });
+    await refund('A-5', { amount: 99900 });
+
+    const text = await print('show', 'shop/A-5');
+
+    expect(text.match(/duplicate, got the first result +Refund 40.00 EUR.*paid/g)).toHaveLength(1);
+    expect(text).toMatch(/denied .*Refund 999.00 EUR/);
+    expect(await print('show', id)).toMatch(/^call +Refund 40.00 EUR/);
+    expect(await cli.json(['show', 'shop/A-5'])).toMatchObject({
+      calls: [{ result: 'denied' }, { result: 'allowed' }],
+    });
   });
 });

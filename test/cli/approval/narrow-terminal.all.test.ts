@@ -53,7 +53,7 @@ it.runIf(HAS_TERMINAL)('shows a waiting call with one title and one clock in a t
 
   expect(await outcome).toBe('ready');
   expect(list).toMatch(/Refund 250 for order A-3 .* \d+ min left/);
-  expect(request).toMatch(/^Refund 250 for order A-3\r\nThe agent waits until .* \(in \d+ min/);
+  expect(request).toMatch(/^call +Refund 250 for order A-3\r\n[^]*The agent waits until .* \(in \d+ min/);
   expect(session).toMatch(/^time +result +rule +call/m);
   expect(piped).not.toContain('The agent waits');
 });

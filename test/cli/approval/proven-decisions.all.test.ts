@@ -76,9 +76,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
 
     const id = ana.slice(4, 20);
     expect(ended).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(ended.stdout).toBe(
-      `Approved: ${(await itemOf(requestId)).title}\nDecision "approve" by ana, the owner of token ${id}: accepted. Request ${requestId} is approved\nDigest of the action: ${digest}`,
-    );
+    expect(ended.stdout).toBe(`Approved by ana: ${(await itemOf(requestId)).title}`);
     expect(JSON.parse(again.stdout)).toMatchObject({ requestId, digest, outcome: 'AlreadyDecided' });
     expect(again.exitCode).toBe(3);
     const { status, votes } = await itemOf(requestId);
@@ -125,7 +123,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
 
   it('keeps text that looks like a number, unless it is written as JSON', async () => {
     const action = { kind: 'refund', target: {}, payload: { amount: '49.00', note: 'hi', count: 1 } };
-    const { requestId, digest } = await anItem({ action, editable: ['amount', 'note', 'count'] });
+    const { requestId } = await anItem({ action, editable: ['amount', 'note', 'count'] });
 
     const approved = await cli.run(
       ['approve', requestId, '--edit', 'amount=50.00', '--edit', 'note={"a":1}', '--edit', 'count=2'],
@@ -134,12 +132,9 @@ describe('mandate approve with MANDATE_TOKEN', () => {
 
     const item = await itemOf(requestId);
     expect(item.action.payload).toEqual({ amount: '50.00', note: { a: 1 }, count: 2 });
-    expect(approved.stdout.split('\n').slice(2)).toEqual([
-      'amount: "49.00" becomes "50.00"',
-      'note: "hi" becomes {"a":1}',
-      'count: 1 becomes 2',
-      `Digest of the action: ${item.digest} (before this decision: ${digest})`,
-    ]);
+    expect(approved.stdout).toContain(
+      'Changed amount from "49.00" to "50.00". Changed note from "hi" to {"a":1}. Changed count from 1 to 2.',
+    );
   });
 
   it('refuses to decide about an edited action without a digest', async () => {
@@ -157,11 +152,11 @@ describe('mandate approve with MANDATE_TOKEN', () => {
     expect(blind).toMatchObject({ exitCode: 2, stdout: '' });
     expect(blind.stderr).toContain('was edited. Your decision must name the version that you saw, with --digest.');
     expect(blind.stderr).toContain(`Show the current version and its digest with: mandate inbox ${requestId}`);
-    expect(late).toMatchObject({ exitCode: 3, stdout: expect.stringContaining('DigestMismatch') });
+    expect(late).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/^Not approved: .*digest/) });
     expect(still).toMatchObject({ status: 'pending', votes: [{ by: 'ben' }] });
     expect(seen).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringContaining(`accepted. Request ${requestId} is approved`),
+      stdout: expect.stringContaining('Approved by ana'),
     });
   });
 
@@ -183,7 +178,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
       async () => (await requests.get(terminated.requestId))?.state.question?.approval.endedAtMs,
     );
     const shown = await cli.run(['inbox', terminated.requestId]);
-    expect(decided).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/AlreadyDecided\. .*cancelled/) });
+    expect(decided).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/^Nothing changed: .*cancelled/) });
     expect(shown.stdout).toMatch(/^status +cancelled/m);
     expect(shown.stdout).not.toContain('needed');
   });
@@ -214,9 +209,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
       /eve/,
       /Token .* not found/,
     ].entries()) {
-      expect(decided[index]?.stdout).toMatch(
-        new RegExp(`NotAnApprover\\. Request ${requestId} is pending\\. .*${why.source}`),
-      );
+      expect(decided[index]?.stdout).toMatch(new RegExp(`^Not approved: .*${why.source}`));
     }
     expect(await itemOf(requestId)).toMatchObject({ status: 'pending', votes: [] });
   });
@@ -227,7 +220,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
     const { exitCode, stdout } = await cli.run(['approve', requestId, '--as', 'ana']);
 
     expect(exitCode).toBe(3);
-    expect(stdout).toMatch(/NotAnApprover\. .*MANDATE_TOKEN.*mandate prove/);
+    expect(stdout).toMatch(/^Not approved: .*MANDATE_TOKEN.*mandate prove/);
   });
 
   it.each([

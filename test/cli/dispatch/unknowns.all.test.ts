@@ -25,8 +25,8 @@ it('asks about an outcome that blocks an agent, and settles alike ones together'
   const settle = (id: string, ...more: string[]) =>
     cli.run(['reconcile', id, 'did-not-happen', '--as', 'ana', ...more]);
 
-  expect((await cli.run(['status'])).stdout).toMatch(/^unknown outcomes +4 to settle/m);
-  expect((await cli.run(['inbox'])).stdout).toMatch(/^Did it happen\? pay.*3.*\n.*\n +error +timeout\n +answer .*$/);
+  expect((await cli.run(['status'])).stdout).toMatch(/^unknown outcomes +4 to check/m);
+  expect((await cli.run(['inbox'])).stdout).toMatch(/^Did it happen\? Pay.*3.*\n.*\n +error +timeout\n +answer .*$/);
   expect((await cli.run(['inbox', '--unknown'])).stdout).toMatch(/--alike 2\n +avoid .*nothingHappened/);
   expect(await settle(first.id, '--alike', '3')).toMatchObject({ exitCode: 2 });
   expect((await settle(first.id, '--alike', '2')).stdout.match(/^Recorded/gm)).toHaveLength(2);

@@ -108,13 +108,38 @@ describe('the prompt for a push', () => {
   });
 });
 
+describe('an answer without its reason', () => {
+  const type = (line: string, view: RequestDetails) => readAnswer(line, view, () => Promise.resolve(undefined));
+
+  it.each(['reject', 'n'])('makes a terminal ask for the reason: %s', async (word) => {
+    const view = pushOf(CART_DIFF);
+
+    expect(await type(word, view)).toEqual({ ok: false, message: expect.stringContaining('Why are you rejecting') });
+    expect(await type('too risky', view)).toEqual({ ok: true, decision: { verdict: 'reject', reason: 'too risky' } });
+  });
+
+  it('makes a terminal ask what to change', async () => {
+    const view = pushOf(CART_DIFF);
+    await type('changes', view);
+
+    expect(await type('add a test', view)).toEqual(await readAnswer('changes add a test', view));
+  });
+
+  it('is abandoned by an empty line', async () => {
+    const view = pushOf(CART_DIFF);
+    await type('reject', view);
+
+    expect(await type('', view)).toMatchObject({ ok: false });
+    expect(await type('approve', view)).toEqual({ ok: true, decision: { verdict: 'approve' } });
+  });
+});
+
 it('takes y and n at a terminal, but not from a pipe or for what cannot be undone', async () => {
   const push = pushOf(CART_DIFF);
   const type = (line: string, view = push) => readAnswer(line, view, () => Promise.resolve(undefined));
 
   expect(await type('y')).toEqual({ ok: true, decision: { verdict: 'approve' } });
   expect(await type(' Yes')).toEqual({ ok: true, decision: { verdict: 'approve' } });
-  expect(await type('n')).toEqual({ ok: false, message: expect.stringContaining('reason is missing') });
   expect(await type('yes, but not today')).toMatchObject({ ok: false });
   expect(await readAnswer('y', push)).toMatchObject({ ok: false });
   expect(await type('y', viewOf({ irreversible: true }))).toMatchObject({ ok: false });

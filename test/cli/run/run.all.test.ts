@@ -102,7 +102,9 @@ describe('mandate run', () => {
     await run.ended();
     const approved = await cli.run(['approve', requestId, '--as', 'gus']);
 
-    expect(approved.stdout).toMatch(/approved\nContinue the run with "mandate dev", or with: mandate run --resume$/);
+    expect(approved.stdout).toMatch(
+      /^Approved by gus: .*\nContinue the run with "mandate dev", or with: mandate run --resume$/,
+    );
     expect(await cli.run(['run', '--resume', 'away'])).toMatchObject({ exitCode: 0 });
   });
 

@@ -1,0 +1,114 @@
+import { describeCallAction, listSessionEntries } from '../agent-runtime/view-agent-session.ts';
+import type { AgentSessionCall } from '../contract/agent/session.ts';
+import type { InboxItem } from '../contract/approval/request.ts';
+import type {
+  CallDisplay,
+  CallDisplayQuery,
+  DisplayedCall,
+  DisplayedSessionCall,
+} from '../contract/call/call-display.ts';
+import type { ShownCall } from '../contract/call/shown-call.ts';
+import type { Audience } from '../judge/display/show-call.ts';
+import { listFactRows, toValueText } from '../judge/display/shown-values.ts';
+import { toInboxItem } from '../policy/approval/inbox-item.ts';
+import type { RequestState } from '../policy/approval/request-state.ts';
+import { formatCallLine, readCallToShow, readLoggedCall, type CallToShow } from '../policy/call/call-to-show.ts';
+import { showCalls, showStoredCalls } from '../rules/display/show-calls.ts';
+import { showCallRequest } from '../rules/display/show-request.ts';
+import { readJudgingRules } from '../rules/judging-rules.ts';
+import type { Store } from '../store/open.ts';
+import { omitUndefined } from '../values/omit-undefined.ts';
+import { readShownFacts } from './approval/shown-facts.ts';
+
+const MAX_DUPLICATES = 100;
+
+/** Puts calls into words for the terminal, which may have neither the database nor the rules. */
+export async function buildCallDisplay(
+  query: CallDisplayQuery,
+  store: Store,
+  audience: Audience,
+): Promise<CallDisplay> {
+  const calls = await showStoredCalls(await listStates(query.ids ?? [], store), store, audience);
+  const names = [...calls].map(([id, call]) => ({ id, name: formatCallLine(call) }));
+  const request = query.request === undefined ? undefined : await displayRequest(query.request, store, audience);
+  const sessionCalls = query.session === undefined ? undefined : await displaySession(query.session, store, audience);
+  return { names, ...omitUndefined({ request, sessionCalls }) };
+}
+
+async function listStates(ids: readonly string[], { requests }: Store): Promise<readonly RequestState[]> {
+  return ids.length === 0 ? [] : requests.listStates({ ids, limit: ids.length });
+}
+
+async function displayRequest(id: string, store: Store, audience: Audience): Promise<DisplayedCall | undefined> {
+  const state = (await store.requests.get(id))?.state;
+  if (state === undefined) return undefined;
+  if (state.question === undefined) {
+    const call = (await showStoredCalls([state], store, audience)).get(id);
+    return call && toDisplayed(call);
+  }
+  const item = {
+    ...toInboxItem(state, state.question),
+    ...omitUndefined({ facts: await readShownFacts(state, store) }),
+  };
+  const shown = await showCallRequest(item, state, store, audience);
+  if (shown === undefined) return undefined;
+  return {
+    ...toDisplayed(shown.call),
+    facts: await displayFacts(item, state, store, audience),
+    warnings: shown.warnings.map(({ link: _link, ...warning }) => warning),
+    why: shown.why,
+  };
+}
+
+function toDisplayed({ name, values }: ShownCall): DisplayedCall {
+  return { name, values: values.map(({ path, label, text }) => ({ path, label, text })), facts: [], warnings: [] };
+}
+
+async function displayFacts(
+  item: InboxItem,
+  state: RequestState,
+  store: Store,
+  audience: Audience,
+): Promise<DisplayedCall['facts']> {
+  if (!audience.seesFacts || item.facts === undefined) return [];
+  const { show = [] } = (await readJudgingRules(item, state, store, audience)) ?? {};
+  return listFactRows({ input: item.action.payload, context: item.facts.context }, [], show, audience.zone)
+    .filter(({ field }) => field !== undefined)
+    .map((row) => ({ path: row.path ?? '', label: row.label, text: toValueText(row) }));
+}
+
+async function displaySession(sessionId: string, store: Store, audience: Audience): Promise<DisplayedSessionCall[]> {
+  const listed = await listSessionEntries(sessionId, store);
+  const deniedIds = listed.filter(({ call }) => call.result === 'denied').map(({ id }) => id);
+  const logged = new Map((await store.callLog.listByIds(deniedIds)).map((call) => [call.id, call]));
+  const records = new Map<string, CallToShow>();
+  for (const { id, state, call } of listed) {
+    const denied = logged.get(id);
+    const record = denied === undefined ? state && readCallToShow(state) : readLoggedCall(denied, call.call);
+    if (record !== undefined) records.set(id, record);
+  }
+  const shown = await showCalls(records, store, audience);
+  const calls = listed.map(({ id, call }) => rename(call, shown.get(id)));
+  const duplicates = await displayDuplicates(sessionId, store, audience);
+  return [...duplicates, ...calls].toSorted((a, b) => b.time.localeCompare(a.time));
+}
+
+async function displayDuplicates(sessionId: string, store: Store, audience: Audience): Promise<DisplayedSessionCall[]> {
+  const duplicates = await store.duplicateCalls.listOfSession(sessionId, MAX_DUPLICATES);
+  const states = await listStates(
+    duplicates.map(({ actionId }) => actionId),
+    store,
+  );
+  const shown = await showStoredCalls(states, store, audience);
+  return duplicates.flatMap(({ actionId, time }) => {
+    const state = states.find(({ requestId }) => requestId === actionId);
+    const first = state && describeCallAction(state, time);
+    if (first === undefined) return [];
+    const { call, output } = rename(first, shown.get(actionId));
+    return { result: 'allowed', isDuplicate: true, time, call, rule: '', because: '', ...omitUndefined({ output }) };
+  });
+}
+
+function rename(call: AgentSessionCall, shown: ShownCall | undefined): AgentSessionCall {
+  return shown === undefined ? call : { ...call, call: formatCallLine(shown) };
+}

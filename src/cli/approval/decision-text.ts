@@ -1,0 +1,83 @@
+import type { DecisionOutcome, DecisionRequest, InboxItem } from '../../client.ts';
+import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import type { DisplayedCall } from '../../contract/call/call-display.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { explainRefusedEdit } from '../../judge/display/refused-edit.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
+import { missingVotesText } from '../../policy/approval/request-text.ts';
+import { ownValue } from '../../values/own-value.ts';
+import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
+import { localizeTimes } from '../times.ts';
+
+type Verdict = DecisionRequest['verdict'];
+
+/** A request at one moment. Older servers can't display its call. */
+export interface RequestSnapshot {
+  readonly item: InboxItem;
+  readonly call: DisplayedCall | undefined;
+}
+
+interface AcceptedDecision {
+  readonly requestId: string;
+  readonly verdict: Verdict;
+  readonly status: DecisionOutcome['status'];
+  readonly by: string | undefined;
+  readonly requestsChanges: boolean;
+  readonly after: RequestSnapshot | undefined;
+}
+
+/** Returns one line, such as `Approved by ana: Refund 90.00 EUR for order A-17`. */
+export function acceptedDecisionText(decision: AcceptedDecision, edits: readonly string[]): string {
+  const { requestId, by, after } = decision;
+  const name = after === undefined ? `request ${requestId}` : nameRequest(after);
+  const headline = escapeControls(`${describeVerdict(decision)}${by === undefined ? '' : ` by ${by}`}: ${name}`);
+  const missing = after !== undefined && isOpen(after.item) ? [`Still needed: ${missingVotesText(after.item)}.`] : [];
+  const notes = [...edits, ...missing];
+  return notes.length === 0 ? headline : [ensureEndPunctuation(headline), ...notes].join(' ');
+}
+
+function describeVerdict({ verdict, status, requestsChanges }: AcceptedDecision): string {
+  if (status === 'approved') return 'Approved';
+  if (status === 'rejected') return requestsChanges ? 'Changes requested' : 'Rejected';
+  return `Vote to ${verdict} cast`;
+}
+
+function nameRequest({ item, call }: RequestSnapshot): string {
+  if (call !== undefined) return call.name;
+  const { summary, title } = toInboxRow(item);
+  return summary === undefined ? title : `${summary}${item.digests.length > 1 ? ' (edited)' : ''}`;
+}
+
+/** Explains a decision that was refused, or that no worker has checked yet. */
+export function unacceptedDecisionText(verdict: Verdict, answer: DecisionOutcome): string {
+  if (answer.outcome === 'Recorded') return 'Your decision was sent, but no worker has checked it yet.';
+  const { message = `the request is ${answer.status}.` } = answer;
+  // "Not approved" would be wrong if a colleague has just approved the request.
+  const isUndecided = answer.status === 'pending' || answer.status === 'suspended';
+  const opening = isUndecided ? `Not ${verdict === 'approve' ? 'approved' : 'rejected'}` : 'Nothing changed';
+  return escapeControls(explainRefusedEdit(message) ?? `${opening}: ${localizeTimes(message)}`);
+}
+
+/** Returns sentences such as `Changed Amount from 249.00 EUR to 1.00 EUR.`, which expose an edit in the wrong unit. */
+export function listEditSentences(
+  edits: JsonObject,
+  before: RequestSnapshot,
+  after: RequestSnapshot | undefined,
+): string[] {
+  return Object.entries(edits).flatMap(([field, value]) => {
+    const shown = after?.call?.values.filter(({ path }) => `${path}.`.startsWith(`${field}.`)) ?? [];
+    if (shown.length > 0)
+      return shown.map(({ path, label, text }) =>
+        describeEdit(label, before.call?.values.find((old) => old.path === path)?.text, text),
+      );
+    const old = ownValue(before.item.action.payload, field);
+    const unit = before.item.inCents?.includes(field) === true ? " (in the currency's smallest unit)" : '';
+    return describeEdit(field, old === undefined ? undefined : JSON.stringify(old), JSON.stringify(value) + unit);
+  });
+}
+
+function describeEdit(label: string, old: string | undefined, now: string): string {
+  return escapeControls(
+    old === undefined || old === now ? `Set ${label} to ${now}.` : `Changed ${label} from ${old} to ${now}.`,
+  );
+}

@@ -1,0 +1,53 @@
+import type { Reader } from '../client/reader.ts';
+import type { InboxRow } from '../contract/approval/inbox-row.ts';
+import type { InboxItem } from '../contract/approval/request.ts';
+import {
+  MAX_DISPLAYED_IDS,
+  type CallDisplay,
+  type CallDisplayQuery,
+  type DisplayedCall,
+} from '../contract/call/call-display.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
+import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
+import { isZone } from '../values/wall-time.ts';
+
+type Source = Pick<Reader, 'displayCalls'>;
+
+/** The names of calls, by the ID of their request or action. */
+export type CallNames = ReadonlyMap<string, string>;
+
+/** Never throws. Servers and workers up to 0.4.0 can't answer this, and commands then print the stored texts. */
+export function fetchDisplay(source: Source, query: CallDisplayQuery): Promise<CallDisplay> {
+  const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return source.displayCalls({ ...query, zone: isZone(zone) ? zone : undefined }).catch(() => ({ names: [] }));
+}
+
+/** Returns undefined for other kinds of request. */
+export async function fetchDisplayedCall(
+  source: Source,
+  { requestId, kind }: Pick<InboxItem, 'requestId' | 'kind'>,
+): Promise<DisplayedCall | undefined> {
+  return kind === TOOL_CALL ? (await fetchDisplay(source, { request: requestId })).request : undefined;
+}
+
+export async function fetchCallNames(source: Source, ids: readonly string[]): Promise<CallNames> {
+  const names = new Map<string, string>();
+  for (let start = 0; start < ids.length; start += MAX_DISPLAYED_IDS) {
+    const display = await fetchDisplay(source, { ids: ids.slice(start, start + MAX_DISPLAYED_IDS) });
+    for (const { id, name } of display.names) names.set(id, name);
+  }
+  return names;
+}
+
+/** Replaces the stored titles of the calls in a list with their names. */
+export async function withCallNames<Row extends InboxRow | DispatchOutcome>(
+  source: Source,
+  rows: readonly Row[],
+): Promise<Row[]> {
+  const names = await fetchCallNames(source, rows.filter(({ kind }) => kind === TOOL_CALL).map(getId));
+  return rows.map((row) => ({ ...row, title: names.get(getId(row)) ?? row.title }));
+}
+
+function getId(row: InboxRow | DispatchOutcome): string {
+  return 'draftId' in row ? row.draftId : row.requestId;
+}
