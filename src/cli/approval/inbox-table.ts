@@ -31,7 +31,7 @@ export function formatInbox(rows: readonly InboxRow[], width: number): string {
 function formatForPipe(rows: readonly InboxRow[]): string {
   const fixed = [
     { head: 'request', cells: rows.map(({ requestId }) => shortenId(requestId)) },
-    { head: 'from', cells: rows.map((row) => shorten(row.repository ?? row.runId ?? '', MAX_PLACE)) },
+    { head: 'from', cells: rows.map((row) => shorten(row.repository ?? describeOrigin(row), MAX_PLACE)) },
     { head: 'needs', cells: rows.map(describeNeeds) },
     { head: 'age', cells: rows.map(describeAge) },
     { head: 'due', cells: rows.map(describeDeadline) },
@@ -50,6 +50,11 @@ function formatForPipe(rows: readonly InboxRow[]): string {
 
 export function formatTimeLeft(waitsUntil: string): string {
   return `${formatDuration(Date.parse(waitsUntil) - Date.now())} left`;
+}
+
+/** The run of a tool call is only the ledger's name for its session. */
+function describeOrigin({ runId = '' }: InboxRow): string {
+  return runId.replace(/^session\//, '');
 }
 
 function describeTitle({ priority, title }: InboxRow): string {

@@ -200,8 +200,8 @@ describe('a refund in cents', () => {
   const print = async (...args: string[]): Promise<string> => (await cli.run(args)).stdout;
 
   it('is shown as money, also in the warning about a duplicate', async () => {
-    await refund('A-1', { amount: 24900, reason: 'wet box' });
-    const id = await refund('A-1', { amount: 24900, reason: 'damaged items' });
+    await refund('A-1', { amount: 24900, reason: 'wet box' }, { remarks: ['reason'] });
+    const id = await refund('A-1', { amount: 24900, reason: 'damaged items' }, { remarks: ['reason'] });
 
     const text = await print('inbox', id);
 

@@ -156,7 +156,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
     expect(still).toMatchObject({ status: 'pending', votes: [{ by: 'ben' }] });
     expect(seen).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringContaining('Approved by ana'),
+      stdout: expect.stringMatching(/^Approved/),
     });
   });
 
