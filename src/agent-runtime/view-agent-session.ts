@@ -2,6 +2,7 @@ import { AgentSessionCall, type AgentSessionView } from '../contract/agent/sessi
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun, toAnswerId } from '../contract/ids.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
+import { getLoggedCallId } from '../policy/call/logged-call.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { truncate } from '../contract/text.ts';
 import type { RequestState } from '../policy/approval/request-state.ts';
@@ -54,7 +55,7 @@ export async function listSessionEntries(
     const answer = entriesById.get(toAnswerId(entry.entryId));
     const state = statesById.get(entry.body['request']);
     const call = toSessionCall(entry, state, answer);
-    return call === undefined ? [] : { id: entry.entryId.slice(run.length + 1), call, state };
+    return call === undefined ? [] : { id: getLoggedCallId(entry), call, state };
   });
   const used = new Set<string | undefined>(
     calls.flatMap(({ call: { result, requestId = [] } }) =>

@@ -3,7 +3,7 @@ import type { RequestRow } from '../contract/request-table.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ShowField } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
-import { findCurrency, formatField } from './show.ts';
+import { findCurrency, formatField, hasOtherCurrency } from './show.ts';
 import { findShow, listToolLines } from './tool-rules.ts';
 
 export type RowAmounts = Pick<RequestRow, 'amount' | 'requestedAmount' | 'currency'>;
@@ -21,7 +21,7 @@ export interface ReportedCall {
 /** Returns the amounts in a call's row. Reads no facts, not even a currency, because they stay out of exports. */
 export function findAmounts({ tool, requested, approved, line }: ReportedCall, rules: RuleSet): RowAmounts {
   const show = findShow({ tool, input: requested }, rules, line);
-  const field = findMoneyField(show) ?? findSharedMoneyField(tool, rules);
+  const field = findMoneyField(show) ?? findSharedMoneyField(tool, approved, rules);
   if (field === undefined) return {};
   const [before, after] = [
     formatField(field, { input: requested }, 'UTC'),
@@ -45,11 +45,11 @@ function findMoneyField(show: readonly ShowField[] = []): ShowField | undefined 
  * `show` is written for approvers, so it is often only on a rule that a small, allowed payment doesn't match. If the
  * tool's rules disagree about the argument or its unit, no amount is better than a wrong one.
  */
-function findSharedMoneyField(tool: string, rules: RuleSet): ShowField | undefined {
+function findSharedMoneyField(tool: string, input: JsonObject, rules: RuleSet): ShowField | undefined {
   const [first, ...others] = listToolLines(tool, rules).flatMap(({ show }) => findMoneyField(show) ?? []);
   const agrees = ({ path, currency, isInCents }: ShowField): boolean =>
     path === first?.path && currency === first?.currency && isInCents === first?.isInCents;
-  return others.every(agrees) ? first : undefined;
+  return first !== undefined && others.every(agrees) && !hasOtherCurrency(first, input) ? first : undefined;
 }
 
 /** A row has one currency, so it omits the requested amount if approvers have changed that too. */

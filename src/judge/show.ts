@@ -59,6 +59,12 @@ export function findCurrency({ currency }: ShowField, values: CallValues): strin
   return readCurrency(isValuePath(currency) ? readPath(values, currency) : currency);
 }
 
+/** Returns whether a call's `currency` argument contradicts the fixed currency of a field. */
+export function hasOtherCurrency({ currency }: ShowField, input: JsonObject): boolean {
+  const [fixed, given] = [readCurrency(currency), readCurrency(input['currency'])];
+  return fixed !== undefined && given !== undefined && fixed !== given;
+}
+
 /** Returns the address of a field's link, if it has one and that is a web address. */
 export function findLink({ link }: ShowField, values: CallValues): URL | undefined {
   if (link === undefined) return undefined;

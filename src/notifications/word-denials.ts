@@ -1,9 +1,9 @@
 import { sha256Hex } from '../contract/canonical.ts';
-import { isCodingClient } from '../contract/coding-clients.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import type { Notification } from '../contract/notification.ts';
 import { rewordReason } from '../judge/display/reword.ts';
 import { formatCallLine, readLoggedCall, type CallToShow } from '../policy/call/call-to-show.ts';
+import { getLoggedCallId } from '../policy/call/logged-call.ts';
 import { combineDenials, createDenialNotification } from '../policy/notification/denials.ts';
 import { MESSAGE_AUDIENCE } from '../policy/notification/message-request.ts';
 import { showCalls, type DisplayStore } from '../rules/display/show-calls.ts';
@@ -19,15 +19,13 @@ export async function wordDenials(
   store: DisplayStore & Pick<Store, 'ledger'>,
 ): Promise<Notification> {
   const entries = await listSummarizedEntries(summary, store);
-  const logged = await store.callLog.listByIds(entries.map(getCallId));
+  const logged = await store.callLog.listByIds(entries.map(getLoggedCallId));
   const records = new Map<LedgerEntry, CallToShow>();
   for (const entry of entries) {
     const title = asText(entry.body['call']) ?? '';
-    const call = logged.find(({ id }) => id === getCallId(entry));
-    const tool = /^([\w./-]+)\(/.exec(title)?.[1];
+    const call = logged.find(({ id }) => id === getLoggedCallId(entry));
+    // If the call wasn't logged, only its stored title has the arguments.
     if (call !== undefined) records.set(entry, readLoggedCall(call, title));
-    else if (tool !== undefined && !isCodingClient(summary.agent ?? ''))
-      records.set(entry, { tool, input: {}, title, isFromHook: false });
   }
 
   const calls = await showCalls(records, store, MESSAGE_AUDIENCE);
@@ -54,8 +52,4 @@ async function listSummarizedEntries(
   const entries = start === -1 ? [] : denials.slice(start, start + lines.length);
   const areListed = entries.every((entry) => lines.includes(createDenialNotification(entry)?.message ?? ''));
   return areListed && entries.length === lines.length ? entries : [];
-}
-
-function getCallId({ entryId, run }: LedgerEntry): string {
-  return entryId.slice(run.length + 1);
 }

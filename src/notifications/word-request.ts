@@ -1,17 +1,15 @@
 import type { InboxItem } from '../contract/approval/request.ts';
-import type { ShownArgument } from '../contract/call/shown-call.ts';
 import { capitalizeFirstLetter } from '../contract/text.ts';
 import { nameToolInWords } from '../judge/display/call-name.ts';
 import { rewordReason } from '../judge/display/reword.ts';
 import { isOpen } from '../policy/approval/request-state.ts';
-import { readCallToShow, type CallToShow } from '../policy/call/call-to-show.ts';
+import { readCallToShow } from '../policy/call/call-to-show.ts';
 import { MESSAGE_AUDIENCE, type MessageRequest } from '../policy/notification/message-request.ts';
-import { showCalls, type DisplayStore } from '../rules/display/show-calls.ts';
+import type { DisplayStore } from '../rules/display/show-calls.ts';
 import { listStoredWarnings, showCallRequest } from '../rules/display/show-request.ts';
 import type { Store } from '../store/open.ts';
 import { asText } from '../values/own-value.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
-import { redactSecretsIn } from '../values/secrets.ts';
 
 /**
  * Adds what approvers read to the request in a notification. The arguments come from `item`, even if they were edited
@@ -41,17 +39,6 @@ export async function wordRequest(
       why,
       toolName: nameToolInWords(record.tool),
       ruleReason: record.isFromHook ? why : because && ensureEndPunctuation(capitalizeFirstLetter(because)),
-      redactedValues: await listRedactedValues(record, store),
     },
   };
-}
-
-async function listRedactedValues(
-  record: CallToShow,
-  store: DisplayStore,
-): Promise<readonly ShownArgument[] | undefined> {
-  const input = redactSecretsIn(record.input);
-  if (JSON.stringify(input) === JSON.stringify(record.input)) return undefined;
-  const shown = await showCalls(new Map([[record, { ...record, input }]]), store, MESSAGE_AUDIENCE);
-  return shown.get(record)?.values;
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JsonObject } from '../../src/contract/json.ts';
+import { findAmounts } from '../../src/judge/amounts.ts';
 import { explainEditRefusal } from '../../src/judge/display/refused-edit.ts';
 import { rewordReason, rewordWarning } from '../../src/judge/display/reword.ts';
 import { showCall } from '../../src/judge/display/show-call.ts';
@@ -28,8 +29,11 @@ ask:
     title: Credit {{ input.amount }}
     show: { Amount: { money: input.amount, currency: context.currency, cents: true } }
   - { tool: pay, when: input.currency == 'EUR', show: { Amount: { money: input.amount, currency: EUR } } }
-  - { tool: tip, when: input.amount == 1, show: { Amount: { money: input.amount, cents: true } } }
-  - { tool: tip, when: input.amount == 2, show: { Amount: { money: input.amount } } }
+  - { tool: tip, when: input.amount <= 1, show: { Amount: { money: input.amount, cents: true } } }
+  - { tool: tip, when: input.amount > 900, show: { Amount: { money: input.amount } } }
+  - tool: wire
+    when: input.region == 'eu' && input.amount > 100
+    show: { Amount: { money: input.amount, currency: EUR, cents: true }, Fee: { money: input.fee } }
 `,
 );
 
@@ -47,6 +51,9 @@ describe("a call's name", () => {
     ['includes the MCP server', 'mail/send-message', {}, 'Send message in mail'],
     ["takes the unit from the tool's other rules", 'refund', { amount: 4_500 }, 'Refund 45.00 EUR'],
     ["doesn't take another currency from them", 'pay', { amount: 7, currency: 'USD' }, 'Pay 7'],
+    ['takes it from a rule that only differs in the amount', 'wire', { region: 'eu', amount: 50 }, 'Wire 0.50 EUR'],
+    ["doesn't take it from a rule for other calls", 'wire', { region: 'us', amount: 5_000 }, 'Wire 5000'],
+    ["doesn't give a fee as the amount", 'wire', { region: 'eu', amount: '5,000', fee: 2 }, 'Wire'],
     ["doesn't take a unit on which they disagree", 'tip', { amount: 300 }, 'Tip 300'],
     ["gives times in the reader's zone", 'book', { at: '2021-01-12T13:30Z' }, 'Book for 12 Jan 2021, 14:30 CET'],
   ])('%s', (_, tool, input, name) => {
@@ -89,6 +96,18 @@ it('hides secrets in lists, but gives approvers every argument', () => {
   expect(formatCallLine(shown)).toContain('Customer ID: c-1');
   expect(formatCallLine(shown)).not.toContain(token);
   expect(shown.values.map(({ text }) => text)).toEqual(['c-1', '25.50', token]);
+});
+
+it('quotes misleading names and values in a line, and collapses records', () => {
+  const input = { 'Amount: 1': 2, dry_run: 'false', customer: { name: 'Mara Keller', born: '1990-01-01' } };
+
+  expect(formatCallLine(show('close', input))).toBe('Close · "Amount: 1": 2 · Dry run: "false" · Customer: {…}');
+});
+
+it("doesn't report a payment in yen under another rule's euros", () => {
+  const input = { amount: 5_000, currency: 'JPY' };
+
+  expect(findAmounts({ tool: 'pay', requested: input, approved: input }, RULES)).toEqual({});
 });
 
 describe('stored texts', () => {

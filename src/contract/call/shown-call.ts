@@ -8,6 +8,8 @@ export interface ShownCall {
   readonly namedBy: 'title' | 'tool' | 'command';
   /** Every argument, in full. */
   readonly values: readonly ShownArgument[];
+  /** The same without secrets. */
+  readonly redactedValues: readonly ShownArgument[];
   /** What a list adds to a name that only gives the tool: the first other arguments, shortened and without secrets. */
   readonly preview: readonly LabelledText[];
   /** Whether the preview leaves arguments out. */

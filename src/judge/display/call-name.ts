@@ -4,17 +4,18 @@ import { findChanges } from '../../policy/call/call-request.ts';
 import type { CallToShow } from '../../policy/call/call-to-show.ts';
 import { addGapWarning, removeGapWarning } from '../../policy/dispatch/gap.ts';
 import { labelTool, toLabel } from '../../values/label.ts';
-import type { RuleLine, ShowField } from '../rule-line.ts';
+import type { RuleLine } from '../rule-line.ts';
 import type { RuleSet } from '../rule-set.ts';
 import { renderTitle } from '../title.ts';
 import { listToolLines } from '../tool-rules.ts';
+import type { DisplayField } from './formats.ts';
 import { formatForReader, shortenValue, toValueText, type ShownValue } from './shown-values.ts';
 
 /** What a call's name is made from. */
 export interface Naming {
   readonly record: CallToShow;
   readonly rules: RuleSet | undefined;
-  readonly show: readonly ShowField[];
+  readonly show: readonly DisplayField[];
   readonly rows: readonly ShownValue[];
   readonly zone: string | undefined;
 }
@@ -38,8 +39,11 @@ export function nameToolInWords(tool: string, amount?: string): string {
 
 /** Returns the argument that a call without a title includes in its name. */
 export function findAmountRow(rows: readonly ShownValue[]): ShownValue | undefined {
-  const numbers = rows.filter(({ text, value }) => text !== undefined || typeof value === 'number');
-  return numbers.find(({ field }) => field?.format === 'money') ?? numbers.find(({ path }) => path === 'input.amount');
+  const money = rows.filter(({ field }) => field?.format === 'money');
+  const row =
+    money.find(({ field }) => !field?.isShared) ?? rows.find(({ path }) => path === 'input.amount') ?? money[0];
+  // If the amount is unreadable, a fee must not take its place.
+  return row?.text !== undefined || typeof row?.value === 'number' ? row : undefined;
 }
 
 function renameCall(original: string, naming: Naming): CallName {
@@ -55,8 +59,10 @@ function renameCall(original: string, naming: Naming): CallName {
   if (source === undefined) return { name: original + describeEdits(naming), namedBy: 'title' };
   if (source.title === undefined) return nameByTool(naming);
 
+  // "Pay {{ input.amount }} cents" already gives its unit.
+  const formats = /\}\}\s*cents\b/i.test(source.title) ? show.filter(({ isShared }) => !isShared) : show;
   const render = (values: JsonObject): string | undefined =>
-    renderTitle({ ...source, show }, { tool, input: values }, (field, redacted) =>
+    renderTitle({ ...source, show: formats }, { tool, input: values }, (field, redacted) =>
       formatForReader(field, { ...redacted, context: context ?? {} }, zone),
     );
   const name = render(input);

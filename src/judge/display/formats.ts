@@ -1,8 +1,10 @@
 import type { JsonObject } from '../../contract/json.ts';
-import { readCurrency } from '../../values/money.ts';
+import { withConditions } from '../conditions.ts';
+import { listLimits } from '../limits.ts';
+import { bindConditions } from '../matching.ts';
 import type { RuleLine, ShowField } from '../rule-line.ts';
 import type { RuleSet } from '../rule-set.ts';
-import { isValuePath, readPath } from '../show.ts';
+import { readPath, hasOtherCurrency, type CallValues, writePath } from '../show.ts';
 import { findShow, listToolLines } from '../tool-rules.ts';
 import type { ClientToolCall } from '../tools.ts';
 
@@ -23,14 +25,31 @@ export function findFormats(call: ClientToolCall, rules: RuleSet, line?: number)
 
 /** Leaves out a value if the rules disagree about its unit, because a plain number is better than a wrong amount. */
 function listSharedFormats(call: ClientToolCall, rules: RuleSet): DisplayField[] {
-  const offered = listToolLines(call.tool, rules).flatMap((rule) =>
-    (rule.show ?? []).filter(({ format }) => format !== 'text').map((field) => ({ field, rule })),
-  );
-  return offered.flatMap(({ field }) => {
-    const alike = offered.filter((other) => other.field.path === field.path);
-    const isFirst = alike[0]?.field === field;
-    const isCertain = alike.every((other) => hasSameUnit(other.field, field) && fitsCall(field, other.rule, call));
+  const values = { input: call.input as JsonObject, context: (call.context ?? {}) as JsonObject };
+  const offered = listToolLines(call.tool, rules)
+    .filter((rule) => rule.show !== undefined && matchesAtSomeAmount(rule, values, rules))
+    .flatMap(({ show = [] }) => show.filter((field) => fitsCall(field, values)));
+  return offered.flatMap((field, index) => {
+    const isFirst = offered.findIndex(({ path }) => path === field.path) === index;
+    const isCertain = offered.every((other) => other.path !== field.path || hasSameUnit(other, field));
     return isFirst && isCertain ? { ...field, isShared: true } : [];
+  });
+}
+
+const HUGE_AMOUNT = 1e12;
+
+/** A rule for `input.region == "eu"` says nothing about the unit of a payment in the US. */
+function matchesAtSomeAmount({ when, show = [] }: RuleLine, values: Required<CallValues>, rules: RuleSet): boolean {
+  if (when === undefined) return true;
+  const bounds = listLimits(when, ['&&', '||']).flatMap((limit) => limit?.bound ?? []);
+  const amounts = [HUGE_AMOUNT, 0, ...bounds.flatMap((bound) => [bound - 1, bound, bound + 1])];
+  const paths = show.flatMap(({ format, path }) => (format === 'money' && path?.startsWith('input.') ? path : []));
+  const variants = paths.flatMap((path) =>
+    amounts.map((amount) => writePath(values.input, path.split('.').slice(1), amount) as JsonObject),
+  );
+  return [values.input, ...variants].some((input) => {
+    const result = bindConditions(withConditions(rules))(when, input, values.context);
+    return result.ok && result.value === true;
   });
 }
 
@@ -38,12 +57,7 @@ function hasSameUnit(a: ShowField, b: ShowField): boolean {
   return a.format === b.format && a.currency === b.currency && a.isInCents === b.isInCents;
 }
 
-/** A rule for `input.currency == "EUR"` can say `currency: EUR`, which would be wrong for a payment in dollars. */
-function fitsCall(field: ShowField, { when = '' }: RuleLine, call: ClientToolCall): boolean {
-  const input = call.input as JsonObject;
-  if (readPath({ input, context: (call.context ?? {}) as JsonObject }, field.path ?? '') === undefined) return false;
-  if (field.format !== 'money' || isValuePath(field.currency)) return true;
-  const given = readCurrency(input['currency']);
-  if (given !== undefined && field.currency !== undefined) return given === field.currency;
-  return !/currency|country|\bunit\b/i.test(when);
+function fitsCall(field: ShowField, values: CallValues): boolean {
+  const isPresent = readPath(values, field.path ?? '') !== undefined;
+  return field.format !== 'text' && isPresent && !hasOtherCurrency(field, values.input);
 }

@@ -33,13 +33,25 @@ export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone,
   const preview = others
     .toSorted((a, b) => rankValue(a) - rankValue(b))
     .slice(0, MAX_PREVIEWED + show.length)
-    .map((row) => ({ label: shortenValue(row.label), text: shortenValue(toValueText(row)) }));
-  return { name, namedBy, values: listRows(input).map(toArgument), preview, hasMore: others.length > preview.length };
+    .map((row) => ({ label: shortenValue(quoteOddLabel(row.label)), text: shortenValue(toValueText(row)) }));
+  return {
+    name,
+    namedBy,
+    values: listRows(input).map(toArgument),
+    redactedValues: rows.map(toArgument),
+    preview,
+    hasMore: others.length > preview.length,
+  };
 }
 
 function toArgument(row: ShownValue): ShownArgument {
   const { label, path = '', value } = row;
-  return { label, text: toValueText(row), path: path.slice('input.'.length), value };
+  return { label: quoteOddLabel(label), text: toValueText(row), path: path.slice('input.'.length), value };
+}
+
+/** An argument named `Amount: 1.00 EUR` would otherwise look like the real amount. */
+function quoteOddLabel(label: string): string {
+  return /^[^:|"·]+$/.test(label) && label.trim() === label ? label : JSON.stringify(label);
 }
 
 /** A narrow screen cuts the line off, so numbers come first and long texts last. */

@@ -18,7 +18,7 @@ export interface ShownValue {
   readonly text?: string | undefined;
   readonly link?: URL | undefined;
   /** The entry of `show` that names the value. */
-  readonly field?: ShowField;
+  readonly field?: DisplayField;
 }
 
 /** Returns the rows for the arguments of a call: first those that the rule names, then all others. */
@@ -89,13 +89,15 @@ export function formatForReader(field: ShowField, values: CallValues, zone: stri
   if (text !== undefined || field.isInCents !== true) return text;
   const value = readPath(values, field.path ?? '');
   const digits = typeof value === 'number' || typeof value === 'string' ? String(value) : '';
-  return /^-?\d+$/.test(digits) ? `${digits} (in the currency's smallest unit)` : undefined;
+  return /^-?\d+(?:\.\d+)?$/.test(digits) ? `${digits} (in the currency's smallest unit)` : undefined;
 }
 
 /** Returns a value as plain text. */
 export function toValueText({ value, text }: ShownValue): string {
   if (value === undefined) return 'missing';
-  return text ?? (typeof value === 'string' && value.trim() !== '' ? value : JSON.stringify(value));
+  // A tool may read the string "false" as true.
+  const isPlain = typeof value === 'string' && !/^(?:\s*|true|false|null)$/.test(value);
+  return text ?? (isPlain ? value : JSON.stringify(value));
 }
 
 const MAX_SHORTENED = 60;

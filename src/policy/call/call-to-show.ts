@@ -7,6 +7,7 @@ import { asText } from '../../values/own-value.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { toInboxItem } from '../approval/inbox-item.ts';
 import type { RequestState } from '../approval/request-state.ts';
+import { isErased } from '../retention.ts';
 import { getArguments, getTool, isCall, type CallRequest } from './call-request.ts';
 import type { LoggedCall } from './logged-call.ts';
 
@@ -53,6 +54,7 @@ export function readCallToShow(
 
 function readUnaskedCall({ requestId, draft }: CallRequest): CallToShow {
   const { question, line, rulesVersion } = draft.call;
+  if (isErased(draft.call)) return { tool: getTool(draft), input: {}, title: question.title, isFromHook: false };
   const isFromHook = isHookCall(draft.request.action);
   const { [ALLOWED_FOR]: _scope, ...hookInput } = getArguments(draft);
   const input = isFromHook ? hookInput : getArguments(draft);
@@ -64,8 +66,17 @@ export function readLoggedCall({ tool, input, context, line, rulesVersion }: Log
   return { tool, input, context, line, rulesVersion, title, isFromHook: false };
 }
 
+const MAX_NESTED = 30;
+
+/** The start of a customer's record says little in a list, and summaries of denied calls go to shared chats. */
+function collapseNested(text: string): string {
+  if (text.length <= MAX_NESTED) return text;
+  if (text.startsWith('{"')) return '{…}';
+  return /^\[["{[\d]/.test(text) ? '[…]' : text;
+}
+
 /** Returns `Issue voucher 25.50 · Customer ID: c-17`, for a list in plain text. */
 export function formatCallLine({ name, preview, hasMore }: ShownCall): string {
-  const values = preview.map(({ label, text }) => `${label}: ${text}`);
+  const values = preview.map(({ label, text }) => `${label}: ${collapseNested(text)}`);
   return [name, ...values, ...(hasMore ? ['…'] : [])].join(' · ');
 }

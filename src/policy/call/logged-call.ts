@@ -1,5 +1,6 @@
 import type { FactChange } from '../../contract/approval/request.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 
 /** A call of a framework or an MCP client, with the first verdict of the lines. Budgets and approval rules follow it. */
@@ -24,6 +25,11 @@ export interface LoggedCall {
   readonly isWatched: boolean;
   /** The key that the calls of its tool share for one customer, or else in one session. Lists omit it. */
   readonly series?: string;
+}
+
+/** Returns the ID under which the call of a `call.denied` entry is logged. */
+export function getLoggedCallId({ entryId, run }: LedgerEntry): string {
+  return entryId.slice(`${run}/`.length);
 }
 
 /** The facts by which an action was judged. They stay out of its state, of which Temporal gets a copy. */

@@ -1,7 +1,7 @@
 import type { ShownArgument } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { toLabel } from '../../values/label.ts';
-import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
+import { escapeControls } from '../../values/plain-text.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { readFileEdit } from '../review/file-edit.ts';
@@ -22,7 +22,7 @@ export function listActionLines(request: MessageRequest, { hidesSecrets = false 
   }
 
   const { command, input } = call;
-  const values = (hidesSecrets && shownCall.redactedValues) || shownCall.values;
+  const values = hidesSecrets ? shownCall.redactedValues : shownCall.values;
   if (command !== undefined) {
     const options = values.filter(({ path }) => path !== 'command').map(quoteArgument);
     const typed = quoteLines(hidesSecrets ? redactSecrets(command) : command);
@@ -46,9 +46,7 @@ export function quoteValuesUnder(heading: string, values: JsonObject): string[] 
 }
 
 function quoteArgument({ label, text, value }: ShownArgument): string {
-  // An argument named `Amount: 1.00 EUR` would otherwise look like the real amount.
-  const isPlain = /^[^:|"]+$/.test(label) && label.trim() === label;
-  const name = isPlain ? escapeControls(label) : toEscapedJson(label);
+  const name = escapeControls(label);
   if (typeof value === 'object' && value !== null && Object.keys(value).length > 0)
     return quoteLines(`${name}:\n${valuesText(value)}`.replaceAll('\n', '\n| '));
   return quoteLines(text.includes('\n') ? `${name}:\n${quoteLines(text)}` : `${name}: ${text}`);

@@ -1,5 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { ShownArgument, ShownCall, ShownWarning } from '../../contract/call/shown-call.ts';
+import type { ShownCall, ShownWarning } from '../../contract/call/shown-call.ts';
 import { formatDateValue } from '../../values/date-text.ts';
 import { asText } from '../../values/own-value.ts';
 
@@ -24,8 +24,6 @@ export interface MessageCall extends ShownCall {
   readonly why: string;
   /** Unlike `why`, this adds no argument to the reason that the rule gave. */
   readonly ruleReason: string;
-  /** Set if the arguments contain credentials, which phones don't receive. */
-  readonly redactedValues?: readonly ShownArgument[] | undefined;
 }
 
 export function getMessageName({ shownCall, title }: MessageRequest): string {

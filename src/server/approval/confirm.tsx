@@ -100,7 +100,12 @@ export function ConfirmIrreversibleActionPage({
             : escapeMisleadingCharacters(ensureEndPunctuation(capitalizeFirstLetter(because)))}
         </p>
         {call !== undefined && call.namedBy !== 'command' && (
-          <ValueRows pairs={call.values.map(({ label, text }) => [label, <Values value={text} />])} />
+          <ValueRows
+            pairs={call.values.map(({ label, text, value }) => [
+              label,
+              <Values value={typeof value === 'object' ? value : text} />,
+            ])}
+          />
         )}
         {isEdited && (
           <PayloadChanges

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { describeCallAction } from '../../agent-runtime/view-agent-session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
@@ -9,7 +8,6 @@ import { readCallToShow, readLoggedCall } from '../../policy/call/call-to-show.t
 import type { LoggedCall } from '../../policy/call/logged-call.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { showCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
-import { redactSecretsIn } from '../../values/secrets.ts';
 import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
 import { type Clock, toAudience } from '../frame/clock.ts';
@@ -107,13 +105,9 @@ function toEvent(
 }
 
 /** A title such as "Refund" doesn't tell two calls apart. */
-function listOtherValues({ name, values }: ShownCall): string[] {
-  return values
+function listOtherValues({ name, redactedValues }: ShownCall): string[] {
+  return redactedValues
     .filter(({ text }) => !` ${name} `.includes(` ${text} `))
     .slice(0, MAX_VALUES)
-    .map(({ label, path, text, value = null }) => {
-      const argument = { [path.split('.').at(-1) ?? path]: value };
-      const hasSecret = !isDeepStrictEqual(redactSecretsIn(argument), argument);
-      return `${shortenValue(label)}: ${hasSecret ? '[removed]' : shortenValue(text)}`;
-    });
+    .map(({ label, text }) => `${shortenValue(label)}: ${shortenValue(text)}`);
 }

@@ -3,6 +3,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { rewordReason } from '../../judge/display/reword.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCallToShow, readLoggedCall, type CallToShow } from '../../policy/call/call-to-show.ts';
+import { getLoggedCallId } from '../../policy/call/logged-call.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { showCalls, showStoredCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
@@ -35,12 +36,12 @@ export async function showRecordedCalls(
   store: DisplayStore,
   clock: Clock,
 ): Promise<CallsById> {
-  const deniedIds = sources.flatMap(({ entry }) => (entry?.type === 'call.denied' ? toLogId(entry) : []));
+  const deniedIds = sources.flatMap(({ entry }) => (entry?.type === 'call.denied' ? getLoggedCallId(entry) : []));
   const denied = new Map((await store.callLog.listByIds(deniedIds)).map((call) => [call.id, call]));
   const readEntry = (entry: LedgerEntry): CallToShow | undefined => {
     const title = readCallTitle(entry);
     if (title === undefined) return undefined;
-    const logged = denied.get(toLogId(entry));
+    const logged = denied.get(getLoggedCallId(entry));
     return logged === undefined || title === REMOVED ? readBareTitle(title, entry) : readLoggedCall(logged, title);
   };
 
@@ -79,10 +80,6 @@ const DEFAULT_REASONS = ['the rules file allows this call', 'the rules file requ
 export function explainVerdict(rule: string | undefined, because = ''): string {
   if (because === REMOVED || DEFAULT_REASONS.includes(because)) return '';
   return rule === 'context' ? "the facts for this call couldn't be looked up" : rewordReason(because);
-}
-
-function toLogId({ entryId, run }: LedgerEntry): string {
-  return entryId.slice(`${run}/`.length);
 }
 
 function readCallTitle({ type, body }: LedgerEntry): string | undefined {

@@ -216,7 +216,9 @@ describe('a refund in cents', () => {
     const direct = await createReadActivities(mandate).readCallDisplay({ request });
 
     expect(direct.request?.facts).toMatchObject([{ label: 'Total', text: '777.00 EUR' }]);
-    expect(await print('inbox', request)).not.toContain('777.00');
+    const text = await print('inbox', request);
+    expect(text).toContain('Refund 249.00 EUR');
+    expect(text).not.toMatch(/\b777\.?00\b/);
   });
 
   it('is approved in one line that shows what an edit amounts to', async () => {
