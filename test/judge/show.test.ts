@@ -29,7 +29,7 @@ describe('show', () => {
     [', currency: KWD, cents: true', 12_990, '12.990 KWD'],
     [', currency: input.other', 5, '5.00'],
     [', currency: input.other, cents: true', 500, "500 (in the currency's smallest unit)"],
-    [', cents: true', 129.9, undefined],
+    [', cents: true', 129.9, "129.9 (in the currency's smallest unit)"],
     ['', '1,250', undefined],
     ['', [5], undefined],
     ['', 1e21, undefined],

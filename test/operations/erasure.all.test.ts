@@ -121,9 +121,13 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
     const id = await execute(call, { outcome: 'happened', result: { paid: IBAN } });
     await execute(aCall('pay'), { outcome: 'happened', result: IBAN.repeat(10_000) });
     await execute(aCall('pay'), { outcome: 'failed', error: `${IBAN} is closed` });
+    await world.call({ ...call, attempt: randomUUID(), callId: 'again' });
+    const listDuplicates = () => world.mandate.store.duplicateCalls.listOfSession(`support/${call.session}`, 10);
+    expect(await listDuplicates()).toHaveLength(1);
 
     await expectErasure('call_results.result', 'effect_claims.draft', 'effect_claims.receipt', 'effect_claims.error');
 
+    expect(await listDuplicates()).toEqual([]);
     expect(await world.call(call)).toMatchObject({ id, status: 'done', message: expect.stringContaining('Retention') });
   });
 

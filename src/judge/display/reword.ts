@@ -23,7 +23,7 @@ const REASONS: Rewordings = [
   [/^the rules allow this call, but its facts have changed$/, 'this is normally allowed, but the facts have changed'],
   [
     /^the condition cannot be evaluated \(.*?\), so it counts as met: /s,
-    "some information is missing or invalid, so Mandate couldn't check this rule: ",
+    'some information is missing or invalid, so Mandate assumes that this applies: ',
   ],
   [
     /^the condition cannot be evaluated .*/s,
@@ -75,6 +75,12 @@ export function rewordWarning(stored: string, zone: string | undefined, show: re
       return `These facts have changed since the first request: ${labels.join(', ')}${more ?? ''}.`;
     });
   return { text: capitalizeFirstLetter(text), ...(diff !== '' && { diff }) };
+}
+
+/** Returns a badge's label for a stored warning. */
+export function labelWarning(stored: string): string {
+  if (/^(?:This may be a reworded repeat|An equal call|A watched call)/.test(stored)) return 'Possible duplicate';
+  return stored.startsWith('These facts have changed') ? 'Facts changed' : 'Warning';
 }
 
 function reword(stored: string, rewordings: Rewordings): string {

@@ -63,7 +63,7 @@ export function listFactRows(
     const field = show.find((each) => each.path === `context.${path}`);
     if (field !== undefined) return toRow(field, values, zone);
     const value = readPath(values.context, path);
-    return { label: labelFact(path, []), path: `context.${path}`, value, text: guessMoney(path, value) };
+    return { label: labelFact(path, []), path: `context.${path}`, value, text: formatPlainFact(path, value) };
   };
   const named = show.filter((field) => isFact(field) && !field.isShared).map((field) => toRow(field, values, zone));
   const paths = read.filter((path) => path !== '' && !read.some((other) => path.startsWith(`${other}.`)));
@@ -76,6 +76,13 @@ export function listFactRows(
   const rows = [...new Set([...names, ...paths])].map(toPlainRow);
   // A line that compares the order's customer with the signed-in one reads the same id twice.
   return rows.filter(({ value }, index) => !isId(value) || rows.findIndex((row) => row.value === value) === index);
+}
+
+/** Applications calculate facts, which leaves noise such as 16.629999999999995. Arguments are never rounded. */
+function formatPlainFact(path: string, value: Json | undefined): string | undefined {
+  if (typeof value !== 'number' || Number.isInteger(value)) return undefined;
+  const rounded = Number(value.toPrecision(14));
+  return guessMoney(path, rounded) ?? (rounded === value ? undefined : String(rounded));
 }
 
 /** Returns the label of a fact such as `order.total`. */

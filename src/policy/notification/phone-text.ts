@@ -38,7 +38,8 @@ export function phoneText(
   const { requestId, shownCall, irreversible, kind } = request;
   const call = readCodingAgentCall(request);
   const isWhole = canAnswer && hidden === undefined;
-  const mayQuoteArguments = isWhole && shownCall?.redactedValues === undefined;
+  const hasSecrets = JSON.stringify(shownCall?.redactedValues) !== JSON.stringify(shownCall?.values);
+  const mayQuoteArguments = isWhole && !hasSecrets;
   const howToDecide =
     link === undefined
       ? `Decide with: mandate approve ${quoteIdForShell(requestId)}`

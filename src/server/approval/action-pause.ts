@@ -1,7 +1,15 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { ShownWarning } from '../../contract/call/shown-call.ts';
+import { includesSubject, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { describePausedScope } from '../../policy/pause.ts';
 import { findAgentNamedInRequest } from './request-summary.ts';
+
+export function warnOfPausedAction({ draft }: RequestState, paused: string | undefined): ShownWarning[] {
+  const isUnstarted = draft?.status === 'pending' || draft?.status === 'approved';
+  return paused !== undefined && isUnstarted ? [{ text: `This won't run until an operator resumes ${paused}.` }] : [];
+}
 
 export function describePauseDelayingAction(item: InboxItem, pauses: readonly PauseView[]): string | undefined {
   const agent = findAgentNamedInRequest(item);
@@ -16,7 +24,7 @@ export function describePauseDelayingAction(item: InboxItem, pauses: readonly Pa
       case 'agent':
         return each.agent === agent;
       case 'tool':
-        return (each.tool ?? item.kind) === item.kind && (each.agent ?? agent) === agent;
+        return includesSubject([each.tool ?? item.kind], subjectOf(item.action)) && (each.agent ?? agent) === agent;
     }
   });
   return pause && describePausedScope(pause);

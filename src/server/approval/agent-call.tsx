@@ -2,6 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import {
   createAllowForSessionEdit,
@@ -12,6 +13,7 @@ import {
 import { nameAgent, nameSession, type NamedSession } from '../../policy/display-names.ts';
 import { readInlineDiff } from '../../policy/review/diff.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
+import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -86,11 +88,13 @@ interface WhyProps {
 }
 
 /** Shows why a call needs approval, with its rules and the agent's own reason. */
-export function WhyItAsks({ call: { client, reason }, why, rules: { lines } }: WhyProps): Html {
+export function WhyItAsks({ call: { client, reason }, why, rules: { lines, reasons = [] } }: WhyProps): Html {
+  const further = reasons.filter((each) => !why.toLowerCase().includes(each.toLowerCase()));
+  const sentences = [why, ...further.map((each) => ensureEndPunctuation(capitalizeFirstLetter(each)))];
   return (
     <section class="why">
       <h2>Why it needs approval</h2>
-      <p>{escapeMisleadingCharacters(why)}</p>
+      <p>{escapeMisleadingCharacters(sentences.join(' '))}</p>
       {lines.length > 0 && <FoldedLines lines={lines} />}
       {reason !== undefined && (
         <Quote who={`${nameAgent(client)} explains`}>

@@ -8,9 +8,8 @@ import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describePausedScope } from '../../policy/pause.ts';
-import type { Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { agentPath } from '../record/agents.tsx';
 import type { ServerOptions } from '../routes.ts';
@@ -34,7 +33,7 @@ const REVOKED_MS = 86_400_000;
 
 export async function loadAlarmsExceptGlobalStop(
   { store, limits }: Pick<ServerOptions, 'store' | 'limits'>,
-  clock: Clock,
+  viewer: Viewer,
 ): Promise<Alarms> {
   const now = new Date().toISOString();
   const [gap, pauses, layers, revoked, ids] = await Promise.all([
@@ -43,9 +42,9 @@ export async function loadAlarmsExceptGlobalStop(
     store.limits.listActiveLimits({ limits, perAgent: limits?.perAgent, tools: listKindNames(), now }),
     store.overview.listRevoked(new Date(Date.parse(now) - REVOKED_MS).toISOString()),
     // Loads more than are shown, because another channel may have reached the approvers of some requests.
-    store.requestPages.listUnnotifiedIds(MAX_SHOWN * 3),
+    isOnlyApprover(viewer) ? [] : store.requestPages.listUnnotifiedIds(MAX_SHOWN * 3),
   ]);
-  const found = await Promise.all(ids.map((id) => findApprovalRequest(store, id, clock)));
+  const found = await Promise.all(ids.map((id) => findApprovalRequest(store, id, viewer.clock)));
   return {
     gap,
     // Every page already shows a global stop.
@@ -110,7 +109,7 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
             ))}
             {undelivered.slice(0, MAX_SHOWN).map(({ item }) => (
               <Alarm>
-                <b>The approvers could not be notified:</b>{' '}
+                <b>Not every approver could be notified:</b>{' '}
                 <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>
               </Alarm>
             ))}

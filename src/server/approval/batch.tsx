@@ -1,7 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import type { Action } from '../../contract/action.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import { toValueText } from '../../judge/display/shown-values.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import { toLabel } from '../../values/label.ts';
+import { guessMoney } from '../../values/money.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -80,7 +83,9 @@ function BatchItemCheckbox({
   amount: number | undefined;
 }): Html {
   const values = [...Object.entries(own?.target ?? {}), ...Object.entries(own?.payload ?? {})];
-  const line = values.map(([name, value]) => `${name} ${typeof value === 'string' ? value : JSON.stringify(value)}`);
+  const line = values.map(
+    ([name, value]) => `${toLabel(name)}: ${toValueText({ label: name, value, text: guessMoney(name, value) })}`,
+  );
   const isShort = line.join(', ').length <= MAX_LINE && !line.some((each) => each.includes('\n'));
   return (
     <li>

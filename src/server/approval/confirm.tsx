@@ -19,6 +19,7 @@ import {
   requestPath,
   type RequestSummary,
 } from './request-summary.ts';
+import { markSeenDuplicates } from './seen-duplicates.ts';
 import { ValueRows } from './value-rows.tsx';
 import { Values } from './values.tsx';
 import { Warnings } from './warnings.tsx';
@@ -78,6 +79,7 @@ export function ConfirmIrreversibleActionPage({
       >
         <HiddenDecisionFields item={item} viewer={viewer} />
         <HiddenUnitFields setting={setting} />
+        <input type="hidden" name="duplicates" value={markSeenDuplicates(warnings)} />
         {[...typed]
           .filter(([name]) => isEdited && (!offersSession || name !== ALLOWED_FOR))
           .map(([name, text]) => (
@@ -134,7 +136,8 @@ export function ConfirmIrreversibleActionPage({
 
 function approvalEffectText(item: InboxItem, paused: string | undefined): string {
   if (countMissingApprovals(item.needs) > 1) return 'This needs more approvals besides yours.';
-  if (readCodingAgentCall(item) !== undefined) return 'Once you approve, the agent can go ahead.';
+  if (readCodingAgentCall(item) !== undefined && paused === undefined)
+    return 'Once you approve, the agent can go ahead.';
   if (!doesMandateExecuteAction(item)) return 'Once you approve, the requester can go ahead.';
   return paused === undefined
     ? 'Once you approve, the action runs right away.'

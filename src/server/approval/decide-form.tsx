@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import { asText } from '../../values/own-value.ts';
@@ -20,6 +21,7 @@ import {
   requestPath,
   type RequestSummary,
 } from './request-summary.ts';
+import { markSeenDuplicates } from './seen-duplicates.ts';
 
 export interface FormProps {
   readonly item: InboxItem;
@@ -51,6 +53,7 @@ export function HiddenUnitFields({ setting }: { setting: EditSetting }): Html {
 }
 
 interface DecideProps extends FormProps {
+  readonly warnings: readonly ShownWarning[];
   readonly error: FieldError | undefined;
   readonly setting: EditSetting;
   readonly summary: RequestSummary;
@@ -74,6 +77,7 @@ export function DecideForm(props: DecideProps): Html {
     <form class="decide" id={DECIDE_FORM} method="post" action={path} autocomplete="off">
       <HiddenDecisionFields item={item} viewer={viewer} />
       <HiddenUnitFields setting={props.setting} />
+      <input type="hidden" name="duplicates" value={markSeenDuplicates(props.warnings)} />
       <StandingApprovalOption item={item} isChecked={entered['again'] === 'on'} />
       <RepeatCallOption item={item} hasSessionEnded={hasSessionEnded} isChecked={`edit.${ALLOWED_FOR}` in entered} />
       <DecisionCommentField item={item} comment={asText(entered['reason'])} isInvalid={error?.field === 'reason'} />

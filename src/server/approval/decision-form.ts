@@ -80,7 +80,8 @@ export async function sendDecisionAsTokenOwner(
   }
 }
 
-const SAVED = "Your decision is saved, but Mandate hasn't processed it yet. You don't need to decide again.";
+const SAVED =
+  "Your decision is saved, but Mandate hasn't processed it yet. You don't need to decide again, and a second decision won't replace your first.";
 const UNCONFIRMED =
   "Mandate couldn't confirm your decision. Check the request in a moment, and decide again if it's still open.";
 

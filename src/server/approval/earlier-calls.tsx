@@ -1,6 +1,7 @@
 import { describeCallAction } from '../../agent-runtime/view-agent-session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { ShownCall, LabelledText } from '../../contract/call/shown-call.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { isSessionSeries } from '../../judge/series.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -13,6 +14,7 @@ import { toLabel } from '../../values/label.ts';
 import { type Clock, toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { getRequestOutcome } from '../record/outcome.ts';
 import type { CallsById } from '../record/recorded-calls.ts';
 import { describeSessionCall, type TimelineEvent } from '../record/timeline-event.ts';
 import { Timeline } from '../record/timeline.tsx';
@@ -93,10 +95,12 @@ function nameSeries(by = ''): string {
 
 function toEvent(
   { call, state }: EarlierCalls['calls'][number],
-  subject: ShownCall | undefined,
+  shown: ShownCall | undefined,
 ): TimelineEvent | undefined {
-  if (subject === undefined) return undefined;
-  const notes = subject.namedBy === 'title' ? listOtherValues(subject) : [];
+  if (shown === undefined) return undefined;
+  const subject = shown.namedBy === 'title' ? { ...shown, preview: listOtherValues(shown) } : shown;
+  const reason = state && getRequestOutcome(state).reason;
+  const notes = reason === undefined ? [] : [capitalizeFirstLetter(reason)];
   const action = state && describeCallAction(state, call.time);
   if (action !== undefined) return { ...describeSessionCall(action, subject, state), notes };
   const isDenied = call.verdict === 'deny' && !call.isWatched;
@@ -105,9 +109,9 @@ function toEvent(
 }
 
 /** A title such as "Refund" doesn't tell two calls apart. */
-function listOtherValues({ name, redactedValues }: ShownCall): string[] {
+function listOtherValues({ name, redactedValues }: ShownCall): LabelledText[] {
   return redactedValues
     .filter(({ text }) => !` ${name} `.includes(` ${text} `))
     .slice(0, MAX_VALUES)
-    .map(({ label, text }) => `${shortenValue(label)}: ${shortenValue(text)}`);
+    .map(({ label, text }) => ({ label: shortenValue(label), text: shortenValue(text) }));
 }

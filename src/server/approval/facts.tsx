@@ -64,7 +64,7 @@ function Votes({ item, person }: { item: InboxItem; person: string }): Html {
   const { approvers, barred, votes, needs } = item;
   if (!isOpen(item))
     return escapeMisleadingCharacters(
-      votes.map((vote) => `${vote.by} ${describeVote(vote).verb}`).join(', ') || 'Nobody.',
+      votes.map((vote) => `${vote.by} ${describeVote(vote).verb}`).join(', ') || 'Nobody decided.',
     );
   const voted = new Set(votes.map(({ by }) => by));
   const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));

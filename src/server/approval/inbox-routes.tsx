@@ -138,7 +138,7 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         otherUnknowns={agent === undefined ? Math.max(unknowns - blocking.length, 0) : 0}
         hasDecidedTab={hasDecided || tab === 'decided' || (await store.requestPages.hasUnasked())}
-        alarms={await loadAlarmsExceptGlobalStop({ store, limits }, viewer.clock)}
+        alarms={await loadAlarmsExceptGlobalStop({ store, limits }, viewer)}
         runs={await store.runs.readNames(runIds.filter((id) => id !== undefined))}
         news={tab === 'mine' && isWholeList ? await createVisitNotice(context, store, 'inbox') : undefined}
         isFirst={after === undefined}

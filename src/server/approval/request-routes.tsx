@@ -4,6 +4,9 @@ import { findPatchProblem, readPatches } from '../../activities/review/read-patc
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import { readEditRefusal } from '../../judge/display/refused-edit.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { isCall } from '../../policy/call/call-request.ts';
+import { listDuplicateWarnings } from '../../rules/display/duplicate-warnings.ts';
+import { toAudience } from '../frame/clock.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm, isFormError } from './decision-form.ts';
@@ -15,6 +18,7 @@ import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { requestPath, summarizeRequest } from './request-summary.ts';
 import { addRequestFileRoutes } from './request-file-routes.tsx';
 import { grantStandingApprovalForRun } from './allow-for-run.tsx';
+import { hasUnseenDuplicate } from './seen-duplicates.ts';
 import { readEditSetting, showConfirmation, showRequest, showRequestNotFound } from './show-request.tsx';
 import { addUndoRoutes } from './undo-routes.tsx';
 
@@ -99,6 +103,12 @@ async function decide(submission: Submission): Promise<Response> {
       return showProblem(submission, 'Not approved: the diff cannot be shown.', 409);
     if (found.item.needs['reason'] === true && decision.reason === undefined)
       return showProblem(submission, { field: 'reason', text: 'Not approved: this request needs a reason.' }, 400);
+    if (await missesDuplicate(submission))
+      return showProblem(
+        submission,
+        'Not approved: a possible duplicate has come in. Read the warning and decide again.',
+        409,
+      );
     const word = findMissingConfirmation(submission);
     if (word !== undefined) {
       const error = { field: 'confirmation', text: `Not approved: type “${word}” exactly.` };
@@ -127,6 +137,12 @@ async function decide(submission: Submission): Promise<Response> {
   const more = wantsMore ? await grantStandingApprovalForRun(context, found, options) : undefined;
   if (typeof more === 'object') return showRequest(context, options, id, { notice: more.refused });
   return redirectAfterDecision(submission, more);
+}
+
+async function missesDuplicate({ context, options, found: { state }, form }: Submission): Promise<boolean> {
+  if (!isCall(state) || state.draft.status !== 'pending') return false;
+  const warnings = await listDuplicateWarnings(state, options.store, toAudience(context.get('viewer').clock));
+  return hasUnseenDuplicate(form, warnings);
 }
 
 async function readEdits({ context, options, found, form }: Submission): Promise<ReturnType<typeof readFormEdits>> {

@@ -8,6 +8,8 @@ import { findEdits } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import type { FieldError } from '../frame/field-error.tsx';
+import { Fold } from '../frame/fold.tsx';
+import { warnOfPausedAction } from './action-pause.ts';
 import { RequestedCall, WhyItAsks } from './agent-call.tsx';
 import { Byline } from './byline.tsx';
 import { CallContext } from './call-context.tsx';
@@ -34,6 +36,7 @@ import { listArgumentRows } from '../../judge/display/shown-values.ts';
 import type { RequestPlace, ShownItem } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
+import { markSeenDuplicates } from './seen-duplicates.ts';
 import { Warnings } from './warnings.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
@@ -114,7 +117,7 @@ export function RequestPage(props: RequestProps): Html {
       <article
         class="request"
         data-address={requestPath(item.requestId)}
-        data-version={`${item.digest} ${isMine}`}
+        data-version={`${item.digest} ${isMine} ${markSeenDuplicates(warnings)}`}
         data-deadline={item.deadline}
         data-comments={takesComments ? item.requestId : undefined}
       >
@@ -128,7 +131,10 @@ export function RequestPage(props: RequestProps): Html {
             <Byline item={item} author={author} run={run} clock={clock} />{' '}
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>
-          <Warnings item={item} warnings={warnings} />
+          <Warnings item={item} warnings={[...warnings, ...warnOfPausedAction(state, paused)]} />
+          {item.undelivered !== undefined && (
+            <Fold label="Not every approver could be notified">{escapeMisleadingCharacters(item.undelivered)}</Fold>
+          )}
           {isOpen(item) || <ClosedRequest {...{ item, state, viewer, unused, continuation }} />}
         </header>
         <div class="request-body">
@@ -140,13 +146,13 @@ export function RequestPage(props: RequestProps): Html {
             <RequestedCall {...{ call, rows, edits, editor, clock }} endedAt={session?.endedAt} />
           )}
           {editor !== undefined && <EditedValues {...{ item, state, editor, setting }} />}
+          {call !== undefined && <WhyItAsks call={call} why={why} rules={rules} />}
           {item.facts !== undefined && (
             <CallContext facts={item.facts} input={values.input} show={rules.show} clock={clock} />
           )}
           {call !== undefined && earlierCalls !== undefined && (
             <EarlierCallsSection earlier={earlierCalls} tool={call.tool} rules={rules} clock={clock} />
           )}
-          {call !== undefined && <WhyItAsks call={call} why={why} rules={rules} />}
           <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
@@ -176,6 +182,7 @@ export function RequestPage(props: RequestProps): Html {
               viewer={viewer}
               entered={entered}
               error={error}
+              warnings={warnings}
               paused={paused}
               isUnreadable={findPatchProblem(patches) !== undefined}
               hasSessionEnded={session?.endedAt !== undefined}

@@ -1,5 +1,6 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { Json } from '../../contract/json.ts';
+import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { ShownValue } from '../../judge/display/shown-values.ts';
@@ -42,7 +43,7 @@ export function FormattedValue({ shown: { path, value, text, link, field } }: { 
         ))}
       </ul>
     );
-  if (text === undefined) return <Values value={value} depth={1} />;
+  if (text === undefined) return <Values value={value} depth={1} label={toLabel} />;
   return <span class={field?.format === 'money' ? 'money' : undefined}>{text}</span>;
 }
 

@@ -12,22 +12,24 @@ interface ValuesProps {
   /** Shows a text. Default: `escapeMisleadingCharacters`. */
   readonly show?: ((text: string) => Html) | undefined;
   readonly depth?: number;
+  /** Turns a member's name into its label. */
+  readonly label?: (name: string) => string;
 }
 
 /** Shows JSON as names and values. Lists of objects become tables. */
-export function Values({ value, show = escapeMisleadingCharacters, depth = 0 }: ValuesProps): Html {
+export function Values({ value, show = escapeMisleadingCharacters, depth = 0, label = String }: ValuesProps): Html {
   if (typeof value === 'string') return <CollapsibleText text={value} show={show} />;
   if (value === null || typeof value !== 'object') return show(JSON.stringify(value));
   const entries = Object.entries(value);
   if (entries.length === 0) return <>{Array.isArray(value) ? 'an empty list' : 'nothing'}</>;
   if (depth >= MAX_DEPTH) return show(JSON.stringify(value));
   const columns = Array.isArray(value) ? findTableColumns(value) : undefined;
-  if (columns !== undefined) return <Table rows={value as JsonObject[]} columns={columns} show={show} />;
+  if (columns !== undefined) return <Table rows={value as JsonObject[]} columns={columns} show={show} label={label} />;
   return (
     <Pairs
       pairs={entries.map(([name, member]) => [
-        Array.isArray(value) ? String(Number(name) + 1) : name,
-        <Values value={member} show={show} depth={depth + 1} />,
+        Array.isArray(value) ? String(Number(name) + 1) : label(name),
+        <Values value={member} show={show} depth={depth + 1} label={label} />,
       ])}
     />
   );
@@ -67,10 +69,11 @@ function findTableColumns(list: readonly Json[]): string[] | undefined {
 interface TableProps {
   readonly rows: readonly JsonObject[];
   readonly columns: readonly string[];
+  readonly label: (name: string) => string;
   readonly show: (text: string) => Html;
 }
 
-function Table({ rows, columns, show }: TableProps): Html {
+function Table({ rows, columns, show, label }: TableProps): Html {
   const renderTableRows = (some: readonly JsonObject[]): Html => (
     <>
       {some.map((row) => (
@@ -96,7 +99,7 @@ function Table({ rows, columns, show }: TableProps): Html {
             <tr>
               {columns.map((name) => (
                 <th scope="col" class={typeof rows[0]?.[name] === 'number' ? 'number' : undefined}>
-                  {escapeMisleadingCharacters(name)}
+                  {escapeMisleadingCharacters(label(name))}
                 </th>
               ))}
             </tr>

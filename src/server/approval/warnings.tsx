@@ -13,11 +13,11 @@ interface WarningsProps {
   readonly warnings: readonly ShownWarning[];
 }
 
-/** Shows findings, missing attestations and failed notifications in a red box. */
+/** Shows findings and missing attestations in a red box. */
 export function Warnings({ item, warnings }: WarningsProps): Html {
   const { nonDelegable } = item.context;
   const scopes = Array.isArray(nonDelegable) ? nonDelegable.map(String) : [];
-  if (warnings.length + scopes.length === 0 && item.undelivered === undefined) return <></>;
+  if (warnings.length + scopes.length === 0) return <></>;
   return (
     <section class="warnings" aria-label="Warnings">
       <ul>
@@ -27,12 +27,6 @@ export function Warnings({ item, warnings }: WarningsProps): Html {
             {warning.diff !== undefined && <Diff files={parseDiff(warning.diff)} />}
           </Warning>
         ))}
-        {item.undelivered !== undefined && (
-          <Warning>
-            <p>Mandate couldn't notify every approver about this request.</p>
-            <Fold>{escapeMisleadingCharacters(item.undelivered)}</Fold>
-          </Warning>
-        )}
         {scopes.length > 0 && <RestrictedWarning item={item} scopes={scopes} />}
       </ul>
     </section>

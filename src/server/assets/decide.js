@@ -49,6 +49,7 @@ for (const field of edited) {
   // An amount or a date has one line.
   const isShort = !['text', 'json'].includes(field.dataset.kind);
   if (isShort) field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
+  if (isShort && field.autofocus) field.select();
   const details = field.closest('details');
   details.addEventListener('toggle', () => {
     if (!details.open || document.activeElement.matches('[data-before]')) return;
@@ -61,6 +62,7 @@ for (const field of edited) {
     event.preventDefault();
     field.value = field.dataset.before;
     details.open = false;
+    saveDraft();
     showEdits();
     schedulePreview(field);
   });
@@ -113,21 +115,25 @@ function noteOf(field) {
   return document.getElementById(field.getAttribute('aria-describedby'));
 }
 
-// Keeps the changes, comment and options of an irreversible action while its confirmation page is open.
+// Keeps the changes, comment and options until they are sent, so that they survive a look at another page.
 const decide = document.querySelector('#decide');
-decide?.addEventListener('submit', ({ submitter }) => {
-  if (!submitter?.formAction.endsWith('/confirm')) return;
-  sessionStorage.setItem('draft', JSON.stringify([...new FormData(decide), ['address', decide.action]]));
+document.addEventListener('input', ({ target }) => decide && target.form === decide && saveDraft());
+document.addEventListener('submit', ({ target: form, submitter }) => {
+  if (form === decide && submitter?.formAction.endsWith('/confirm')) saveDraft();
+  else if (form.elements.digest) sessionStorage.removeItem('draft');
 });
-if (!document.querySelector('.confirm')) {
+if (decide) {
   const draft = new Map(JSON.parse(sessionStorage.getItem('draft') ?? '[]'));
-  sessionStorage.removeItem('draft');
   // Requests for the same action have the same digest.
   const isSame =
-    decide?.action === draft.get('address') &&
-    ['digest', 'zone', 'units'].every((name) => decide?.elements[name]?.value === draft.get(name));
+    decide.action === draft.get('address') &&
+    ['digest', 'zone', 'units'].every((name) => decide.elements[name]?.value === draft.get(name));
   // After an error, the page already has what was typed, and a new preview would replace the error.
-  if (decide && isSame && !document.querySelector('[aria-invalid]')) restore(draft);
+  if (isSame && !document.querySelector('[aria-invalid]')) restore(draft);
+}
+
+function saveDraft() {
+  sessionStorage.setItem('draft', JSON.stringify([...new FormData(decide), ['address', decide.action]]));
 }
 
 function restore(draft) {

@@ -70,7 +70,7 @@ function lockDecided(fresh) {
   link.textContent = 'Show the new version';
   const bar = document.querySelector('[data-live=bar-line]');
   if (isOpen) bar?.replaceChildren('This request has changed. ', link);
-  else bar?.append(' It was edited before that. ', link);
+  else bar?.append(' It was edited, so the values on this page are out of date. ', link);
 }
 
 function showNew(rows, fresh) {

@@ -27,7 +27,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
     const [problems, alarms, unused, waiting, working, activity, suggestions, news] = await Promise.all([
       findProblems(options, readReadiness(), viewer),
-      loadAlarmsExceptGlobalStop(options, context.get('viewer').clock),
+      loadAlarmsExceptGlobalStop(options, viewer),
       readUnusedApprovals(store, clock),
       store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),

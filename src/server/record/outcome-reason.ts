@@ -17,6 +17,8 @@ const REPLACED: readonly (readonly [RegExp, string])[] = [
   [/^Request .* was cancelled before a decision/, 'it was cancelled before anyone decided'],
   [/^The action was cancelled before an executor/, 'it was cancelled before it started'],
   [/^The action was not executed, because run /, 'its run ended first'],
+  [/^The facts of this call have changed/, 'the facts changed, so a new request replaces it'],
+  [/^A reworded call has started/, 'a possible duplicate started after the approval, so a new request replaces it'],
   [/^The rules now have other terms/, 'the rules changed, so a new request replaces it'],
   [/^Action \S+ has executed the same arguments/, 'the same thing was already done in another request'],
 ];
@@ -32,7 +34,6 @@ const SUMMARIZED: readonly (readonly [RegExp, string])[] = [
     /^The (?:backup of|database was restored)/,
     'Mandate was restored from a backup, and this may already have happened',
   ],
-  [/^These facts have changed/, 'the facts have changed'],
   [/\bE(?:SOCKET)?TIMEDOUT\b/, "the other service didn't answer in time"],
   [/\bE(?:CONN[A-Z]+|NOTFOUND|AI_AGAIN|PIPE|HOSTUNREACH)\b/, 'the connection to the other service failed'],
 ];
@@ -47,7 +48,7 @@ const WAITS: Readonly<Record<Deferral['result'], string>> = {
 
 // Error codes, code, addresses, IDs, numbers that may be cents, and the parts and commands of Mandate.
 const TECHNICAL =
-  /\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|(?<![\w#-])\d{3,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
+  /\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|(?<![\w#-]|(?:[Oo]rder|[Ii]nvoice|[Tt]icket|[Ii]ssue) )\d{3,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
 
 /** Rewords an action's stored error. A tool's own error stays in sight if it reads like "the card was declined". */
 export function explainStoredError(stored: string): OutcomeReason {

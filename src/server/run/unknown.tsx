@@ -2,7 +2,7 @@ import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
-import { nameAgent, type RunName } from '../../policy/display-names.ts';
+import { nameAgent, type RunName, nameSession } from '../../policy/display-names.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -11,7 +11,7 @@ import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { NoDefaultButton } from '../frame/no-default-button.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { titleSession } from '../session/session-name.ts';
+import { findSessionPlace } from '../session/session-name.ts';
 import { runPath } from './run-text.ts';
 import {
   BlockingCalls,
@@ -124,7 +124,11 @@ function UnknownOutcomeForm({
           </>
         ) : (
           <a href={sessionPagePath(call.sessionId)}>
-            {escapeMisleadingCharacters(titleSession({ ...call, runName: runs.get(run) }))}
+            {escapeMisleadingCharacters(
+              findSessionPlace(call) === undefined
+                ? nameAgent(agent)
+                : nameSession({ ...call, runName: runs.get(run) }),
+            )}
           </a>
         )}
         . {viewer.isOperator && <>Check the system it was sent to, then record what you found. {advice}</>}

@@ -37,7 +37,7 @@ describeOnEachDatabase('alarms above the inbox', (fresh) => {
     expect(before).toEqual([]);
     expect(during).toEqual([
       expect.stringMatching(/^Paused: .*packer.*, by gus since /),
-      'The approvers could not be notified: Water the plants',
+      'Not every approver could be notified: Water the plants',
     ]);
     expect(await alarms()).toEqual([]);
   });

@@ -107,6 +107,29 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     expect(await findPageFaults(page)).toEqual([]);
   });
 
+  it("can't approve before seeing a duplicate that arrived while the request was open", async () => {
+    const { id, call } = await refund('A-open', { reason: 'broken' });
+    // Otherwise a live update would disable the button first.
+    await page.route('**/events', (route) => route.abort());
+    await open(`/requests/${id}`);
+    await refund('A-open', { reason: 'damaged' }, { session: call.session });
+
+    expect(await press(/^Approve/)).toMatch(/Not approved.*Possible duplicate of/s);
+    expect((await readState(id))?.draft?.status).toBe('pending');
+    expect(await press(/^Approve/)).toContain('You approved');
+    await page.unrouteAll();
+  });
+
+  it('keeps an edit while looking at another page', async () => {
+    await open(`/requests/${(await refund('A-back')).id}`);
+    await edit('Amount', '199');
+    await open('/inbox');
+    await page.goBack();
+
+    await page.getByText('Will be 199.00 EUR').waitFor();
+    expect(await page.getByRole('textbox', { name: 'Amount' }).inputValue()).toBe('199');
+  });
+
   it('reads one name for a call without a title, with its arguments, and can search for it', async () => {
     const { id } = await send({ tool: 'issue_voucher', input: { customerId: 'c-17', amount: 25.5 } });
     const named = /Issue voucher 25\.50.*Customer ID\s+c-17/s;
@@ -144,6 +167,8 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     expect(await page.getByLabel('Comment').inputValue()).toBe('as agreed');
     expect(await findPageFaults(page)).toEqual([]);
     expect(await page.locator('.editable .danger').innerText()).toMatch(/^Not approved: [^:]+ order cost\.$/);
+    await page.keyboard.type('199');
+    expect(await page.locator('textarea:focus').inputValue()).toBe('199');
   });
 
   it('is told how long a rejection lasts, and is offered no reason that sounds like a delay', async () => {

@@ -90,7 +90,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await refund({ order: 'A-2', amount: 9_000 });
     const page = await openRequest(await refund({ order: 'A-3', amount: 80 }), PHONE);
 
-    expect(await read(page)).toMatch(/Also in this session.*A-2.*Denied.*A-1.*Executed.*budget of 100/s);
+    expect(await read(page)).toMatch(/budget of 100.*Also in this session.*A-2.*Denied.*A-1.*Executed/s);
     await page.getByText('Edit', { exact: true }).click();
     await page.getByRole('textbox', { name: 'amount' }).fill('70');
     await page.getByRole('button', { name: /^Approve/ }).click();
@@ -101,7 +101,8 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await refund({ order: 'A-3', amount: 80 });
     await page.getByRole('link', { name: `support in ${session}` }).click();
     await page.getByRole('heading', { name: `support in ${session}` }).waitFor();
-    expect(await read(page)).toMatch(/amount: 70.*Executed after approval\s+\{"receipt":"A-3"\}/s);
+    expect(await read(page)).toMatch(/Refund 70 \(edited\).*Executed after approval/s);
+    expect(await page.locator('main').textContent()).toContain('{"receipt":"A-3"}');
 
     async function findApproved(): Promise<string | undefined> {
       const { calls } = await world.client.agentSession(`support/${session}`);
@@ -118,7 +119,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.getByText('The rule', { exact: true }).click();
     const text = await read(page);
     expect(text).toMatch(
-      /Cancel order A-9.*Order status\s+shipped.*tool: cancel, when: context\.order\.status != 'open'.*Approvers/s,
+      /Cancel order A-9.*tool: cancel, when: context\.order\.status != 'open'.*Order status\s+shipped.*Approvers/s,
     );
     expect(text).not.toContain('fragile');
     await page.getByText('All facts').click();
@@ -142,7 +143,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     const call = { session: randomUUID(), tool: 'payout', input, context: { payee: { name: 'Elbe Paper' } } };
     const page = await openRequest((await world.call(call)).id ?? '', how);
 
-    expect(await read(page)).toMatch(/Payout 129\.90 USD.*Memo\s+for May.*Payee\s+Elbe Paper.*Why it needs/s);
+    expect(await read(page)).toMatch(/Payout 129\.90 USD.*Memo\s+for May.*Why it needs.*Payee\s+Elbe Paper/s);
     expect(await page.getByRole('link', { name: input.invoice, exact: true }).getAttribute('href')).toBe(
       'https://billing.example.com/invoices/%3Cb%3E7%3C%2Fb%3E%2F..%2Fx',
     );
