@@ -3,7 +3,7 @@ import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { includesSubject, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { describePausedScope } from '../../policy/pause.ts';
+import { namePausedScope } from '../run/pause-list.tsx';
 import { findAgentNamedInRequest } from './request-summary.ts';
 
 export function warnOfPausedAction({ draft }: RequestState, paused: string | undefined): ShownWarning[] {
@@ -27,5 +27,5 @@ export function describePauseDelayingAction(item: InboxItem, pauses: readonly Pa
         return includesSubject([each.tool ?? item.kind], subjectOf(item.action)) && (each.agent ?? agent) === agent;
     }
   });
-  return pause && describePausedScope(pause);
+  return pause && (pause.scope === 'run' ? 'its run' : namePausedScope(pause, new Map()));
 }

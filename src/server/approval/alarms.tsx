@@ -13,6 +13,7 @@ import { type Viewer, isOnlyApprover } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { agentPath } from '../record/agents.tsx';
 import type { ServerOptions } from '../routes.ts';
+import { namePausedScope } from '../run/pause-list.tsx';
 import { requestPath, summarizeRequest } from './request-summary.ts';
 import { findApprovalRequest, type FoundRequest } from './requests.tsx';
 
@@ -83,8 +84,14 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
             )}
             {pauses.slice(0, MAX_SHOWN).map((pause) => (
               <Alarm>
-                <b>Paused: {escapeMisleadingCharacters(describePausedScope(pause))}</b>, by {escapeNonAscii(pause.by)}{' '}
-                since {viewer.clock.formatDateTime(pause.since)}. <a href="/stop">Show</a>
+                <b>
+                  Paused:{' '}
+                  {escapeMisleadingCharacters(
+                    isOnlyApprover(viewer) ? namePausedScope(pause, new Map()) : describePausedScope(pause),
+                  )}
+                </b>
+                , by {escapeNonAscii(pause.by)} since {viewer.clock.formatDateTime(pause.since)}.{' '}
+                <a href="/stop">Show</a>
               </Alarm>
             ))}
             {pauses.length > MAX_SHOWN && (

@@ -110,7 +110,7 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
       <PeriodTabs action={`/rules/${sort}`} shown={period} others={{ id }} />
       <RuleLines sort={sort} record={record} viewer={viewer} />
       <p class="small hint">
-        {describePrecedence(loaded.rules, viewer)}{' '}
+        {describePrecedence(loaded.rules, viewer)} Each call is counted under one rule only.{' '}
         {approvers && <>Default approvers: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
         {sort !== 'agent' && "Most calls that coding agents are allowed to make aren't counted."}
       </p>

@@ -31,7 +31,7 @@ export function PauseList({ pauses, names, viewer }: PauseListProps): Html {
             <p>
               <b>
                 {escapeMisleadingCharacters(
-                  isOnlyApprover(viewer) ? nameScope(pause, names) : describePausedScope(pause),
+                  isOnlyApprover(viewer) ? namePausedScope(pause, names) : describePausedScope(pause),
                 )}
               </b>
               , by {escapeNonAscii(pause.by)} since {viewer.clock.formatDateTime(pause.since)}
@@ -58,7 +58,10 @@ export function PauseList({ pauses, names, viewer }: PauseListProps): Html {
   );
 }
 
-function nameScope({ scope, run = '', tool, agent = '' }: PauseView, names: PauseListProps['names']): string {
+export function namePausedScope(
+  { scope, run = '', tool, agent = '' }: PauseView,
+  names: PauseListProps['names'],
+): string {
   switch (scope) {
     case 'everything':
       return 'Everything';
