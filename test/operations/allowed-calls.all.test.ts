@@ -199,7 +199,7 @@ describe('"Decided"', () => {
   it('shows the amount of an allowed call, offers its tool, and counts the rows without an amount', async () => {
     const html = await read('/inbox?tab=decided&allowed=included');
 
-    expect(html).toContain('allowed automatically · 80.00 EUR');
+    expect(html).toContain('Refund 80.00 EUR');
     expect(html).toContain('tool=look_up');
     expect(html).toContain('href="/ledger?run=session%2Fsupport%2Fchat"');
     expect(html).toContain('1 of 6 rows');

@@ -2,8 +2,8 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { includesSubject, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import { nameToolInWords } from '../../judge/display/call-name.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { namePausedScope } from '../run/pause-list.tsx';
 import { findAgentNamedInRequest } from './request-summary.ts';
 
 export function warnOfPausedAction({ draft }: RequestState, paused: string | undefined): ShownWarning[] {
@@ -27,5 +27,9 @@ export function describePauseDelayingAction(item: InboxItem, pauses: readonly Pa
         return includesSubject([each.tool ?? item.kind], subjectOf(item.action)) && (each.agent ?? agent) === agent;
     }
   });
-  return pause && (pause.scope === 'run' ? 'its run' : namePausedScope(pause, new Map()));
+  if (pause?.scope === 'run') return 'its run';
+  if (pause?.scope === 'agent') return 'the agent';
+  if (pause?.scope === 'tool' && pause.tool !== undefined)
+    return `“${nameToolInWords(pause.tool.replace(/^tool:/, ''))}”`;
+  return pause && 'approved actions';
 }

@@ -29,7 +29,12 @@ interface RowProps {
 export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowProps): Html {
   const item = state.question && toInboxItem(state, state.question);
   const title = item ? summarizeRequest({ ...item, call }).sentence : row.title;
-  const notes = [describeApprovers(row), describeEdit(row), ...listApprovalReasons(row)].filter((note) => note !== '');
+  const notes = [
+    describeApprovers(row),
+    describeAllowedAmount(row, call?.name ?? title),
+    describeEdit(row),
+    ...listApprovalReasons(row),
+  ].filter((note) => note !== '');
   return (
     <li class="row request-row">
       <ResultIcon kind={getRequestOutcome(state).group} />
@@ -60,6 +65,12 @@ export function DecidedRow({ decided: { row, state }, call, run, viewer }: RowPr
 function findRowPath({ row, state }: ListedRequest): string {
   if (row.answer === 'allowed') return `/ledger?run=${encodeURIComponent(state.draft?.request.run ?? '')}`;
   return requestPath(state.question === undefined ? (row.approvedIn ?? '') : row.requestId);
+}
+
+/** An allowed call has no page of its own, and its title may not include the amount. */
+function describeAllowedAmount({ answer, amount, currency }: RequestRow, name: string): string {
+  const text = answer === 'allowed' ? rowAmountText(amount, currency) : '';
+  return name.includes(text) ? '' : text;
 }
 
 /** The result of a rejection already names its people. */

@@ -72,7 +72,7 @@ export function namePausedScope(
     case 'agent':
       return nameAgent(agent);
     case 'tool': {
-      const tools = tool === undefined ? 'All tools' : nameToolInWords(tool);
+      const tools = tool === undefined ? 'All tools' : nameToolInWords(tool.replace(/^tool:/, ''));
       return agent === '' ? tools : `${tools} for ${nameAgent(agent)}`;
     }
   }
