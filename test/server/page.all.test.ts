@@ -256,7 +256,7 @@ describeOnEachDatabase('the page', (fresh) => {
 
     const page = await (await world.get('/inbox', await world.signIn('ana'))).text();
 
-    expect([...page.matchAll(/<small>amount (\d+)</g)].map(([, amount]) => amount)).toEqual(['5', '9000']);
+    expect([...page.matchAll(/<small>Amount: (\d+)</g)].map(([, amount]) => amount)).toEqual(['5', '9000']);
   });
 
   it('decides similar requests with spaces in their ids', async () => {

@@ -31,7 +31,7 @@ export interface ShownArgument extends LabelledText {
 export interface ShownWarning {
   readonly text: string;
   /** Another call that `text` quotes by this name, and its path in the web UI. */
-  readonly link?: { readonly name: string; readonly path: string };
+  readonly link?: { readonly name: string; readonly path: string; readonly isApproved: boolean };
   /** The changes to an MCP tool's definition. */
   readonly diff?: string;
 }

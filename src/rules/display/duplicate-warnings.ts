@@ -27,7 +27,8 @@ export async function listDuplicateWarnings(
     const name = calls.get(other.requestId)?.name ?? '';
     const [status, consequence] = describeOther(other, effect, audience);
     const text = `Possible duplicate of “${name}”, which ${status}.${isPending ? ` ${consequence}` : ''}`;
-    return { text, link: { name, path: findCallPage(other) } };
+    const isApproved = !['pending', 'rejected'].includes(getCallStatus(other));
+    return { text, link: { name, path: findCallPage(other), isApproved } };
   });
   const more = others.length - named.length;
   return more === 0 ? warnings : [...warnings, { text: `This session has ${countText(more, 'more similar call')}.` }];

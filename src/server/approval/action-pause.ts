@@ -1,15 +1,8 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { includesSubject, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findAgentNamedInRequest } from './request-summary.ts';
-
-export function warnOfPausedAction({ draft }: RequestState, paused: string | undefined): ShownWarning[] {
-  const isUnstarted = draft?.status === 'pending' || draft?.status === 'approved';
-  return paused !== undefined && isUnstarted ? [{ text: `This won't run until an operator resumes ${paused}.` }] : [];
-}
 
 export function describePauseDelayingAction(item: InboxItem, pauses: readonly PauseView[]): string | undefined {
   const agent = findAgentNamedInRequest(item);

@@ -4,6 +4,7 @@ import type { ShownCall, ShownWarning } from '../../contract/call/shown-call.ts'
 import type { Json } from '../../contract/json.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
+import { toLabel } from '../../values/label.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { INVALID_FIELD, InvalidFieldNote, type FieldError } from '../frame/field-error.tsx';
@@ -105,7 +106,7 @@ export function ConfirmIrreversibleActionPage({
           <ValueRows
             pairs={call.values.map(({ label, text, value }) => [
               label,
-              <Values value={typeof value === 'object' ? value : text} />,
+              <Values value={typeof value === 'object' ? value : text} label={toLabel} />,
             ])}
           />
         )}

@@ -106,7 +106,7 @@ async function decide(submission: Submission): Promise<Response> {
     if (await missesDuplicate(submission))
       return showProblem(
         submission,
-        'Not approved: a possible duplicate has come in. Read the warning and decide again.',
+        'Not approved: there is a new warning about a possible duplicate. Read it and decide again.',
         409,
       );
     const word = findMissingConfirmation(submission);

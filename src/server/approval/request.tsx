@@ -9,7 +9,6 @@ import type { RunName } from '../../policy/display-names.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { Fold } from '../frame/fold.tsx';
-import { warnOfPausedAction } from './action-pause.ts';
 import { RequestedCall, WhyItAsks } from './agent-call.tsx';
 import { Byline } from './byline.tsx';
 import { CallContext } from './call-context.tsx';
@@ -101,6 +100,7 @@ export function RequestPage(props: RequestProps): Html {
   const editor =
     call?.isFromHook === true || (call?.isForSession === true && !isArgumentEdited) ? undefined : findEditor(item);
   const takesComments = isMine && item.review?.mayRequestChanges === true;
+  const isHeld = paused !== undefined && ['pending', 'approved'].includes(state.draft?.status ?? '');
   const author = findAuthor(state);
   const { requestId } = item;
   const isSessionFolded = earlierCalls !== undefined && earlierCalls.calls.length > 0;
@@ -131,7 +131,12 @@ export function RequestPage(props: RequestProps): Html {
             <Byline item={item} author={author} run={run} clock={clock} />{' '}
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>
-          <Warnings item={item} warnings={[...warnings, ...warnOfPausedAction(state, paused)]} />
+          <Warnings item={item} warnings={warnings} />
+          <div data-live="pause" hidden={!isHeld}>
+            {isHeld && (
+              <p class="warnings">This won't run until an operator resumes {escapeMisleadingCharacters(paused)}.</p>
+            )}
+          </div>
           {item.undelivered !== undefined && (
             <Fold label="Not every approver could be notified">{escapeMisleadingCharacters(item.undelivered)}</Fold>
           )}

@@ -2,7 +2,7 @@ import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { Form } from './form-edits.ts';
 
 // The gate assumes that an approver knew of every possible duplicate that started before their vote. But one can arrive
-// while the page is open, so each form says which ones it warned about.
+// or be approved while the page is open, so each form says which ones it warned about.
 
 export function markSeenDuplicates(warnings: readonly ShownWarning[]): string {
   return listMarks(warnings).join(' ');
@@ -14,5 +14,7 @@ export function hasUnseenDuplicate({ duplicates: seen }: Form, warnings: readonl
 }
 
 function listMarks(warnings: readonly ShownWarning[]): string[] {
-  return warnings.flatMap(({ link }) => link?.path ?? []).toSorted();
+  return warnings
+    .flatMap(({ link }) => (link === undefined ? [] : `${link.isApproved ? 'approved' : 'open'}:${link.path}`))
+    .toSorted();
 }

@@ -51,8 +51,12 @@ for (const field of edited) {
   if (isShort) field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
   if (isShort && field.autofocus) field.select();
   const details = field.closest('details');
+  let wasPressed = false;
+  details.querySelector('summary').addEventListener('click', () => (wasPressed = !details.open));
   details.addEventListener('toggle', () => {
-    if (!details.open || document.activeElement.matches('[data-before]')) return;
+    // A restored edit must not take the focus, which could scroll a new warning out of sight.
+    if (!details.open || !wasPressed) return;
+    wasPressed = false;
     field.focus();
     // Otherwise, typing 200 in front of 249.00 would pay 200,249.00.
     if (isShort) field.select();
@@ -115,25 +119,21 @@ function noteOf(field) {
   return document.getElementById(field.getAttribute('aria-describedby'));
 }
 
-// Keeps the changes, comment and options until they are sent, so that they survive a look at another page.
+// Keeps the changes, comment and options until the decision, so that they survive a look at another page.
 const decide = document.querySelector('#decide');
 document.addEventListener('input', ({ target }) => decide && target.form === decide && saveDraft());
-document.addEventListener('submit', ({ target: form, submitter }) => {
-  if (form === decide && submitter?.formAction.endsWith('/confirm')) saveDraft();
-  else if (form.elements.digest) sessionStorage.removeItem('draft');
-});
 if (decide) {
-  const draft = new Map(JSON.parse(sessionStorage.getItem('draft') ?? '[]'));
-  // Requests for the same action have the same digest.
-  const isSame =
-    decide.action === draft.get('address') &&
-    ['digest', 'zone', 'units'].every((name) => decide.elements[name]?.value === draft.get(name));
+  const draft = new Map(JSON.parse(sessionStorage.getItem(`draft ${decide.action}`) ?? '[]'));
+  const isSame = ['digest', 'zone', 'units'].every((name) => decide.elements[name]?.value === draft.get(name));
   // After an error, the page already has what was typed, and a new preview would replace the error.
-  if (isSame && !document.querySelector('[aria-invalid]')) restore(draft);
+  const isReturnedForm = comment.defaultValue !== '' || document.querySelector('[aria-invalid]') !== null;
+  if (isSame && !isReturnedForm) restore(draft);
 }
+for (const id of new URLSearchParams(location.search).getAll('decided'))
+  sessionStorage.removeItem(`draft ${location.origin}/requests/${encodeURIComponent(id)}`);
 
 function saveDraft() {
-  sessionStorage.setItem('draft', JSON.stringify([...new FormData(decide), ['address', decide.action]]));
+  sessionStorage.setItem(`draft ${decide.action}`, JSON.stringify([...new FormData(decide)]));
 }
 
 function restore(draft) {

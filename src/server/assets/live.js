@@ -69,7 +69,8 @@ function lockDecided(fresh) {
   link.href = location.pathname;
   link.textContent = 'Show the new version';
   const bar = document.querySelector('[data-live=bar-line]');
-  if (isOpen) bar?.replaceChildren('This request has changed. ', link);
+  if (isOpen)
+    bar?.replaceChildren(isEdited ? 'This request has changed. ' : 'This request or its warnings have changed. ', link);
   else bar?.append(' It was edited, so the values on this page are out of date. ', link);
 }
 

@@ -46,9 +46,9 @@ const WAITS: Readonly<Record<Deferral['result'], string>> = {
   nothing_started: "Mandate hasn't been able to start it yet",
 };
 
-// Error codes, code, addresses, IDs, numbers that may be cents, and the parts and commands of Mandate.
+// Error codes, code, addresses, IDs, and the parts and commands of Mandate.
 const TECHNICAL =
-  /\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|(?<![\w#-]|(?:[Oo]rder|[Ii]nvoice|[Tt]icket|[Ii]ssue) )\d{3,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
+  /\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
 
 /** Rewords an action's stored error. A tool's own error stays in sight if it reads like "the card was declined". */
 export function explainStoredError(stored: string): OutcomeReason {
@@ -60,11 +60,16 @@ export function explainStoredError(stored: string): OutcomeReason {
   if (replacement !== undefined) return { reason: replacement[1] };
   const summary = SUMMARIZED.find(([pattern]) => pattern.test(stored));
   if (summary !== undefined) return { reason: summary[1], detail: stored };
-  return TECHNICAL.test(stored) ? { detail: stored } : { reason: stored };
+  return TECHNICAL.test(stored) || mayQuoteCents(stored) ? { detail: stored } : { reason: stored };
 }
 
 export function explainDeferral({ result, reason }: NonNullable<DraftState['deferred']>): OutcomeReason {
   return { reason: WAITS[result], detail: reason };
+}
+
+function mayQuoteCents(error: string): boolean {
+  const isAboutMoney = /amount|balance|limit|total|exceed|refund|pay|charge|cents|max|funds/i.test(error);
+  return isAboutMoney && /(?<![\w#-]|order |invoice )\d{3,}/i.test(error);
 }
 
 function removeRequestIds(rejection: string): string {

@@ -65,7 +65,7 @@ describeOnEachDatabase('notifications of denied calls', (fresh) => {
     expect(ofB?.notification.message).toBe(
       'Agent support was denied 1 call in session support/b: refund(amount: 700), by rule refund: it is too much. List its calls with: mandate show support/b',
     );
-    expect(ofA?.text).toMatch(/denied 2 calls.*Denied calls:\n- Refund, .*\n- Refund, /s);
+    expect(ofA?.text).toMatch(/denied 2 calls.*Denied calls:\n- refund\(amount: 900\), .*\n- refund\(amount: 800\), /s);
     expect([...others, ...(await sendAfter(60))]).toEqual([]);
   });
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { chromium, type Browser, type Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import { createOneTimeSignInToken } from '../../../src/server/sign-in/session.ts';
 import { CallWorld } from '../../support/call-world.ts';
@@ -107,27 +107,33 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     expect(await findPageFaults(page)).toEqual([]);
   });
 
-  it("can't approve before seeing a duplicate that arrived while the request was open", async () => {
+  it("can't approve before seeing that a duplicate arrived or was approved while the request was open", async () => {
     const { id, call } = await refund('A-open', { reason: 'broken' });
     // Otherwise a live update would disable the button first.
     await page.route('**/events', (route) => route.abort());
     await open(`/requests/${id}`);
-    await refund('A-open', { reason: 'damaged' }, { session: call.session });
+    const other = await refund('A-open', { reason: 'damaged' }, { session: call.session });
 
     expect(await press(/^Approve/)).toMatch(/Not approved.*Possible duplicate of/s);
+    await castVote(world.client, other.id, { by: 'ana', verdict: 'approve' });
+    expect(await press(/^Approve/)).toMatch(/Not approved.*which is approved/s);
     expect((await readState(id))?.draft?.status).toBe('pending');
     expect(await press(/^Approve/)).toContain('You approved');
     await page.unrouteAll();
   });
 
-  it('keeps an edit while looking at another page', async () => {
-    await open(`/requests/${(await refund('A-back')).id}`);
+  it('keeps an edit while deciding another request', async () => {
+    const path = `/requests/${(await refund('A-back')).id}`;
+    await open(path);
     await edit('Amount', '199');
-    await open('/inbox');
-    await page.goBack();
+    await open(`/requests/${(await refund('A-between')).id}`);
+    await page.getByLabel('Comment').fill('fine');
+    expect(await press(/^Approve/)).toContain('You approved Refund 249.00 EUR');
+    await open(path);
 
     await page.getByText('Will be 199.00 EUR').waitFor();
     expect(await page.getByRole('textbox', { name: 'Amount' }).inputValue()).toBe('199');
+    expect(await page.locator('textarea:focus').count()).toBe(0);
   });
 
   it('reads one name for a call without a title, with its arguments, and can search for it', async () => {
@@ -169,6 +175,16 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
     expect(await page.locator('.editable .danger').innerText()).toMatch(/^Not approved: [^:]+ order cost\.$/);
     await page.keyboard.type('199');
     expect(await page.locator('textarea:focus').inputValue()).toBe('199');
+  });
+
+  it('is told when the tool is paused while the request is open', async () => {
+    await open(`/requests/${(await refund('A-paused')).id}`);
+    const tool = { scope: 'tool', tool: 'refund' } as const;
+    const order = { by: 'olga', reason: 'checking' };
+    await world.client.pause(tool, order);
+    onTestFinished(async () => void (await world.client.resume(tool, order)));
+
+    expect(await page.locator('p.warnings').innerText()).toContain('until an operator resumes “Refund”');
   });
 
   it('is told how long a rejection lasts, and is offered no reason that sounds like a delay', async () => {

@@ -4,12 +4,13 @@ import { TEMPORAL_AWAY } from '../../../src/policy/call/temporal-away.ts';
 import { UNSTARTED } from '../../../src/policy/call/unstarted.ts';
 import { explainStoredError } from '../../../src/server/record/outcome-reason.ts';
 
-it.each(['Order A-1042 was already refunded.', 'Rejected by ana: 24900 is too much for a worker'])(
-  'shows "%s"',
-  (error) => {
-    expect(explainStoredError(error)).toEqual({ reason: error });
-  },
-);
+it.each([
+  'Booking 1016 was not found.',
+  'Order A-1042 was already refunded.',
+  'Rejected by ana: 24900 is too much for a worker',
+])('shows "%s"', (error) => {
+  expect(explainStoredError(error)).toEqual({ reason: error });
+});
 
 it.each(['amount 24900 exceeds the balance', 'TypeError: x is undefined', '{"code":7}'])('folds "%s"', (error) => {
   expect(explainStoredError(error)).toEqual({ detail: error });
