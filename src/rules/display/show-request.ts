@@ -4,6 +4,7 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { rewordReason, rewordWarning } from '../../judge/display/reword.ts';
 import { showCall, type Audience } from '../../judge/display/show-call.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -33,7 +34,7 @@ export async function showCallRequest(
   return {
     call: showCall({ ...record, context: facts?.context }, judging?.rules, audience),
     warnings: [...duplicates, ...listStoredWarnings(item, state, audience.zone, judging?.show)],
-    why: judging?.explanation ?? explainByReason(item),
+    why: addOtherReasons(judging?.explanation ?? explainByReason(item), state, judging?.rules),
   };
 }
 
@@ -47,6 +48,17 @@ export function listStoredWarnings(
   const { repeatConcern = '', warning: advice = '' } = draft?.call ?? {};
   const remaining = asText(concern)?.replace(repeatConcern, '').replace(advice, '').trim();
   return [remaining, asText(found)].flatMap((text) => (text ? rewordWarning(text, zone, show) : []));
+}
+
+/** Only one rule's reason is stored, although several can require approval. */
+function addOtherReasons(why: string, { question, draft }: RequestState, rules: RuleSet | undefined): string {
+  // A call that was judged again cites the line numbers of newer rules.
+  if (rules === undefined || draft?.call?.rulesVersion !== question?.subject.context['rulesVersion']) return why;
+  const cited = draft?.call?.lines ?? [];
+  const asking = rules.lines.filter(({ verdict, line = 0 }) => verdict === 'ask' && cited.includes(line));
+  const reasons = new Set(asking.flatMap(({ because = [] }) => because));
+  const others = [...reasons].filter((reason) => !why.toLowerCase().includes(reason.toLowerCase()));
+  return [why, ...others.map((reason) => ensureEndPunctuation(capitalizeFirstLetter(reason)))].join(' ');
 }
 
 function explainByReason(item: InboxItem): string {

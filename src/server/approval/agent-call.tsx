@@ -2,7 +2,6 @@ import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import {
   createAllowForSessionEdit,
@@ -13,7 +12,6 @@ import {
 import { nameAgent, nameSession, type NamedSession } from '../../policy/display-names.ts';
 import { readInlineDiff } from '../../policy/review/diff.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
-import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -27,6 +25,8 @@ interface AgentCallProps {
   readonly call: CodingAgentCallRequest;
   /** Its arguments, as its rule labels them. */
   readonly rows: readonly ShownValue[];
+  /** Several tools can share a title, so it may not say which one runs. */
+  readonly isTitled: boolean;
   /** When the session ended. */
   readonly endedAt: string | undefined;
   readonly edits: EditableFields | undefined;
@@ -36,7 +36,7 @@ interface AgentCallProps {
 }
 
 /** Shows the arguments of a call, and where it runs. */
-export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: AgentCallProps): Html {
+export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, input, session, folder, isForSession } = call;
   const quoted = toQuotedAction(call, edits?.fields.map(({ name }) => name) ?? []);
   // A command and a diff have all arguments, but not the links of the rule.
@@ -54,6 +54,7 @@ export function RequestedCall({ call, rows, endedAt, edits, editor, clock }: Age
       )}
       <ActionRows target={{}} payload={quoted === undefined ? input : {}} rows={shown} edits={edits} />
       <ul class="call-place small">
+        {isTitled && <li>Tool: {escapeNonAscii(nameToolInWords(call.tool))}</li>}
         {folder !== undefined && (
           <li>
             Folder <code>{escapeNonAscii(folder)}</code>
@@ -88,13 +89,11 @@ interface WhyProps {
 }
 
 /** Shows why a call needs approval, with its rules and the agent's own reason. */
-export function WhyItAsks({ call: { client, reason }, why, rules: { lines, reasons = [] } }: WhyProps): Html {
-  const further = reasons.filter((each) => !why.toLowerCase().includes(each.toLowerCase()));
-  const sentences = [why, ...further.map((each) => ensureEndPunctuation(capitalizeFirstLetter(each)))];
+export function WhyItAsks({ call: { client, reason }, why, rules: { lines } }: WhyProps): Html {
   return (
     <section class="why">
       <h2>Why it needs approval</h2>
-      <p>{escapeMisleadingCharacters(sentences.join(' '))}</p>
+      <p>{escapeMisleadingCharacters(why)}</p>
       {lines.length > 0 && <FoldedLines lines={lines} />}
       {reason !== undefined && (
         <Quote who={`${nameAgent(client)} explains`}>

@@ -148,7 +148,11 @@ export function RequestPage(props: RequestProps): Html {
           {call === undefined ? (
             <RequestedAction item={item} author={author} editor={editor} edits={edits} />
           ) : (
-            <RequestedCall {...{ call, rows, edits, editor, clock }} endedAt={session?.endedAt} />
+            <RequestedCall
+              {...{ call, rows, edits, editor, clock }}
+              isTitled={item.call?.namedBy === 'title'}
+              endedAt={session?.endedAt}
+            />
           )}
           {editor !== undefined && <EditedValues {...{ item, state, editor, setting }} />}
           {call !== undefined && <WhyItAsks call={call} why={why} rules={rules} />}

@@ -21,8 +21,6 @@ export interface RequestRules {
   readonly show: readonly ShowField[];
   /** The `because` of the rule that makes the call irreversible, or else of the one that requires approval. */
   readonly irreversibleBecause?: string | undefined;
-  /** The `because` of each rule that requires approval. */
-  readonly reasons?: readonly string[];
   /** The `by` of the tool's budget. */
   readonly by?: string | undefined;
 }
@@ -48,9 +46,8 @@ export async function readRequestRules(
   const explained = matching.filter(({ because }) => because !== undefined);
   const cause =
     explained.find(({ isIrreversible }) => isIrreversible) ?? explained.find(({ verdict }) => verdict === 'ask');
-  const reasons = [...new Set(cited.flatMap(({ verdict, because = [] }) => (verdict === 'ask' ? because : [])))];
   const by = findSeriesExpression(rules, tool);
-  return { lines: quoteRuleLines(text, numbers), show, by, reasons, irreversibleBecause: cause?.because };
+  return { lines: quoteRuleLines(text, numbers), show, by, irreversibleBecause: cause?.because };
 }
 
 /** Returns the entries of allow, ask and deny that begin in these lines of a file, each with all its lines of YAML. */

@@ -148,8 +148,7 @@ describe.skipIf(inject('chromium') === '')("an approver who isn't an operator", 
   });
 
   it("reads the rule's reason when confirming an irreversible call", async () => {
-    await open(`/requests/${(await refund('A-final')).id}`);
-
+    expect(await open(`/requests/${(await refund('A-final')).id}`)).toMatch(/Why it needs.*Cash refunds are final/s);
     expect(await press(/^Approve/)).toContain('This cannot be undone. Cash refunds are final.');
     expect(await findPageFaults(page)).toEqual([]);
   });
