@@ -1,5 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { includesSubject, subjectOf } from '../../contract/dispatch/subject.ts';
+import { includesSubject, subjectOf, isHookCall } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { findAgentNamedInRequest } from './request-summary.ts';
@@ -7,6 +7,9 @@ import { findAgentNamedInRequest } from './request-summary.ts';
 export function describePauseDelayingAction(item: InboxItem, pauses: readonly PauseView[]): string | undefined {
   const agent = findAgentNamedInRequest(item);
   const pause = pauses.find((each) => {
+    // A hook's call is only held by a pause that names its tool, agent or run.
+    const isGeneral = each.scope === 'executors' || (each.scope === 'tool' && (each.tool ?? item.kind) === item.kind);
+    if (isGeneral && isHookCall(item.action)) return false;
     switch (each.scope) {
       case 'everything':
         return each.still?.includes('effects') === true;
