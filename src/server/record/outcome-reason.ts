@@ -48,7 +48,7 @@ const WAITS: Readonly<Record<Deferral['result'], string>> = {
 
 // Error codes, code, addresses, IDs, and the parts and commands of Mandate.
 const TECHNICAL =
-  /\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
+  /(?:^|HTTP |status |code )[45]\d\d\b|\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
 
 /** Rewords an action's stored error. A tool's own error stays in sight if it reads like "the card was declined". */
 export function explainStoredError(stored: string): OutcomeReason {
