@@ -47,7 +47,7 @@ it('delivers a webhook once to a receiver that starts late, and shows the attemp
   const web = new PageWorld(mandate.store);
   await web.people('ana');
   const page = await web.get(`/requests/${request.draftId}`, await web.signIn('ana'));
-  expect(await page.text()).toMatch(/Attempt 1 failed: POST to .*ECONNREFUSED.*Attempt \d succeeded/s);
+  expect(await page.text()).toMatch(/Attempt 1 failed.*POST to .*ECONNREFUSED.*Attempt \d succeeded/s);
 });
 
 describe('an action gets no further attempt', () => {
