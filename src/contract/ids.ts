@@ -71,6 +71,10 @@ export function sessionIdOfLedgerRun(run: string): string {
   return stripPrefix(run, SESSION);
 }
 
+export function isSessionLedgerRun(run: string): boolean {
+  return sessionIdOfLedgerRun(run) !== run;
+}
+
 export function notificationActivityId(notificationId: string): string {
   return `notice/${notificationId}`;
 }

@@ -11,6 +11,7 @@ import { countText } from '../../policy/review/phrases.ts';
 import { showCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { toLabel } from '../../values/label.ts';
+import { redactSecrets } from '../../values/secrets.ts';
 import { type Clock, toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -100,7 +101,7 @@ function toEvent(
   if (shown === undefined) return undefined;
   const subject = shown.namedBy === 'title' ? { ...shown, preview: listOtherValues(shown) } : shown;
   const reason = state && getRequestOutcome(state).reason;
-  const notes = reason === undefined ? [] : [capitalizeFirstLetter(reason)];
+  const notes = reason === undefined ? [] : [capitalizeFirstLetter(redactSecrets(reason))];
   const action = state && describeCallAction(state, call.time);
   if (action !== undefined) return { ...describeSessionCall(action, subject, state), notes };
   const isDenied = call.verdict === 'deny' && !call.isWatched;

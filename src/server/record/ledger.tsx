@@ -1,4 +1,4 @@
-import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
+import { isSessionLedgerRun } from '../../contract/ids.ts';
 import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
 import { CHAIN_PROMISE } from '../../policy/audit/verification-text.ts';
 import { Values } from '../approval/values.tsx';
@@ -161,7 +161,7 @@ function Filters({
 }
 
 function nameRunFilter(run: string, { runs }: EntryNames): string {
-  if (sessionIdOfLedgerRun(run) !== undefined) return 'One session';
+  if (isSessionLedgerRun(run)) return 'One session';
   return runs.get(run)?.title ?? 'Related entries';
 }
 

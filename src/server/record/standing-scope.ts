@@ -1,5 +1,5 @@
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
+import { isSessionLedgerRun } from '../../contract/ids.ts';
 import type { StandingApprovalScope } from '../../contract/standing-approval.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { showCall } from '../../judge/display/show-call.ts';
@@ -20,7 +20,7 @@ export async function describeStandingScope(
     ? targets.map(describeTool).join(' or ')
     : `${kinds.map(toLabel).join(' or ')} for ${targets.map(describeTarget).join(' or ')}`;
   const who = agents.map((agent) => (agent === '*' ? 'any agent' : nameAgent(agent))).join(' or ');
-  const where = run === undefined ? '' : ` in one ${sessionIdOfLedgerRun(run) === undefined ? 'run' : 'session'}`;
+  const where = run === undefined ? '' : ` in one ${isSessionLedgerRun(run) ? 'session' : 'run'}`;
 
   // Different tools and agents can count in different units.
   const [tool = '*', agent = '*'] = [targets[0]?.['tool'], agents[0]];
