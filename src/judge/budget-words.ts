@@ -19,8 +19,6 @@ const PERIODS = new Map([
   ['d', 'day'],
 ]);
 
-const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 6, useGrouping: false });
-
 /** Returns `150.00 EUR per 30 days for each customer`. */
 export function describeBudgetInWords(formats: ValueFormats, budget: Budget): string {
   return `${describeMaximum(formats, budget)} ${describeBudgetScope(formats, budget)}`;
@@ -29,7 +27,8 @@ export function describeBudgetInWords(formats: ValueFormats, budget: Budget): st
 /** Returns `60.00 of 150.00 EUR left`. */
 export function describeBudgetLeft(formats: ValueFormats, budget: Budget, left: number): string {
   const amount = budget.sum === undefined ? undefined : formatRuleValue(formats, budget.sum, left);
-  const withoutUnit = amount?.split(' ', 1)[0] ?? NUMBER.format(left);
+  const withoutUnit =
+    amount?.split(' ', 1)[0] ?? left.toLocaleString('en', { maximumFractionDigits: 6, useGrouping: false });
   return `${withoutUnit} of ${describeMaximum(formats, budget)} left`;
 }
 

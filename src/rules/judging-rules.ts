@@ -17,8 +17,8 @@ export interface JudgingRules {
   readonly text: string;
   readonly rules: RuleSet;
   readonly show: readonly ShowField[];
-  /** Why the call asks, if the rules explain that better than the recorded reason. */
-  readonly explanation: string | undefined;
+  /** Says why the call needs approval, if that beats the recorded reason. It judges the call several times. */
+  readonly explain: () => string | undefined;
 }
 
 interface Reader {
@@ -46,28 +46,29 @@ export async function readJudgingRules(
   const context = item.facts?.context;
   const call = { tool: asked.tool, input, context };
   const show = findFormats(call, rules, typeof line === 'number' ? line : undefined);
-  if (asked.isFromHook || typeof because !== 'string') return { text, rules, show, explanation: undefined };
+  if (asked.isFromHook || typeof because !== 'string') return { text, rules, show, explain: () => undefined };
 
   // The built-in rules also judge the tools of MCP servers.
   const isOwnTool = !asked.tool.includes('/');
   const ownLines = listToolLines(asked.tool, rules);
   const alias = draft?.call?.alias;
   const hasAliasLines = alias !== undefined && listToolLines(alias, rules).some((each) => !ownLines.includes(each));
-  const explanation = explainAsking({
-    call,
-    rules,
-    because,
-    show,
-    zone,
-    values: { input, ...omitUndefined({ context: seesFacts ? context : undefined }) },
-    isEdited: draft !== undefined && findEdits(draft) !== undefined,
-    doLinesSuffice:
-      isOwnTool &&
-      !hasAliasLines &&
-      approvalRules !== undefined &&
-      minimumRuleForCall(approvalRules, item.action).allowNone,
-  });
-  return { text, rules, show, explanation };
+  const explain = (): string | undefined =>
+    explainAsking({
+      call,
+      rules,
+      because,
+      show,
+      zone,
+      values: { input, ...omitUndefined({ context: seesFacts ? context : undefined }) },
+      isEdited: draft !== undefined && findEdits(draft) !== undefined,
+      doLinesSuffice:
+        isOwnTool &&
+        !hasAliasLines &&
+        approvalRules !== undefined &&
+        minimumRuleForCall(approvalRules, item.action).allowNone,
+    });
+  return { text, rules, show, explain };
 }
 
 /** Returns what the terminal, notifications and the API say about a call. That may pass through Temporal, so it has no facts. */
@@ -76,9 +77,9 @@ export async function describeByRules(
   state: RequestState,
   store: Pick<Store, 'rules'>,
 ): Promise<Pick<InboxItem, 'explanation' | 'inCents'>> {
-  const { show = [], explanation } = (await readJudgingRules(item, state, store, { seesFacts: false })) ?? {};
+  const { show = [], explain } = (await readJudgingRules(item, state, store, { seesFacts: false })) ?? {};
   const inCents = show.flatMap(({ path, isInCents }) =>
     isInCents && path?.startsWith('input.') ? path.slice('input.'.length) : [],
   );
-  return omitUndefined({ explanation, inCents: inCents.length === 0 ? undefined : inCents });
+  return omitUndefined({ explanation: explain?.(), inCents: inCents.length === 0 ? undefined : inCents });
 }

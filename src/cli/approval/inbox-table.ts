@@ -1,4 +1,5 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
 import { truncate } from '../../values/truncate.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
@@ -31,7 +32,10 @@ export function formatInbox(rows: readonly InboxRow[], width: number): string {
 function formatForPipe(rows: readonly InboxRow[]): string {
   const fixed = [
     { head: 'request', cells: rows.map(({ requestId }) => shortenId(requestId)) },
-    { head: 'from', cells: rows.map((row) => shorten(row.repository ?? describeOrigin(row), MAX_PLACE)) },
+    {
+      head: 'from',
+      cells: rows.map((row) => shorten(row.repository ?? sessionIdOfLedgerRun(row.runId ?? ''), MAX_PLACE)),
+    },
     { head: 'needs', cells: rows.map(describeNeeds) },
     { head: 'age', cells: rows.map(describeAge) },
     { head: 'due', cells: rows.map(describeDeadline) },
@@ -50,11 +54,6 @@ function formatForPipe(rows: readonly InboxRow[]): string {
 
 export function formatTimeLeft(waitsUntil: string): string {
   return `${formatDuration(Date.parse(waitsUntil) - Date.now())} left`;
-}
-
-/** The run of a tool call is only the ledger's name for its session. */
-function describeOrigin({ runId = '' }: InboxRow): string {
-  return runId.replace(/^session\//, '');
 }
 
 function describeTitle({ priority, title }: InboxRow): string {

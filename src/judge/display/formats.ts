@@ -19,15 +19,15 @@ export interface DisplayField extends ShowField {
  */
 export function findFormats(call: ClientToolCall, rules: RuleSet, line?: number): readonly DisplayField[] {
   const own = findShow(call, rules, line);
-  const shared = listSharedFormats(call, rules);
+  const shared = listSharedFormats(call, rules, own);
   return [...own, ...shared.filter(({ path }) => own.every((field) => field.path !== path))];
 }
 
 /** Leaves out a value if the rules disagree about its unit, because a plain number is better than a wrong amount. */
-function listSharedFormats(call: ClientToolCall, rules: RuleSet): DisplayField[] {
+function listSharedFormats(call: ClientToolCall, rules: RuleSet, own: readonly ShowField[]): DisplayField[] {
   const values = { input: call.input as JsonObject, context: (call.context ?? {}) as JsonObject };
   const offered = listToolLines(call.tool, rules)
-    .filter((rule) => rule.show !== undefined && matchesAtSomeAmount(rule, values, rules))
+    .filter((rule) => rule.show !== undefined && rule.show !== own && matchesAtSomeAmount(rule, values, rules))
     .flatMap(({ show = [] }) => show.filter((field) => fitsCall(field, values)));
   return offered.flatMap((field, index) => {
     const isFirst = offered.findIndex(({ path }) => path === field.path) === index;

@@ -34,7 +34,7 @@ export async function showCallRequest(
   return {
     call: showCall({ ...record, context: facts?.context }, judging?.rules, audience),
     warnings: [...duplicates, ...listStoredWarnings(item, state, audience.zone, judging?.show)],
-    why: addOtherReasons(judging?.explanation ?? explainByReason(item), state, judging?.rules),
+    why: addOtherReasons(judging?.explain() ?? explainByReason(item), state, judging?.rules),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { asText } from '../../values/own-value.ts';
@@ -22,17 +23,7 @@ export function RejectWithReasonButtons(): Html {
 
 export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
   return (
-    <form
-      class="sheet"
-      id="reject"
-      popover="auto"
-      tabindex={-1}
-      method="post"
-      action={requestPath(item.requestId)}
-      aria-labelledby="reject-title"
-    >
-      <HiddenDecisionFields item={item} viewer={viewer} />
-      <input type="hidden" name="verdict" value="reject" />
+    <RejectingForm id="reject" item={item} viewer={viewer}>
       <h2 id="reject-title">Why are you rejecting this?</h2>
       <p class="small">{explainRejection(item)} To decide later, go back and leave the request open.</p>
       <RejectWithReasonButtons />
@@ -51,7 +42,7 @@ export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
           Reject
         </button>
       </p>
-    </form>
+    </RejectingForm>
   );
 }
 
@@ -64,17 +55,7 @@ function explainRejection(item: InboxItem): string {
 /** Asks for the text with which the work returns to the agent. */
 export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
   return (
-    <form
-      class="sheet"
-      id="changes"
-      popover="auto"
-      tabindex={-1}
-      method="post"
-      action={requestPath(item.requestId)}
-      aria-labelledby="changes-title"
-    >
-      <HiddenDecisionFields item={item} viewer={viewer} />
-      <input type="hidden" name="verdict" value="reject" />
+    <RejectingForm id="changes" item={item} viewer={viewer}>
       <input type="hidden" name="comments" />
       <h2 id="changes-title">{isAnswer(item) ? 'Reply' : 'Request changes'}</h2>
       <ul class="comment-list small"></ul>
@@ -93,6 +74,24 @@ export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
           Send to the agent
         </button>
       </p>
+    </RejectingForm>
+  );
+}
+
+function RejectingForm({ id, item, viewer, children }: PropsWithChildren<FormProps & { id: string }>): Html {
+  return (
+    <form
+      class="sheet"
+      id={id}
+      popover="auto"
+      tabindex={-1}
+      method="post"
+      action={requestPath(item.requestId)}
+      aria-labelledby={`${id}-title`}
+    >
+      <HiddenDecisionFields item={item} viewer={viewer} />
+      <input type="hidden" name="verdict" value="reject" />
+      {children}
     </form>
   );
 }

@@ -95,11 +95,7 @@ export async function loadItems(
 }
 
 /** Returns requests with their calls in the viewer's terms. Omits those without approvers. */
-export async function showItems(
-  states: readonly RequestState[],
-  store: DisplayStore,
-  clock: Clock,
-): Promise<ShownItem[]> {
+async function showItems(states: readonly RequestState[], store: DisplayStore, clock: Clock): Promise<ShownItem[]> {
   const calls = await showStoredCalls(states, store, toAudience(clock));
   return extractInboxItems(states).map((item) => ({ ...item, call: calls.get(item.requestId) }));
 }

@@ -1,7 +1,8 @@
+import { toInboxItem } from '../../policy/approval/inbox-item.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { showStoredCalls } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { summarizeRequest } from '../approval/request-summary.ts';
-import { showItems } from '../approval/requests.tsx';
 import { toAudience, type Clock } from '../frame/clock.ts';
 import { actionTitle } from '../record/action-title.ts';
 
@@ -12,11 +13,11 @@ export async function loadRunTitles(
   clock: Clock,
 ): Promise<ReadonlyMap<string, string>> {
   const states = await store.requests.listStates({ ids, limit: ids.length });
-  const unasked = states.filter(({ question }) => question === undefined);
-  const calls = await showStoredCalls(unasked, store, toAudience(clock));
-  const items = await showItems(states, store, clock);
-  return new Map([
-    ...unasked.map((state) => [state.requestId, calls.get(state.requestId)?.name ?? actionTitle(state)] as const),
-    ...items.map((item) => [item.requestId, summarizeRequest(item).sentence] as const),
-  ]);
+  const calls = await showStoredCalls(states, store, toAudience(clock));
+  const findTitle = (state: RequestState): string => {
+    const call = calls.get(state.requestId);
+    if (state.question === undefined) return call?.name ?? actionTitle(state);
+    return summarizeRequest({ ...toInboxItem(state, state.question), call }).sentence;
+  };
+  return new Map(states.map((state) => [state.requestId, findTitle(state)]));
 }
