@@ -50,7 +50,7 @@ export interface RuleLine {
   readonly title?: string;
   /** The values with which a request begins. They decide nothing, so their facts are not among `facts`. */
   readonly show?: readonly ShowField[];
-  /** A CEL condition on `input`, `context` and `now`. */
+  /** A CEL condition on `input`, `context`, `now` and `branch`. */
   readonly when?: string;
   /** The paths below `context` that `when` and the budget read. Unset if they read none. */
   readonly facts?: readonly FactPath[];
@@ -66,9 +66,18 @@ export type Evaluate = (
   input: ClientToolCall['input'],
   context?: ClientToolCall['context'],
   now?: number,
+  branch?: string,
 ) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 
 const MAX_QUOTED = 120;
+
+/** The fault of a condition that only lacks the branch. */
+export const UNKNOWN_BRANCH = "Mandate can't tell which branch the call would run on";
+
+/** A quick check that needs no CEL parser. It also matches `input.branch`. */
+export function mentionsBranch(condition: string | undefined): boolean {
+  return condition?.includes('branch') === true;
+}
 
 /** Returns the line as it is written, such as `refund when input.amount > 1000`. */
 export function describeLine({ text, when }: RuleLine): string {
@@ -152,6 +161,10 @@ export function applyCondition(line: RuleLine, call: ClientToolCall, evaluate = 
   const { isIrreversible, ...unmarked } = line;
   const met = isIrreversible === true ? line : unmarked;
   const fault = result.ok ? 'it returns neither true nor false' : result.message.replace(/\.$/, '');
+  if (fault === UNKNOWN_BRANCH) {
+    const reason = line.because === undefined ? '' : `: ${line.because}`;
+    return { ...met, because: `${fault}, so the rule applies${reason}`, fault };
+  }
   if (line.facts === undefined) {
     const cause = fault.length > 2 * MAX_QUOTED ? fault.replace(/, in: .*/s, '') : fault;
     const because = `the condition cannot be evaluated for these arguments (${cause}); check their names and types`;
@@ -184,10 +197,13 @@ export function findMissingFact({ facts = [] }: RuleLine, { context = {} }: Clie
   return undefined;
 }
 
+/** The part of a denial's default reason that only concerns the model. */
+export const CHANGE_THE_RULE = '; if you need the call, ask a person to change the rule';
+
 const DEFAULT_REASONS = {
   allow: 'the rules file allows this call',
   ask: 'the rules file requires an approval for this call',
-  deny: 'the rules file denies this call; if you need the call, ask a person to change the rule',
+  deny: `the rules file denies this call${CHANGE_THE_RULE}`,
 } as const;
 
 export function explainLine({ verdict, because }: RuleLine): string {

@@ -66,6 +66,25 @@ it.runIf(HAS_TMUX)(
   },
 );
 
+it.runIf(HAS_TMUX)('overrides a denial after a Yes to "# ask:", but not after a No, without a server', async () => {
+  const place = await open(CODING_AGENTS.claude, RULES.replace('ask:', 'deny:'));
+  const steps = [release('plain'), `${release('yes')} # ask: it is urgent`, `${release('no')} # ask: once more`];
+  const told = await place.session(steps, {
+    async attend(screen) {
+      await screen.waitFor(/it is urgent[^]*denied this call by rule tee[^]*Yes overrides/);
+      await screen.press(['1'], () => place.done().length > 0);
+      await screen.waitFor(/once more[^]*Yes overrides/);
+      await screen.press(['2'], () => screen.shows(INTERRUPTED));
+      await screen.press(['/exit', 'Enter'], () => screen.hasEnded());
+    },
+  });
+
+  expect(told[0]).toContain('# ask: REASON');
+  expect(place.done()).toEqual(['yes']);
+  expect(existsSync(join(dirname(place.project), 'data/dev.log'))).toBe(false);
+  expect(await listResults(place)).toEqual(['denied', true, false]);
+});
+
 it.runIf(HAS_TMUX)('records that a command has run if the person interrupts it after her Yes', async () => {
   const place = await open(CODING_AGENTS.claude);
   await place.session([`${release('started')}; sleep 100`], {
@@ -112,14 +131,15 @@ it('lets no approval lift the list of allowed tools of Claude Code without a ter
 it.for([CODING_AGENTS.claude, CODING_AGENTS.codex])(
   'runs no call unasked in $name without a terminal',
   async (agent) => {
-    const place = await open(agent, RULES.replace('60s', '1s'));
+    const place = await open(agent, `${RULES.replace('60s', '1s')}deny: [echo denied]\n`);
     await place.mandate('init', '--yes', '--agent', 'claude');
     // As if Claude Code in a terminal had started the client.
-    const told = await place.session([release('unasked'), place.interrupt], {
+    const told = await place.session([release('unasked'), `${release('denied')} # ask: please`, place.interrupt], {
       env: { CLAUDE_CODE_SESSION_ATTENDED: '1' },
     });
 
-    expect(told[0]).toMatch(/Waiting for approval|still starting/);
+    const waiting = expect.stringMatching(/Waiting for approval|still starting/);
+    expect(told).toEqual([waiting, waiting]);
     expect(place.done()).toEqual([]);
   },
 );

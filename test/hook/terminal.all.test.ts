@@ -8,9 +8,12 @@ import { HookHome } from './hook-home.ts';
 
 const SETTINGS = 'home/.claude/settings.json';
 const ATTENDED = { CLAUDE_CODE_SESSION_ATTENDED: '1' };
+const EXCEPTION = 'git commit --no-verify -m x # ask: the hook is broken';
 const RULES = `version: 2
 extends: built-in
 wait: 1s
+deny:
+  - ./reset.sh
 ask:
   - ./release.sh
   - { run: ./wipe.sh, because: it has no backup, irreversible: true }
@@ -45,7 +48,7 @@ async function read<Shown>(home: HookHome, ...args: string[]): Promise<Shown> {
 
 it('asks in the terminal, starts nothing, and records whether each call ran', async () => {
   const home = createHome();
-  expect(await home.mandate(['init', '--yes'])).toContain('Claude Code asks you in its terminal');
+  expect(await home.mandate(['init', '--yes'])).toMatch(/asks you in its terminal[^]*claude --bg.*use the inbox/);
   const writeResult = (id: string, fields: object): void => {
     const line = { message: { content: [{ type: 'tool_result', tool_use_id: id }] }, ...fields };
     appendFileSync(home.path('s1.jsonl'), `${JSON.stringify(line)}\n`);
@@ -88,6 +91,27 @@ it('asks in the terminal, starts nothing, and records whether each call ran', as
   expect(['dev.log', 'temporal.db'].filter((name) => existsSync(home.path(`data/${name}`)))).toEqual([]);
 });
 
+it('asks in the terminal whether to override a denial, and a Yes covers only that call', async () => {
+  const home = createHome();
+  await home.init();
+  const command = './reset.sh # ask: it is a copy';
+
+  const answer = await home.runHook(SETTINGS, 'PreToolUse', toMessage(home, command), { env: ATTENDED });
+  expect(JSON.parse(answer).hookSpecificOutput).toMatchObject({
+    permissionDecision: 'ask',
+    permissionDecisionReason:
+      'Mandate denied this call by rule ./reset.sh: the rules file denies this call. Yes overrides the denial once, and runs the whole command.',
+  });
+  await home.runHook(SETTINGS, 'PostToolUse', toMessage(home, command, { hook_event_name: 'PostToolUse' }));
+
+  expect(await call(home, './reset.sh')).toMatch(/^deny/);
+  expect(await call(home, command, { tool_use_id: 'call_2' })).toBe('ask');
+  const { calls } = await read<AgentSessionView>(home, 'show', 'claude/s1');
+  expect(calls.filter(({ hasRun }) => hasRun)).toMatchObject([
+    { because: expect.stringContaining('override a denial (it is a copy)') },
+  ]);
+});
+
 it('leaves to the inbox what the terminal cannot decide', async () => {
   const home = createHome('.codex');
   await home.init();
@@ -98,7 +122,9 @@ it('leaves to the inbox what the terminal cannot decide', async () => {
     isForInbox(home, './pay.sh'),
     isForInbox(home, './urgent.sh'),
     isForInbox(home, './build.sh'),
-    isForInbox(home, 'git commit --no-verify -m x # ask: the hook is broken'),
+    isForInbox(home, `./pay.sh && ${EXCEPTION}`),
+    isForInbox(home, EXCEPTION, {}, { CLAUDE_CODE_SESSION_ATTENDED: '0' }),
+    isForInbox(home, EXCEPTION, {}, ATTENDED, 'home/.codex/hooks.json'),
     isForInbox(home, './release.sh', {}, { CLAUDE_CODE_SESSION_ATTENDED: '0' }),
     // These clients inherit the variable if Claude Code starts them.
     isForInbox(home, './release.sh', {}, ATTENDED, 'home/.codex/hooks.json'),

@@ -2,13 +2,17 @@ import { formatQuestionAnswer, type CallDetails } from '../../adapters/claude/qu
 import { toRecordedCall } from '../../agent-runtime/calls/describe-call.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
+import { CHANGE_THE_RULE } from '../../judge/rule-line.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
+import { truncate } from '../../values/truncate.ts';
 import { isBacklogFull } from '../local-calls.ts';
 import { findInboxCause, needsInbox } from './inbox-cause.ts';
 import { openQuestion } from './open-questions.ts';
 
-/** A session of Claude Code that a person attends, and whose hook may ask her there. */
+const MAX_REASON = 300;
+
+/** A session of Claude Code that a person attends, and whose hook may ask them there. */
 export interface Terminal extends CallDetails {
   readonly hookFolder: string;
   readonly sessionFolder: string | undefined;
@@ -27,7 +31,12 @@ export function askInTerminal(
     if (needsInbox(hookFolder, call, decision)) return undefined;
     if (findInboxCause(hookFolder, [sessionFolder, call.folder]) !== undefined) return undefined;
     const id = `terminal-${Date.now()}-${process.pid}`;
-    const asked = { ...toRecordedCall(call, decision), id, result: 'asked', askedIn: 'terminal' } as const;
+    const asked = {
+      ...toRecordedCall(call, noteException(decision)),
+      id,
+      result: 'asked',
+      askedIn: 'terminal',
+    } as const;
     openQuestion(hookFolder, asked, callId, transcript);
   } catch {
     // A damaged file may have had a rejection, and a full disk would lose the record.
@@ -36,8 +45,20 @@ export function askInTerminal(
   return formatQuestionAnswer(explainQuestion(decision));
 }
 
-function explainQuestion({ rule, because, line, isIrreversible }: RuleDecision): string {
-  const reason = escapeControls(redactSecrets(`Mandate asks because of rule ${rule}: ${because}.`));
+/** The record must show that a Yes overrode a denial, even if its title cuts off the `# ask:` comment. */
+function noteException(decision: RuleDecision): RuleDecision {
+  if (decision.reason === undefined) return decision;
+  const reason = truncate(redactSecrets(decision.reason), MAX_REASON);
+  return { ...decision, because: `the agent asked to override a denial (${reason}): ${decision.because}` };
+}
+
+/** Claude Code shows the command above this text, including the agent's reason. */
+function explainQuestion({ rule, because, line, isIrreversible, reason }: RuleDecision): string {
+  const isException = reason !== undefined;
+  const start = isException ? 'Mandate denied this call by rule' : 'Mandate asks because of rule';
+  const sentences = [`${start} ${rule}: ${because.replace(CHANGE_THE_RULE, '')}.`];
   // The reasons of the built-in rules say this themselves.
-  return isIrreversible === true && line !== undefined ? `${reason} This cannot be undone.` : reason;
+  if (isIrreversible === true && line !== undefined) sentences.push('This cannot be undone.');
+  if (isException) sentences.push('Yes overrides the denial once, and runs the whole command.');
+  return escapeControls(redactSecrets(sentences.join(' ')));
 }

@@ -25,8 +25,8 @@ export function findInboxCause(hookFolder: string, folders: readonly string[]): 
 
 /** Returns whether a call that asks has something of its own that only the inbox can do. */
 export function needsInbox(hookFolder: string, call: HookCall, decision: RuleDecision): boolean {
-  const { terms = {}, budget, reason } = decision;
-  if (Object.keys(terms).length > 0 || budget !== undefined || reason !== undefined) return true;
+  const { terms = {}, budget } = decision;
+  if (Object.keys(terms).length > 0 || budget !== undefined) return true;
   return restrictsTool(readServerSettings(hookFolder), call.tool) || hasRequestInForce(hookFolder, call);
 }
 

@@ -21,7 +21,8 @@ export function describeQuestionPlace(hookFolder: string, project: string, rules
   const cause = rules.approvers === undefined ? findInboxCause(hookFolder, [project]) : 'the rules name approvers';
   if (cause !== undefined) return `Questions appear in the inbox, because ${escapeControls(cause)}.`;
   return [
-    'Claude Code asks you in its terminal, unless a line names approvers or a budget. All other questions appear in the inbox.',
+    'Claude Code asks you in its terminal when a call needs approval, or when it wants to override a denial.',
+    'Other clients, "claude --bg", "claude --print" and rules with approvers, a deadline or a budget use the inbox.',
     'To get every question in the inbox, run: mandate init --ask-in inbox',
   ].join('\n');
 }
