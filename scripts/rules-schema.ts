@@ -58,7 +58,9 @@ const Line = z.strictObject({
     'Exceptions to this rule. An exception for a command must match the whole command.',
   ),
   because: z.string().optional().describe('The reason, shown to the model and the approver.'),
-  when: Text.optional().describe('A CEL condition that can read input, context and now, such as input.amount > 100.'),
+  when: Text.optional().describe(
+    'A CEL condition that can read input, context, now and branch, such as input.amount > 100.',
+  ),
   budget: z
     .union([Budget, z.array(Budget).min(1)])
     .optional()

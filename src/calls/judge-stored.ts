@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
+import { selectServerRules } from '../rules/laptop-rules.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { judgeExampleCalls } from '../judge/corpus.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
@@ -123,9 +124,8 @@ function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loa
   const { rules } = loaded;
   const { hookTerms, because } = draft.call;
   if (hookTerms !== undefined) {
-    const lines = rules.lines.filter(({ line }) => line !== undefined);
-    const { platform = inferPlatform(call.folder) } = hookTerms;
-    const [own] = judgeExampleCalls([{ ...call, platform }], { ...rules, lines });
+    const { platform = inferPlatform(call.folder), hasCopy = false } = hookTerms;
+    const [own] = judgeExampleCalls([{ ...call, platform }], selectServerRules(rules, hasCopy));
     const terms = combineTerms([own?.terms, ...hookTerms.terms], rules.approvers ?? hookTerms.approvers);
     const cited = { rule: own?.rule ?? '', line: own?.line, lines: own?.lines, source: { loaded, folder: '' } };
     return { ...cited, verdict: 'ask', because, terms, hookTerms };

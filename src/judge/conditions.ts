@@ -1,20 +1,28 @@
 import type { Json, JsonObject } from '../contract/json.ts';
-import { evaluateExpression } from '../policy/run/condition.ts';
+import { evaluateExpression, readsVariable } from '../policy/run/condition.ts';
 import { impliesCondition } from './compare-conditions.ts';
-import type { Evaluate } from './rule-line.ts';
+import { type Evaluate, UNKNOWN_BRANCH, mentionsBranch, type RuleLine } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluateCondition: Evaluate = (expression, input, context = {}, now = Date.now()) => {
+export const evaluateCondition: Evaluate = (expression, input, context = {}, now = Date.now(), branch = undefined) => {
   const run = (given: Json): ReturnType<Evaluate> =>
     evaluateExpression(expression, given as JsonObject, { isStrict: true, now });
-  const names = { input, context } as JsonObject;
+  const names = { input, context, branch } as JsonObject;
   const result = run(names);
   if (result.ok) return result;
   // Under a strict schema, models send null for an argument that they omit.
   const withoutNulls = run(omitNulls(names));
-  return withoutNulls.ok ? withoutNulls : result;
+  if (withoutNulls.ok) return withoutNulls;
+
+  const mayLackBranch = branch === undefined && mentionsBranch(expression);
+  const lacksOnlyBranch = mayLackBranch && evaluateCondition(expression, input, context, now, 'main').ok;
+  return lacksOnlyBranch ? { ok: false, message: UNKNOWN_BRANCH } : result;
 };
+
+export function readsBranch({ when }: Pick<RuleLine, 'when'>): boolean {
+  return when !== undefined && readsVariable(when, 'branch');
+}
 
 export function omitNulls(value: Json): Json {
   if (typeof value !== 'object' || value === null) return value;

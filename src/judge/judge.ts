@@ -18,7 +18,9 @@ import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
 import { trackMoves } from './detect/removals.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
+import { createBranchFinder, type BranchFinder } from './git/current-branch.ts';
 import type { Push } from './git/push-state.ts';
+import { trackSwitch } from './git/switches.ts';
 import { findRemovedWork } from './loss/removed-work.ts';
 import { trackSources } from './loss/sources.ts';
 import { findGitStart, findSite, type Site } from './projects/site.ts';
@@ -60,6 +62,8 @@ export interface JudgedCommand {
   readonly push?: Push | undefined;
   /** Where it runs. Unset for the call of a tool that is no shell. */
   readonly site?: Site | undefined;
+  /** Unset for the call of a tool that is no shell. */
+  readonly findBranch?: BranchFinder | undefined;
   /** The commands that have started this one, such as `npm test`. */
   readonly callers?: readonly (readonly string[])[];
 }
@@ -71,17 +75,19 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const sites = new Map<readonly string[] | undefined, Site>();
   // A part that cannot be read counts as running where the command before it does.
   let site: Site | undefined;
+  let findBranch: BranchFinder | undefined;
   const enter = (words: readonly string[], scope: Scope): void => {
     site = findSite(words, scope, sites.get(simulator.callers.at(-1)));
     sites.set(words, site);
+    findBranch = createBranchFinder(words, scope, context);
   };
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
-    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'push'>,
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads' | 'push' | 'findBranch'>,
   ): void => {
     const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
-    judged.push({ words, findings, ...files, reads, site, callers: simulator.callers });
+    judged.push({ words, findings, findBranch, ...files, reads, site, callers: simulator.callers });
   };
   const visitor: Visitor = {
     onProgram: (invocation) => {
@@ -90,6 +96,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       const reads = listReads(invocation);
       trackSources(invocation, [...redirected, ...reads]);
       trackMoves(invocation, context);
+      trackSwitch(invocation, context);
       record(invocation.writtenWords, findings, {
         changes: listChanges(invocation, context),
         reads,
@@ -114,8 +121,10 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       record([language], findUnseenText(text));
       if (language === 'powershell' || language === 'cmd') {
         const { script, renamed } = translateWindowsScript(text, language);
+        // Their place in the script is unknown, so any switch in the call may come before them.
+        const findFinalBranch: BranchFinder = (file) => createBranchFinder([], scope, context)(file);
         // A line may name `Remove-Item` as well as the `rm` that it becomes.
-        for (const words of renamed) record(words, []);
+        for (const words of renamed) record(words, [], { findBranch: findFinalBranch });
         simulator.simulateScript(script, scope);
         return;
       }

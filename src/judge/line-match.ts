@@ -12,11 +12,14 @@ import { exceptsDestination, isRedirected, restrictsDestination, type RoutedPush
 import { listReachedFiles } from './reached-files.ts';
 import { matchesOtherSpelling, restrictsCommand } from './restriction.ts';
 import { listFileGlobs, namesFile, namesTool, namesToolAsWritten, type RuleLine } from './rule-line.ts';
+import { getProgramName } from './shell/arguments.ts';
 
 /** What one line decides about: a program, or a file that is changed or read. */
 export interface Part extends JudgedCommand {
   readonly file?: ChangedFile;
   readonly isRead?: true;
+  /** The program whose search of a folder reaches the file. It's empty for a client's own search tool. */
+  readonly searchedBy?: string | undefined;
   /** The folder that a pattern writes as `~`. */
   readonly home?: string;
   readonly push?: RoutedPush | undefined;
@@ -45,7 +48,7 @@ function routePush(push: Push, context: Context): RoutedPush {
 
 function listChangeParts(command: Part, context: Context, restrictions: readonly RuleLine[]): readonly Part[] {
   if (restrictions.length === 0) return [command];
-  const { changes = [], isWrite = false, machine } = command;
+  const { changes = [], isWrite = false, machine, findBranch } = command;
   const files = changes.map((change) => locateChange(change, !isWrite, context));
   if (isWrite) return [{ ...command, ...(files[0] && { file: files[0] }) }];
   const parts = files.map((file) => ({
@@ -54,12 +57,13 @@ function listChangeParts(command: Part, context: Context, restrictions: readonly
     isWrite: true,
     file,
     machine,
+    findBranch,
   }));
   return [command, ...parts.filter((part) => restrictions.some((line) => matchesLine(line, part, '')))];
 }
 
 function listReadParts(
-  { reads = [], machine }: Part,
+  { words, reads = [], site, machine, findBranch }: Part,
   context: Context,
   restrictions: readonly RuleLine[],
 ): readonly Part[] {
@@ -69,16 +73,21 @@ function listReadParts(
     ...(machine === undefined ? [] : listLinkTargets(line, machine)),
   ]);
   const globs = [...new Set(written.flatMap((glob) => [glob, glob.normalize('NFC'), glob.normalize('NFD')]))];
-  const paths = reads.flatMap((read) => [
-    read.path,
+  const program = site === undefined ? '' : getProgramName(words[0] ?? '');
+  const searchers = new Map<string, string | undefined>();
+  for (const read of reads) {
+    const isSearch = read.search !== undefined;
+    searchers.set(read.path, undefined);
     // `secrets/` also names a search of that folder.
-    ...(read.search !== undefined && context.exists?.(`${read.path}/`) !== false ? [`${read.path}/`] : []),
-    ...listReachedFiles(read, globs, context),
-  ]);
-  return [...new Set(paths)]
-    .map((path): Part => {
+    if (isSearch && context.exists?.(`${read.path}/`) !== false) searchers.set(`${read.path}/`, undefined);
+    for (const path of listReachedFiles(read, globs, context)) {
+      if (!searchers.has(path)) searchers.set(path, isSearch ? program : undefined);
+    }
+  }
+  return [...searchers]
+    .map(([path, searchedBy]): Part => {
       const file = locateChange({ path, how: 'append' }, false, context);
-      return { words: ['<', path], findings: [], isRead: true, file, machine };
+      return { words: ['<', path], findings: [], isRead: true, file, machine, findBranch, searchedBy };
     })
     .filter((part) => restrictions.some((line) => matchesLine(line, part, '')));
 }

@@ -1,6 +1,7 @@
 import { listCandidateLines } from './candidate-lines.ts';
 import type { Context } from './context.ts';
 import { STRICTNESS } from './cover.ts';
+import { createBranchFinder } from './git/current-branch.ts';
 import {
   matchesAsWritten,
   matchesLine,
@@ -9,15 +10,17 @@ import {
   matchesWholeByDestination,
   type Part,
 } from './line-match.ts';
+import { isMcpTool } from './mcp.ts';
 import type { OwnWords } from './own-words.ts';
 import { matchesCommand } from './pattern.ts';
 import { exceptsDestination } from './push-line.ts';
 import { restrictsCommand } from './restriction.ts';
-import type { Evaluate, RuleLine } from './rule-line.ts';
+import { type Evaluate, type RuleLine, mentionsBranch } from './rule-line.ts';
 import type { RuleMatch } from './rules.ts';
 import { formatPlaceholders } from './shell/marks.ts';
 import { isGuardrail, meetConditionWithoutFacts, type LineMatch, type LineSet, type Matching } from './matching.ts';
-import type { ClientToolCall } from './tools.ts';
+import { Scope } from './shell/scope.ts';
+import { type ClientToolCall, findCallFolder } from './tools.ts';
 import { weighLines, type Weighing } from './weigh.ts';
 
 /** What the parts of one call of a coding agent have in common. */
@@ -34,7 +37,8 @@ type Matcher = (line: RuleLine, part: Part, tool: string) => boolean;
 
 /** Returns the lines that match one program or file of a call. */
 export function matchPart(part: Part, scene: Scene): Matching {
-  const { call, rules, evaluate, judgeOwnWords } = scene;
+  const { call, rules, judgeOwnWords } = scene;
+  const evaluate = bindBranch(part, scene);
   const select = ({ caller }: LineMatch): Part => (caller === undefined ? part : { words: caller, findings: [] });
   const matchesAll = rules.version === 2 ? matchesWholeByDestination : matchesWhole;
   const isExcepted = (match: LineMatch, restricts: Matcher): boolean => {
@@ -73,6 +77,26 @@ export function matchPart(part: Part, scene: Scene): Matching {
   // Without an `allow` line, a call can also lose its budget, or reach a more generous line of a file without version.
   const narrowed = { ...matching, matches };
   return isMilder(weighLines(narrowed, rules), weighLines(matching, rules)) ? matching : narrowed;
+}
+
+/** Gives conditions the branch of one part, and only looks it up if one of them mentions it. */
+function bindBranch(part: Part, scene: Scene): Evaluate {
+  let found: { readonly branch: string | undefined } | undefined;
+  return (expression, input, facts, now) => {
+    if (!mentionsBranch(expression)) return scene.evaluate(expression, input, facts, now);
+    found ??= { branch: findPartBranch(part, scene) };
+    return scene.evaluate(expression, input, facts, now, found.branch);
+  };
+}
+
+function findPartBranch({ findBranch, file, isWrite, changes }: Part, { call, context }: Scene): string | undefined {
+  // An MCP server may work in any checkout.
+  if (isMcpTool(call.tool)) return undefined;
+
+  const path = file?.paths[0] ?? (isWrite === true ? changes?.[0]?.path : undefined);
+  if (findBranch !== undefined) return findBranch(path);
+  const scope = new Scope(findCallFolder(call, context), context.home, context.platform);
+  return createBranchFinder([], scope, context)(path);
 }
 
 function isMilder(ours: Weighing, theirs: Weighing): boolean {

@@ -49,12 +49,12 @@ export function isGuardrail(finding: RuleMatch | undefined): boolean {
 // Unlike an empty object, a number makes `has(context.order)` fail.
 const NO_FACTS = 0 as unknown as ClientToolCall['context'];
 
-/** Returns a function for one call, which evaluates each expression once, and all at the same time. */
+/** Returns a function for one call, which evaluates each expression once per branch, and all at the same time. */
 export function bindConditions({ evaluate = NOT_LOADED, now = Date.now() }: LineSet): Evaluate {
   const results = new Map<string, ReturnType<Evaluate>>();
-  return (expression, input, context) => {
-    const key = `${context === NO_FACTS} ${expression}`;
-    const result = results.get(key) ?? evaluate(expression, input, context, now);
+  return (expression, input, context, _now, branch) => {
+    const key = `${context === NO_FACTS} ${branch ?? ''} ${expression}`;
+    const result = results.get(key) ?? evaluate(expression, input, context, now, branch);
     results.set(key, result);
     return result;
   };

@@ -8,7 +8,8 @@ import { listParts, type Part } from './line-match.ts';
 import { isPlainMcpCall } from './mcp.ts';
 import { createOwnWords } from './own-words.ts';
 import { matchPart } from './match-part.ts';
-import { citeLine, describeLine, explainLine, type Evaluate, type RuleLine } from './rule-line.ts';
+import { adviseOnRead } from './read-advice.ts';
+import { citeLine, describeLine, explainLine, type Evaluate, type RuleLine, UNKNOWN_BRANCH } from './rule-line.ts';
 import { ruleMatch, RULES, type RuleName, type RuleText, type Permission } from './rules.ts';
 import { bindConditions, type LineMatch, type LineSet } from './matching.ts';
 import { formatPlaceholders } from './shell/marks.ts';
@@ -116,11 +117,12 @@ export function judgeCall(
   );
   const conflict = rules.version === 2 ? undefined : findConflict(open);
   if (conflict !== undefined) return conflict;
-  const strictest = open
-    .flatMap(({ deciding, part }) =>
-      deciding.flatMap((match) => (match.line.verdict === 'allow' ? [] : createJudgement(match, part))),
-    )
-    .reduce((a, b) => (rateStrictness(b) > rateStrictness(a) ? b : a), ALLOWED);
+  const restrictions = open.flatMap(({ deciding, part }) =>
+    deciding.flatMap((match) =>
+      match.line.verdict === 'allow' ? [] : { match, part, judgement: createJudgement(match, part) },
+    ),
+  );
+  const strictest = pickStrictest(restrictions);
   const budgeted = open.flatMap((part) => part.budgeted);
   const terms = open.flatMap((part) => part.terms ?? []);
   return {
@@ -179,6 +181,27 @@ export function judgeInTime(call: ClientToolCall, context: Context): readonly Ju
   );
 }
 
+interface RestrictedPart {
+  readonly part: Part;
+  readonly match: LineMatch;
+  readonly judgement: Judgement;
+}
+
+const BRANCH_ADVICE =
+  'switch branches or create the repository first, then run this command in a separate call, with no variable in its folder.';
+
+/** Returns the strictest judgement, with advice on how to avoid it. */
+function pickStrictest(restrictions: readonly RestrictedPart[]): Judgement {
+  if (restrictions.length === 0) return ALLOWED;
+  const { part, match, judgement } = restrictions.reduce((a, b) =>
+    rateStrictness(b.judgement) > rateStrictness(a.judgement) ? b : a,
+  );
+  if (match.line.fault === UNKNOWN_BRANCH) return { ...judgement, instead: BRANCH_ADVICE };
+  if (part.isRead !== true) return judgement;
+  const parts = restrictions.map((each) => each.part);
+  return { ...judgement, instead: adviseOnRead(part, parts) };
+}
+
 function rateStrictness({ verdict, isIrreversible }: Judgement): number {
   return 2 * STRICTNESS[verdict] + (isIrreversible ? 1 : 0);
 }
@@ -199,7 +222,7 @@ function createJudgement({ line, finding }: LineMatch, { words, isRead }: Part):
   if (isRead === true) {
     // A search or a wildcard can reach a file that the call does not name.
     const because = `the call would show ${formatPlaceholders(words[1] ?? '')}: ${explainLine(line)}`;
-    return { ...judgement, because, instead: 'name other files, or search a narrower folder.' };
+    return { ...judgement, because };
   }
   if (finding === undefined)
     return { ...judgement, because: explainLine(line), ...(isIrreversible && { isIrreversible }) };

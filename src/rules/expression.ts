@@ -18,7 +18,8 @@ export function parseExpression(
   const { example, result, types } = EXPRESSIONS[field];
   if (typeof value !== 'string' || value.trim() === '')
     throw new LineFault(`"${field}" must be an expression on input or context, such as ${example}`, ...path);
-  const typed = inferExpressionType(value, { input: ANYTHING, context: ANYTHING }, { hasTime: true });
+  const names = { input: ANYTHING, context: ANYTHING, ...(field === 'when' && { branch: '' }) };
+  const typed = inferExpressionType(value, names, { hasTime: true });
   if (!typed.ok) throw new LineFault(`"${field}" is invalid: ${typed.message}`, ...path);
   if (!types.includes(typed.type))
     throw new LineFault(`"${field}" must return ${result}, but returns a ${typed.type}`, ...path);

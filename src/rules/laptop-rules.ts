@@ -1,6 +1,7 @@
 import { LaptopLine, type LaptopRules } from '../contract/agent/team-copy.ts';
+import { readsBranch, evaluateCondition } from '../judge/conditions.ts';
 import { isAboutOwnAgent, type RuleLine } from '../judge/rule-line.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
 
 const GUARDRAILS: RuleLine = { verdict: 'deny', kind: 'rule', text: 'change-guardrails' };
 
@@ -39,6 +40,19 @@ export function toLaptopRules({ rules, version = '' }: LoadedRules): LaptopRules
     version,
     ...(rules.version !== undefined && { format: rules.version }),
     lines: lines.map(toLaptopLine),
+  };
+}
+
+/**
+ * Returns the written rules that the server itself applies to a laptop's call. The server can't see the branch, so it
+ * leaves such conditions to a laptop that has a copy of them. Without a copy, the branch is missing.
+ */
+export function selectServerRules(rules: RuleSet, hasCopy: boolean): RuleSet {
+  const written = rules.lines.filter(({ line }) => line !== undefined);
+  return {
+    ...rules,
+    lines: hasCopy ? written.filter((line) => !readsBranch(line)) : written,
+    evaluate: (expression, input, context, now) => evaluateCondition(expression, input, context, now),
   };
 }
 

@@ -1,3 +1,7 @@
+import { splitNames } from '../contract/tool-name.ts';
+import { readsBranch } from '../judge/conditions.ts';
+import { isMcpTool } from '../judge/mcp.ts';
+import { isKnownTool } from '../judge/tools.ts';
 import { isRecord } from '../values/own-value.ts';
 import { findClosestName } from '../values/closest-name.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
@@ -50,6 +54,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], 'when');
   const budget = entry['budget'] === undefined ? undefined : parseBudgets(entry['budget']);
   const pattern = { verdict, kind: findKind(verdict, text) ?? kind, text };
+  if (when !== undefined) checkBranchIsKnown({ ...pattern, when });
   return {
     ...pattern,
     ...omitUndefined({
@@ -69,6 +74,17 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
 /** A restriction such as `Read(.env)` says itself what it is about. */
 function findKind(verdict: RuleLine['verdict'], text: string): RuleLine['kind'] | undefined {
   return verdict === 'allow' ? undefined : findPermissionKind(text);
+}
+
+/** Rejects a condition that could never be evaluated. */
+function checkBranchIsKnown(line: RuleLine): void {
+  if (line.kind !== 'tool' || !readsBranch(line)) return;
+  const tool = splitNames(line.text).find((name) => !isKnownTool(name) || isMcpTool(name));
+  if (tool === undefined) return;
+  throw new LineFault(
+    `"branch" is only known for a coding agent's built-in tools, not for ${tool}; to read an argument, write input.branch`,
+    'when',
+  );
 }
 
 /** Rejects an exception that can never match, because it would seem to do something. */

@@ -1,7 +1,7 @@
 import { listBudgetExpressions, OVER_BUDGET } from '../judge/budget.ts';
 import { evaluateCondition } from '../judge/conditions.ts';
 import type { LineNote } from '../judge/explain.ts';
-import { findMissingFact, type RuleLine } from '../judge/rule-line.ts';
+import { findMissingFact, type RuleLine, UNKNOWN_BRANCH } from '../judge/rule-line.ts';
 import type { RuleSet } from '../judge/rule-set.ts';
 import type { Permission } from '../judge/rules.ts';
 import { listApproverSets, toApprovers, type LineTerms } from '../judge/terms.ts';
@@ -80,7 +80,7 @@ function findFaultyLine({ at }: RuleTest, { call, named, matching }: JudgedTest)
     if (fault !== undefined) return `line ${line.line} ${fault}`;
   }
   // What remains is `has(context.order)` for a call that can never have this fact.
-  const blind = matching.find(({ fault }) => fault !== undefined);
+  const blind = matching.find(({ fault }) => fault !== undefined && fault !== UNKNOWN_BRANCH);
   return blind && `line ${blind.line} cannot be evaluated: it reads a fact that is not fetched for ${call.tool}`;
 }
 
@@ -90,6 +90,8 @@ function findExpressionFault(line: RuleLine, call: ClientToolCall, at: number | 
     if (at === undefined && listPaths(expression, 'now').length > 0)
       return 'reads now, and the test has no time; add one, such as at: 2030-12-24T18:00+01:00';
     const result = evaluateCondition(expression, call.input, call.context, at);
+    // Each command has its own branch, and a test may be about one that is uncertain.
+    if (!result.ok && result.message === UNKNOWN_BRANCH) continue;
     if (!result.ok) {
       const missing = findMissingFact({ ...line, facts: listPaths(expression, 'context', { omitsTests: true }) }, call);
       return `cannot be evaluated: ${missing === undefined ? result.message : `${missing} is missing`}`;

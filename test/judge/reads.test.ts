@@ -117,3 +117,19 @@ it('names the file that a search would reach', () => {
 it('shows an unknown variable in the path as it was typed', () => {
   expect(judgeIn(createProject(), 'cat $DIR/.env').because).toContain('$DIR/.env');
 });
+
+it('tells the agent how to repeat a denied grep without any restricted file', () => {
+  const project = createProject({ deny: [{ read: '.env' }], ask: [{ read: 'secrets/' }] });
+  const [, options] = judgeIn(project, 'grep -rn name .').instead?.split('"') ?? [];
+
+  expect(options).toBe('--exclude=.env --exclude=key.yaml');
+  expect(judgeIn(project, `grep -rn name . ${options}`).verdict).toBe('allow');
+});
+
+it.each(['rg -uu name', 'git grep name', 'grep -rn name .'])('names an allowed search instead of: %s', (command) => {
+  const project = writeFiles(createProject(), { 'config/secrets/$(old) key': '' });
+  const [, search = ''] = judgeIn(project, command).instead?.split('"') ?? [];
+
+  expect(search).toBe('grep -rl PATTERN .');
+  expect(judgeIn(project, search).verdict).toBe('allow');
+});

@@ -22,9 +22,11 @@ export function findCheckout(folder: string, scope: Scope, context: Context): Ch
   const created = [...checkouts.values()].findLast(
     (each) => each.isNew && isBelow(folder, each.root) && (repository === undefined || isBelow(each.root, root)),
   );
+  const firstBranch = root === own ? context.branch : repository?.branch;
   const checkout = created ??
     checkouts.get(root) ?? {
-      ...createCheckout(root, root === own ? context.branch : repository?.branch),
+      ...createCheckout(root, firstBranch),
+      firstBranch,
       isNew: false,
       // Without an answer of git, only a temporary folder is safe.
       isDirty:

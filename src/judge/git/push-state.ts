@@ -59,7 +59,7 @@ function findNewBranch({ options }: GitCommand): string | undefined {
 }
 
 /** Returns the branch after a command that changes it in another way than by naming it to `checkout` or `switch`. */
-function findNewHead(command: GitCommand, current: string | undefined): string | undefined {
+export function findNewHead(command: GitCommand, current: string | undefined): string | undefined {
   const { name, operands } = command;
   const [first, second] = operands;
   switch (name) {

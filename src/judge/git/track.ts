@@ -4,6 +4,7 @@ import { resolvePath, type Scope, type Checkout } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
 import { createCheckout, findCheckout } from './checkout.ts';
 import { listCheckoutPaths, listStashedPaths } from './losses.ts';
+import { readCreatedBranch } from './switches.ts';
 
 /** Records what a command means for later ones of the call: the current branch, saved work and new checkouts. */
 export function trackGitCommand(command: GitCommand, folder: string, scope: Scope, context: Context): void {
@@ -15,6 +16,7 @@ export function trackGitCommand(command: GitCommand, folder: string, scope: Scop
   const create = (path: string, branch: string | undefined): void => {
     const root = resolvePath(folder, path);
     scope.effects.checkouts.set(root, createCheckout(root, branch));
+    scope.effects.switches.add(root, readCreatedBranch(command, folder, context));
     if (name !== 'init') scope.effects.created.add(root);
   };
   switch (name) {

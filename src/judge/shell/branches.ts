@@ -1,7 +1,7 @@
 import { forEachChild, type Case, type Function as ShellFunction, type SyntaxNode, type Word } from 'unbash';
 import { toGlobRegExpSource } from '../../values/glob.ts';
 import { expandToText, type Substitution } from './expand.ts';
-import { hasPlaceholder, listRuntimePlaceholders } from './marks.ts';
+import { hasPlaceholder, listRuntimePlaceholders, joinTexts } from './marks.ts';
 import type { Scope } from './scope.ts';
 
 /**
@@ -62,6 +62,32 @@ export function simulateAfterTest(
   const wasTested = scope.effects.tested.delete(path);
   const printed = simulate();
   if (wasTested) scope.effects.tested.add(path);
+  return printed;
+}
+
+/** Simulates commands that are joined by `&&` and `||`. */
+export function simulateChain(
+  { commands, operators }: Extract<SyntaxNode, { type: 'AndOr' }>,
+  scope: Scope,
+  simulateCommand: (command: SyntaxNode) => string,
+): string {
+  const { switches } = scope.effects;
+  const start = switches.latest;
+  const visited: string[] = [];
+  const printed = joinTexts(commands, (command, index) => {
+    const operator = operators[index - 1];
+    // In `a || b && c`, b runs after a failure, and c may run without b.
+    if (operator === '||' || operators[index - 2] === '||') {
+      switches.doubtSince(start);
+      scope.mayHaveStayedIn(visited);
+    }
+    if (index > 0) visited.push(scope.folder);
+
+    const simulate = (): string => simulateCommand(command);
+    const isGuarded = index > 0 && operator === operators[0];
+    return isGuarded ? simulateAfterTest(commands[0], operator === '&&', scope, simulate) : simulate();
+  });
+  scope.mayHaveStayedIn(visited);
   return printed;
 }
 

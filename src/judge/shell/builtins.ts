@@ -49,9 +49,9 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
     case 'read':
     case 'mapfile':
     case 'readarray': {
-      const names = listOperands(args, '-d -n -N -p -t -u -a -i');
+      const names = listOperands(args, '-d -rd -n -N -p -rp -t -u -a -i');
       const value = input.replace(/\n$/, '');
-      const values = names.length > 1 ? value.split(/\s+/) : [value];
+      const values = names.length > 1 ? splitFields(value, scope.valueOfVariable('IFS')) : [value];
       for (const [index, variable] of names.entries()) {
         scope.variables.set(variable, input === '' ? createPlaceholder('output', 'read') : (values[index] ?? ''));
       }
@@ -71,6 +71,10 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
       return;
     default:
   }
+}
+
+function splitFields(line: string, separator: string): string[] {
+  return line.split(/^[^ ]$/.test(separator) ? separator : /\s+/);
 }
 
 function rememberCreatedFolders(paths: readonly string[], scope: Scope): void {

@@ -3,6 +3,7 @@ import { posix } from 'node:path';
 import type { Platform } from '../../contract/platform.ts';
 import { hasDrive, inferPlatform, resolveWindowsPath, toWslPath } from '../windows/paths.ts';
 import { createPlaceholder } from './marks.ts';
+import { SwitchLog } from './switch-log.ts';
 
 export type GitSetting = readonly [key: string, value: string];
 
@@ -13,6 +14,9 @@ export interface Checkout {
   readonly isNew: boolean;
   /** Whether it counts as having uncommitted work when git gives no answer. */
   readonly isDirty: boolean;
+  /** Its branch before the call. A new checkout has none. */
+  readonly firstBranch?: string | undefined;
+  /** Its branch if every command so far has succeeded. */
   branch: string | undefined;
   /** The branch that a push starts from, if the call has reached it by a command such as `git branch -m`. */
   head: string | undefined;
@@ -54,6 +58,7 @@ interface Effects {
   readonly checkouts: Map<string, Checkout>;
   /** New checkouts that share the hooks and stashes of an existing repository. */
   readonly worktrees: Set<string>;
+  readonly switches: SwitchLog;
 }
 
 /** The state of a shell at one point of a script. */
@@ -63,6 +68,8 @@ export class Scope {
   functions: Map<string, ShellFunction>;
   aliases: Map<string, string>;
   args: readonly string[] = [];
+  /** Where the shell may still be if it skipped a `cd`, as after `npm test && cd ../worktree;`. */
+  otherFolders: readonly string[] = [];
   /** The folders to which `popd` returns, the next one first. */
   folderStack: readonly string[] = [];
   /** Variables that the script has tested, so they are assumed not to be empty. */
@@ -76,6 +83,7 @@ export class Scope {
     moved: new Map(),
     checkouts: new Map(),
     worktrees: new Set(),
+    switches: new SwitchLog(),
   };
   /** The files whose content arrives through a pipe. */
   piped: readonly string[] = [];
@@ -118,6 +126,25 @@ export class Scope {
     copy.aliases = new Map(this.aliases);
     copy.checked = new Set(this.checked);
     return copy;
+  }
+
+  mayHaveStayedIn(folders: readonly string[]): void {
+    const left = folders.filter((folder) => folder !== this.folder);
+    if (left.length > 0) this.otherFolders = [...new Set([...this.otherFolders, ...left])];
+  }
+
+  /** Sets variables for one command. It stays in this shell, so `IFS= read line` and `CDPATH= cd docs` take effect. */
+  withVariables(variables: readonly (readonly [string, string])[], simulate: () => string): string {
+    const before = variables.map(([name]) => [name, this.variables.get(name)] as const);
+    for (const [name, value] of variables) this.variables.set(name, value);
+    try {
+      return simulate();
+    } finally {
+      for (const [name, value] of before) {
+        if (value === undefined) this.variables.delete(name);
+        else this.variables.set(name, value);
+      }
+    }
   }
 
   valueOfVariable(name: string): string {

@@ -11,7 +11,7 @@ import {
 } from 'unbash';
 import { listPassedFiles, setSources } from '../loss/sources.ts';
 import { findWrappedCommands, findCarriedCommands, type NestedCommand } from './carriers.ts';
-import { forgetTestsAfter, isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
+import { forgetTestsAfter, isForkBomb, selectCaseItems, simulateAfterTest, simulateChain } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
@@ -103,7 +103,7 @@ export class ScriptSimulator {
     if (this.#depth > MAX_DEPTH)
       throw new Unreadable(`the command is nested in more than ${MAX_DEPTH} levels; split the command`);
     this.#depth += 1;
-    const printed = this.#simulateNodeByType(node, scope, input);
+    const printed = scope.effects.switches.track(node, () => this.#simulateNodeByType(node, scope, input));
     this.#depth -= 1;
     return printed;
   }
@@ -117,22 +117,24 @@ export class ScriptSimulator {
       case 'Script':
         for (const { message } of node.errors ?? []) this.#visitor.onSyntaxError(message);
         return this.#simulateNodes(node.commands, scope, input);
-      case 'CompoundList':
-        return this.#simulateNodes(node.commands, scope, input);
+      case 'CompoundList': {
+        // The body of an `if`, a `case` or a loop may not run.
+        const { folder } = scope;
+        const printed = this.#simulateNodes(node.commands, scope, input);
+        scope.mayHaveStayedIn([folder]);
+        return printed;
+      }
       case 'Statement':
         return this.#simulateNode(node.command, node.background === true ? scope.fork() : scope, input);
       case 'AndOr':
-        return joinTexts(node.commands, (command, index) => {
-          const simulate = (): string => this.#simulateNode(command, scope, input);
-          const operator = node.operators[index - 1];
-          const isGuarded = index > 0 && operator === node.operators[0];
-          return isGuarded ? simulateAfterTest(node.commands[0], operator === '&&', scope, simulate) : simulate();
-        });
+        return simulateChain(node, scope, (command) => this.#simulateNode(command, scope, input));
       case 'Pipeline': {
         const isAlone = node.commands.length === 1;
         let given = input;
         const firstRead = scope.effects.read.length;
+        const start = scope.effects.switches.latest;
         for (const command of node.commands) {
+          scope.effects.switches.doubtSince(start);
           const own = isAlone ? scope : scope.fork();
           own.piped = listPassedFiles(scope, firstRead);
           given = this.#simulateNode(command, own, given);
@@ -220,13 +222,11 @@ export class ScriptSimulator {
         (each) => (length += each.length + 1) <= MAX_LENGTH,
       ),
     );
-    const own = variables.length === 0 ? scope : scope.fork();
-    for (const [variable, value] of variables) own.variables.set(variable, value);
-    if (variables.length > 0) {
-      const exported = ['export', ...variables.map(([variable, value]) => `${variable}=${value}`)];
-      this.#reportProgram(exported, '', own, false);
-    }
-    const printed = words.length === 0 ? '' : this.#simulateProgram(words, own, given);
+    const printed = scope.withVariables(variables, () => {
+      const exported = variables.map(([variable, value]) => `${variable}=${value}`);
+      if (exported.length > 0) this.#reportProgram(['export', ...exported], '', scope, false);
+      return words.length === 0 ? '' : this.#simulateProgram(words, scope, given);
+    });
     return this.#reportRedirectedOutput(redirects, printed, scope, firstRead);
   }
 
@@ -302,9 +302,13 @@ export class ScriptSimulator {
       throw new Unreadable(`the programs call each other in more than ${MAX_CALLERS} levels; split the command`);
     if (callers.reduce((sum, words) => sum + words.length, 0) > MAX_CALLERS_WORDS)
       throw new Unreadable(`the programs pass on more than ${MAX_CALLERS_WORDS} words; split the command`);
+    const { switches } = scope.effects;
+    const start = switches.latest;
     this.callers = [...callers, caller];
     const printed = this.#simulateCarriedCommandInScope(carried, scope, input);
     this.callers = callers;
+    // A caller such as `find -exec` can succeed although its command fails.
+    switches.doubtSince(start);
     return printed;
   }
 

@@ -52,10 +52,10 @@ class Translator {
         script += ' | ';
       } else {
         input = 'nothing';
-        script += '\n';
+        script += separator === '&&' ? ' && ' : '\n';
       }
     }
-    return script.endsWith('| ') ? `${script}:` : script;
+    return script.endsWith('| ') || script.endsWith('&& ') ? `${script}:` : script;
   }
 
   #noteRenamed(tokens: readonly Token[]): void {

@@ -26,6 +26,8 @@ export interface HookTerms {
   readonly approvers?: readonly string[] | undefined;
   /** The platform of that machine. Missing in the requests of 0.3.0. */
   readonly platform?: Platform | undefined;
+  /** Whether that machine has a copy of the server's rules. */
+  readonly hasCopy?: boolean;
 }
 
 /** What has become of the call that a model may have duplicated. `open`: it hasn't started. */

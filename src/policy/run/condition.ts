@@ -158,6 +158,11 @@ export function inferExpressionType(text: string, names: TemplateContext, { hasT
   }
 }
 
+/** Returns whether a valid expression reads a variable, as opposed to a loop's item with the same name. */
+export function readsVariable(text: string, variable: string): boolean {
+  return analyzeOnceWithTime(text).named.has(variable);
+}
+
 /** Returns the paths below a variable that a valid expression reads or tests: `['to', 'id']` for `input.to.id`. */
 export function listPaths(text: string, variable: string, { omitsTests = false } = {}): string[][] {
   const collect = (node: ASTNode): string[][] => {

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { gitBytes } from '../../git/git.ts';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { placeBudgets } from '../../calls/ruling.ts';
+import { readsBranch } from '../../judge/conditions.ts';
 import { decideInProjects, listSources, type ProjectsDecision } from '../../rules/decide-in-projects.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
@@ -30,7 +31,7 @@ export interface JudgedCall {
   readonly judgeAgain: () => Promise<HookDecision>;
 }
 
-/** Judges a call by the current rules, and later again if they have changed or read the time. */
+/** Judges a call by the current rules, and later again if they have changed or read the time or the branch. */
 export async function followRules(
   load: () => HookRules | Promise<HookRules>,
   judge: (loaded: LoadedRules) => HookDecision | Promise<HookDecision>,
@@ -52,7 +53,7 @@ export async function followRules(
 
 function mayJudgeDifferently(before: HookRules, now: HookRules): boolean {
   const isChanged = now.version !== before.version || now.faults !== before.faults || now.goneFile !== before.goneFile;
-  return isChanged || readsTime(now.rules);
+  return isChanged || readsTime(now.rules) || now.rules.lines.some(readsBranch);
 }
 
 /** Judges a call by the rules of its session's project, and of each other one in which it acts. */
@@ -68,11 +69,13 @@ export async function judgeCallInProject(
       : await logCall(call, local, join(dataFolder, HOOK_FOLDER), (folder, args) =>
           runGit(folder, args, env, MAX_GIT_MS),
         );
-  const context = { ...local, session };
-  const decide = (): Promise<ProjectsDecision> =>
-    decideWithGit(env, (askGit) =>
+  const decide = (): Promise<ProjectsDecision> => {
+    // Someone may switch branches while the call waits.
+    const context = { ...local, session, branch: local.findRepository?.(local.project)?.branch };
+    return decideWithGit(env, (askGit) =>
       decideInProjects(call, { ...context, askGit }, { dataFolder, isVisitor: call.isVisitor }),
     );
+  };
   let judged = await decide();
   if (dataFolder !== undefined) logWait(call, judged.decision, join(dataFolder, HOOK_FOLDER));
   const judgeAgain = async (): Promise<HookDecision> => {

@@ -10,6 +10,7 @@ import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { inferPlatform } from '../../judge/windows/paths.ts';
+import { selectServerRules } from '../../rules/laptop-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
 
 type TeamCall = NonNullable<HookMessage['call']> & { readonly client?: AgentClient };
@@ -45,7 +46,7 @@ export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<Loa
 export function chooseDecision(call: TeamCall, loaded: LoadedRules): TeamCall {
   const { ofProject, line: _line, ...rest } = call;
   if (ofProject === undefined || !hasInput(call)) return call;
-  const plain = { ...rest, decision: ofProject };
+  const plain = { ...rest, ofProject, decision: ofProject };
   const listRestrictions = (each: TeamCall): unknown => {
     const { verdict, terms, budget, isIrreversible } = adoptDecision(each, loaded);
     return [verdict, terms, budget, isIrreversible];
@@ -58,7 +59,6 @@ export function chooseDecision(call: TeamCall, loaded: LoadedRules): TeamCall {
  * sides count. If none names approvers, those of the server's file decide, or else those of the hook's file.
  */
 export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision {
-  const { rules } = loaded;
   const source = { loaded, folder: '' };
   const hook = { ...readDecision(call), ...(call.line !== undefined && { line: call.line, source }) };
   if (!hasInput(call)) return hook;
@@ -66,16 +66,22 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
     const { rule, because } = judgeTool(call, loaded);
     return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
   }
+  const hasCopy = call.ofProject !== undefined;
+  const rules = selectServerRules(loaded.rules, hasCopy);
   const example = toExampleCall(call);
   const denial = findDenial(call, rules);
   if (denial !== undefined) return { ...denial, source };
-  const lines = rules.lines.filter(({ line }) => line !== undefined);
-  const [own] = lines.length > 0 ? judgeExampleCalls([example], { ...rules, lines }) : [];
+  const [own] = rules.lines.length > 0 ? judgeExampleCalls([example], rules) : [];
   if (own?.isFinal === true) return { ...own, source };
   return {
     ...(own === undefined || own.verdict === 'allow' ? hook : pickStricter(hook, { ...own, source })),
     terms: combineTerms([own?.terms, hook.terms], rules.approvers ?? call.approvers),
-    hookTerms: { terms: listApproverSets(hook.terms ?? {}), approvers: call.approvers, platform: example.platform },
+    hookTerms: {
+      terms: listApproverSets(hook.terms ?? {}),
+      approvers: call.approvers,
+      platform: example.platform,
+      hasCopy,
+    },
     ...((hook.isIrreversible ?? own?.isIrreversible) && { isIrreversible: true }),
   };
 }
@@ -109,9 +115,7 @@ function pickStricter(hook: HookDecision, own: HookDecision): HookDecision {
  */
 function findDenial(call: TeamCall, rules: RuleSet): RuleDecision | undefined {
   const { decision } = call;
-  const written = rules.lines.filter(
-    ({ kind, line }) => line !== undefined && (kind !== 'rule' || decision.reason === undefined),
-  );
+  const written = rules.lines.filter(({ kind }) => kind !== 'rule' || decision.reason === undefined);
   if (!written.some(({ verdict }) => verdict === 'deny')) return undefined;
   const [own] = judgeExampleCalls([toExampleCall(call)], { ...rules, lines: written });
   if (own?.verdict !== 'deny') return undefined;

@@ -106,3 +106,15 @@ it.each([
 
   expect(adoptDecision(chooseDecision(call, load('bo')), load('cy')).terms).toEqual({ approvers });
 });
+
+it.each([
+  ["branch != 'main'", true, 'ask'],
+  ["branch == 'main'", false, 'deny'],
+])("doesn't guess a laptop's branch for %s (the laptop has the rule: %s)", (when, hasCopy, verdict) => {
+  const loaded = { rules: parseCodingAgentRules('rules.yaml', `deny: [{ run: npm publish, when: "${when}" }]`) };
+  const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' };
+  const call = { tool: 'Bash', input: { command: 'npm publish' }, folder: '/shop', repository: 'shop', decision };
+  const sent = HookMessage.shape.call.parse({ ...call, ...(hasCopy && { ofProject: decision }) });
+
+  expect(adoptDecision(chooseDecision(sent, loaded), loaded).verdict).toBe(verdict);
+});
