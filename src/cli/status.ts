@@ -14,7 +14,7 @@ import { getHomeFolder } from '../files/home.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
 import { listBypasses } from '../judge/line-conflicts.ts';
-import { lintApprovers } from '../judge/lint.ts';
+import { lintApprovers, type Finding } from '../judge/lint.ts';
 import { describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
 import { getSessionState } from '../policy/agent/session-state.ts';
 import { describeSource } from '../policy/rule-source.ts';
@@ -33,6 +33,7 @@ import { EXIT } from './errors.ts';
 import { listOutages, type Outage } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
 import { readRulesInForce, type RulesInForce } from './rules/agent-rules.ts';
+import { warnAboutFetches } from './rules/fetch-warnings.ts';
 import { readKnownNames } from './rules/findings.ts';
 import { findRunningPageServer, type RunningServer } from './setup/running-server.ts';
 import { statusText, type Activity, type ShownStatus, listStatusCallIds } from './status-text.ts';
@@ -160,10 +161,10 @@ function listLostRules(agents: RulesInForce['agents']): Outage[] {
 }
 
 /** Names the lines that never match, that an earlier line lets calls pass, or whose approvers cannot decide. */
-function listRuleProblems(rules: RuleSet, known: SeenNames): string[] | undefined {
+function listRuleProblems(rules: RuleSet, known: SeenNames, further: readonly Finding[] = []): string[] | undefined {
   const dead = rules.lines.map((each) => ({ line: each.line, message: explainDeadLine(each) }));
-  const all = [...dead, ...listBypasses(rules), ...lintApprovers(rules, known)].flatMap(({ line, message }) =>
-    message ? `${line === undefined ? 'approvers' : `line ${line}`}: ${message}` : [],
+  const all = [...further, ...dead, ...listBypasses(rules), ...lintApprovers(rules, known)].flatMap(
+    ({ line, message }) => (message ? `${line === undefined ? 'approvers' : `line ${line}`}: ${message}` : []),
   );
   return all.length === 0 ? undefined : all;
 }
@@ -182,11 +183,12 @@ function readRules({ dataFolder }: Config, known: SeenNames): Pick<ShownStatus, 
   const hooked = hooks.filter(({ place }) => place !== undefined).map(({ client }) => client);
   // People who use no hooks expect no coding client to be under rules.
   const gaps = hooked.length === 0 ? [] : listCoverageGaps(home, hooked);
+  const problems = listRuleProblems(rules, known, warnAboutFetches({ rules, faults }, project, dataFolder));
   const off = hooked.length > 0 ? describeRulesOff(rules) : undefined;
   return {
     rules: {
       isShadow: rules.isShadow,
-      ...omitUndefined({ file, goneFile, faults, isKept, off, problems: listRuleProblems(rules, known) }),
+      ...omitUndefined({ file, goneFile, faults, isKept, off, problems }),
     },
     clients,
     ...(gaps.length > 0 && { notCovered: gaps }),

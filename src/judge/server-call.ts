@@ -61,7 +61,7 @@ function judgeInput(
   const { input } = values;
   const { approvers, ...rules } = loaded.rules;
   const byLine = judgeTool({ tool: `${server}/${name}`, ...values }, { ...loaded, rules });
-  if (byLine.verdict === 'deny') return byLine;
+  if (byLine.verdict === 'deny') return noteTextFact(byLine, values, loaded);
   const guarded = describeGuardedPath(input, serverTool);
   if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
   const tool = `mcp__${server}__${name}`;
@@ -94,6 +94,16 @@ function judgeInput(
         because: 'this tool may change something, and no rule allows it',
         terms,
       };
+}
+
+/** The reference SQLite server answers `[{'total': 80}]`, which looks as if a rule could read its fields. */
+function noteTextFact(denial: ToolJudgement, { context }: Values, { rules }: LoadedRules): ToolJudgement {
+  if (denial.fault === undefined) return denial;
+  const paths = rules.lines.find(({ line }) => line === denial.line)?.facts ?? [];
+  const text = paths.find(([name = '']) => typeof context?.[name] === 'string');
+  if (text === undefined) return denial;
+  const note = `the server returned context.${text[0]} as plain text, so a rule can compare it but cannot read fields from it`;
+  return { ...denial, because: `${denial.because.replace(/[.]$/, '')}; ${note}` };
 }
 
 /** A file without version refuses a call for which a built-in rule and a tool have different approvers. */

@@ -2,10 +2,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CallToolResult, Tool } from '@modelcontextprotocol/server';
 import { isRecord } from '../values/own-value.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
+import { MAX_MESSAGE_BYTES } from '../contract/mcp.ts';
 import type { Served } from './catalog.ts';
-import type { FetchOutcome, FetchRequest } from './gate.ts';
+import type { FetchFailure, FetchOutcome, FetchRequest } from './gate.ts';
 import { parseExactly, parseMarked } from './json.ts';
 import { isReadingTool, pickDefinition } from './judgement.ts';
+import { TOO_LARGE, type NoAnswer } from './link.ts';
 import { changePacket, copyEnvelope, createOwnRequest, type Packet, type Rpc } from './message.ts';
 import { needsInput, readError } from './outcome.ts';
 
@@ -13,14 +15,14 @@ const MAX_RESULT_MB = 4;
 
 /** Calls a reading tool for the rules, on the connection of a client's `call`. The client sees nothing of it. */
 export async function fetchFact(
-  { name, input, timeoutSeconds, accepted }: FetchRequest,
+  { name, input, timeoutSeconds, accepted, allowsUnmarked = false }: FetchRequest,
   { upstream, catalog }: Served,
   call: Packet,
 ): Promise<FetchOutcome> {
   const found = await catalog.find(name, call);
   if (found === undefined) return { failure: 'unlisted' };
-  if (!('name' in found)) return { failure: 'no answer', detail: upstream.explain(found) };
-  if (!isReadingTool(found)) return { failure: 'not reading' };
+  if (!('name' in found)) return toFetchFailure(found, upstream);
+  if (!isReadingTool(found) && !allowsUnmarked) return { failure: 'not reading' };
   const isSame = (tool: Tool): boolean => isDeepStrictEqual(pickDefinition(tool), pickDefinition(found));
   if (accepted?.some(isSame) === false) return { failure: 'not accepted' };
 
@@ -29,15 +31,25 @@ export async function fetchFact(
     params: { ...copyEnvelope(call.rpc.params?._meta), name, arguments: restoreIntegers(input, found) },
   }));
   const answer = await upstream.request(request, { timeoutSeconds, schema: found.inputSchema, isHidden: true });
-  if ('why' in answer)
-    return answer.needsInput ? { failure: 'input' } : { failure: 'no answer', detail: upstream.explain(answer) };
+  if ('why' in answer) return toFetchFailure(answer, upstream);
   if (needsInput(answer)) return { failure: 'input' };
   const error = readError(answer.rpc);
   if (error !== undefined || !isRecord(answer.rpc.result)) return { failure: 'error', detail: error?.slice(0, 500) };
-  if (Buffer.byteLength(answer.text) > MAX_RESULT_MB * 1_024 * 1_024)
-    return { failure: 'too large', detail: `at most ${MAX_RESULT_MB} MB are allowed` };
+  const megabytes = Buffer.byteLength(answer.text) / 1_024 / 1_024;
+  if (megabytes > MAX_RESULT_MB) return toTooLarge(`${Math.ceil(megabytes * 10) / 10} MB`);
   const value = readValue((parseExactly(answer.text) as Rpc).result as CallToolResult);
   return value === undefined ? { failure: 'no text' } : { value };
+}
+
+function toFetchFailure(failure: NoAnswer, upstream: Served['upstream']): FetchFailure {
+  if (failure.needsInput) return { failure: 'input' };
+  if (failure.why === TOO_LARGE.why) return toTooLarge(`over ${MAX_MESSAGE_BYTES / 1_024 / 1_024} MB`);
+  const isFinal = failure.isFinal === true && failure.isTemporary !== true;
+  return { failure: 'no answer', detail: upstream.explain(failure), isFinal };
+}
+
+function toTooLarge(size: string): FetchFailure {
+  return { failure: 'too large', detail: `${size}, and the limit is ${MAX_RESULT_MB} MB` };
 }
 
 /** Rules read an integer above 2⁵³ as a text, but a tool that takes a number needs one. */

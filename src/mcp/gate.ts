@@ -41,16 +41,20 @@ export interface FetchRequest {
   readonly timeoutSeconds: number;
   /** The relay sends the call only if the tool has one of these definitions. Without them, any that only reads. */
   readonly accepted?: readonly Tool[] | undefined;
+  /** Set if the rules permit this fetch even if the tool isn't marked as read-only. Relays of 0.4.0 ignore it. */
+  readonly allowsUnmarked?: boolean;
 }
 
-export type FetchOutcome =
-  | { readonly value: Json }
-  | {
-      readonly failure:
-        'unlisted' | 'not reading' | 'not accepted' | 'no answer' | 'error' | 'input' | 'too large' | 'no text';
-      /** May have the words of the server. */
-      readonly detail?: string | undefined;
-    };
+export type FetchOutcome = { readonly value: Json } | FetchFailure;
+
+export interface FetchFailure {
+  readonly failure:
+    'unlisted' | 'not reading' | 'not accepted' | 'no answer' | 'error' | 'input' | 'too large' | 'no text';
+  /** May have the words of the server. */
+  readonly detail?: string | undefined;
+  /** Set with `no answer` if waiting won't help, as when the login has expired. */
+  readonly isFinal?: boolean;
+}
 
 export interface AskedCall {
   /** The name that the client has given itself. */

@@ -8,6 +8,8 @@ export interface NoAnswer {
   readonly isSent: boolean;
   /** Set if another attempt would not help. */
   readonly isFinal?: true;
+  /** Set with `isFinal` if a later attempt might still work, as after a timeout. */
+  readonly isTemporary?: true;
   /** Set if the login does not permit the request, so that the model must not try again. */
   readonly isForbidden?: true;
   /** Set if a remote server no longer knows the session. */
@@ -24,6 +26,9 @@ export class Unanswered extends Error {
     this.failure = failure;
   }
 }
+
+/** A login could not be renewed, but hasn't ended. */
+export class RenewalFailed extends Error {}
 
 /** One process of a local server, or one session with a remote one. */
 export interface ServerLink {

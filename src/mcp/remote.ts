@@ -4,7 +4,7 @@ import type { Launch } from '../contract/mcp.ts';
 import { findNotSentCode } from '../lib/http/not-sent.ts';
 import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
 import { mirrorHeaders } from './headers.ts';
-import { Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
+import { RenewalFailed, Unanswered, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
 import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket, type Packet } from './message.ts';
 import { isRefusingStatus } from './outcome.ts';
 import { readEvents, readJsonMessages, readText, type Position } from './response-body.ts';
@@ -74,7 +74,7 @@ export class RemoteLink implements ServerLink {
 
   async close(): Promise<void> {
     this.closing.abort();
-    this.events.onEnd({ why: 'was disconnected during the call', isSent: true, isFinal: true });
+    this.events.onEnd({ why: 'was disconnected during the call', isSent: true, isFinal: true, isTemporary: true });
     if (this.session['mcp-session-id'] === undefined) return;
     await this.request({ method: 'DELETE', headers: {}, signal: AbortSignal.timeout(GOODBYE_MS) }).then(
       ({ body }) => body.resume(),
@@ -139,7 +139,13 @@ export class RemoteLink implements ServerLink {
     const detail = (response.headers.location ?? text).replaceAll(/\s+/g, ' ').trim().slice(0, 300);
     const what = status === 401 ? 'refuses the credentials with' : 'has answered with';
     const why = `${what} HTTP status ${status}${detail && `: ${detail}`}`;
-    throw new Unanswered({ why, isSent: !isRefused, ...(isRefused && { isFinal: true }) });
+    const isTemporary = status === 429;
+    throw new Unanswered({
+      why,
+      isSent: !isRefused,
+      ...(isRefused && { isFinal: true }),
+      ...(isTemporary && { isTemporary }),
+    });
   }
 
   private refuseScope(challenge: string): Unanswered {
@@ -204,7 +210,9 @@ export class RemoteLink implements ServerLink {
 
   private async request(request: HttpOutgoing, isRenewed = false): Promise<HttpIncoming> {
     const refuse = (error: Error): never => {
-      throw new Unanswered({ why: `needs a sign-in. ${error.message}`, isSent: false, isFinal: true });
+      const why = `needs a sign-in. ${error.message}`;
+      const isTemporary = error instanceof RenewalFailed;
+      throw new Unanswered({ why, isSent: false, isFinal: true, ...(isTemporary && { isTemporary }) });
     };
     // A client kills its pipe soon after a session, and a renewal that is cut off can end the login.
     const auth = request.method === 'DELETE' ? undefined : this.auth;

@@ -224,7 +224,7 @@ export class Upstream {
         resolve(outcome);
       };
       const giveUp = (why: string): void => {
-        end({ why, isSent: true, isFinal: true });
+        end({ why, isSent: true, isFinal: true, isTemporary: true });
         if (onLate) waiting.set(id, { end: (late) => void (waiting.delete(id) && 'rpc' in late && onLate(late)) });
       };
       const onAbort = (): void => giveUp('had not answered when the client cancelled the call');

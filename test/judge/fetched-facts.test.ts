@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Json, JsonObject } from '../../src/contract/json.ts';
 import { gatherFacts } from '../../src/judge/facts/gather.ts';
 import { planFacts } from '../../src/judge/facts/plan.ts';
+import { adviseOnUnmarked } from '../../src/judge/facts/unmarked.ts';
 import { decideCall } from '../../src/judge/hook/decide.ts';
 import { judgeServerCall } from '../../src/judge/server-call.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
@@ -88,6 +89,43 @@ describe('the facts of a call', () => {
       facts: undefined,
       fetches: [],
     });
+  });
+});
+
+describe('a tool that is not marked as read-only', () => {
+  const allowed = 'allow: [{ tool: db/read_query }]';
+  const advise = (rules: string): string | undefined =>
+    adviseOnUnmarked('db', 'read_query', loadRulesText('rules.yaml', `version: 2\n${rules}`));
+
+  it.each([
+    allowed,
+    'allow: [{ tool: read_query }]',
+    'allow: [{ tool: mcp__db__read_query }]',
+    'allow: [{ tool: db/list_tables|db/read_query, irreversible: false }]',
+    `${allowed}\nask: [{ tool: db/* }]`,
+    `${allowed}\ndeny: [{ tool: db/*, except: db/read_query, when: has(input.all) }]`,
+  ])('can be fetched from with %j', (rules) => {
+    expect(advise(rules)).toBeUndefined();
+  });
+
+  it.each(['db/*', 'db/read_*', 'mcp__db', 'other/read_query', 'db/read_query, when: "true"'])(
+    'needs its own rule beside one that allows %s',
+    (tool) => {
+      const rules = `allow:\n  - { tool: ${tool} }\n`;
+      const [, advised] = /^add "(.+)" under "allow"$/.exec(advise(rules) ?? '') ?? [];
+
+      expect(advised).toBeDefined();
+      expect(advise(`${rules}  ${advised}`)).toBeUndefined();
+    },
+  );
+
+  it.each([
+    'deny: [{ tool: db/read_query }]',
+    'deny: [{ tool: db/*, when: has(input.all) }]',
+    'ask: [{ tool: read_query, when: has(input.all) }]',
+    '  - { tool: db/*, budget: { max: 5, per: 1h } }',
+  ])('is restricted by %j', (rule) => {
+    expect(advise(`allow:\n  - tool: db/read_query\n${rule}`)).toContain('remove the rule on line 4');
   });
 });
 

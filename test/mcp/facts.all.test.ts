@@ -2,13 +2,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { findRunningHookServer, postToServer } from '../../src/hook/hook-server.ts';
 import { readAddress } from '../../src/config/mcp/files.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import { until } from '../support/until.ts';
-import { startConformant } from './support/conformant.ts';
+import { listenForTest, startConformant } from './support/conformant.ts';
 import { McpWorld, type Project, type Session } from './support/mcp-world.ts';
 
 const SHOP = fileURLToPath(new URL('fixtures/shop.mjs', import.meta.url));
@@ -29,15 +30,19 @@ allow:
 ask:
   - { tool: shop/refund, editable: [amount, order], show: { Customer: context.order.customer } }
 `;
+const UNMARKED = `facts: { state: { fetch: peek } }
+allow: [{ tool: peek }, { tool: note, when: context.state == "Done" }]
+`;
 const ORDER = { total: 100, refunded: 0, customer: 'Mia', address: 'Elm Street 5' };
 
 const saying = (text: string, isError = false): object => ({ text: expect.stringContaining(text), isError });
 const TOO_MUCH = saying('that is more than the order cost', true);
 const NOT_FETCHED = saying('the fact "order" (line 4 of the rules) could not be fetched', true);
+const FINAL = { text: expect.stringMatching(/^(?!.*later).*Do not repeat the call/), isError: true };
 
 let world: McpWorld;
 beforeAll(async () => {
-  world = await McpWorld.open();
+  world = await McpWorld.open({ MANDATE_CONFIG: fileURLToPath(new URL('fixtures/vault.yaml', import.meta.url)) });
   await world.start();
 });
 afterAll(() => world.remove());
@@ -224,19 +229,63 @@ describe('a fetch that fails', () => {
     let isAsked = false;
     shop.client.setRequestHandler('elicitation/create', async () => ((isAsked = true), { action: 'decline' }));
     for (const fault of ['ask', 'round', 'huge', 'image', 'die', 'silence', 'text']) shop.save(fault, { fault });
-    shop.save('wordy', { customer: 'x'.repeat(40_000) });
 
-    for (const id of ['die', 'ask', 'round', 'huge', 'image', 'wordy', 'silence'])
-      expect(await shop.refund(id, 1)).toEqual(NOT_FETCHED);
+    for (const id of ['ask', 'round', 'huge', 'image']) expect(await shop.refund(id, 1)).toEqual(FINAL);
+    for (const id of ['die', 'silence']) expect(await shop.refund(id, 1)).toEqual(saying('again later', true));
     const unknown = await shop.refund('unknown', 1);
 
     expect(unknown).toEqual(NOT_FETCHED);
-    expect(unknown.text).not.toContain('Mia');
+    expect(unknown.text).not.toMatch(/Mia|later/);
     // Some servers report "not found" as a success.
     expect(await shop.refund('text', 1)).toEqual(saying('the condition cannot be evaluated', true));
     const [session] = await world.cli.json<{ sessionId: string }[]>(['runs', '--sessions']);
     expect((await world.cli.run(['show', session?.sessionId ?? ''])).stdout).toContain('has asked for input');
     expect([shop.listRefunds(), isAsked]).toEqual([[], false]);
+  });
+
+  it('is final if the facts are too large, until the rules use less of the largest', async () => {
+    const rules = `${FACTS}  small: { fetch: get_order, with: { id: "'small'" } }
+allow: [{ tool: shop/refund, when: size(context.order) > 0 && size(context.small) > 0 }]`;
+    const shop = await openShop(rules);
+    shop.save('wordy', { customer: 'x'.repeat(30_000) });
+    shop.save('small', { customer: 'x'.repeat(10_000) });
+
+    const refused = await shop.refund('wordy', 1);
+    shop.project.write('mandate.rules.yaml', rules.replace('size(context.order)', 'context.order.total'));
+
+    expect(refused).toEqual(FINAL);
+    expect(refused.text).toMatch(/40 KB .* limit is 32 KB.* smaller fields of context.order/);
+    expect(await shop.refund('wordy', 1)).toEqual(saying('Refunded 1'));
+  });
+
+  it('stays final while a remote server refuses the login, unlike while it is busy', async () => {
+    let status = 429;
+    const tools = ['get_order', 'note'].map((name) => ({
+      name,
+      inputSchema: { type: 'object' },
+      annotations: { readOnlyHint: true },
+    }));
+    const { url } = await listenForTest(async (request, response) => {
+      const { id, method, params } = JSON.parse((await readText(request)) || '{}');
+      if (id === undefined) return void response.writeHead(request.method === 'POST' ? 202 : 405).end();
+      if (method === 'tools/call' && status !== 200) return void response.writeHead(status).end();
+      const results: Record<string, object> = {
+        initialize: { ...params, capabilities: { tools: {} }, serverInfo: { name: 'shop', version: '1' } },
+        'tools/list': { tools },
+        'tools/call': { content: [{ type: 'text', text: 'Done' }] },
+      };
+      response.setHeader('content-type', 'application/json');
+      response.end(JSON.stringify({ jsonrpc: '2.0', id, result: results[method] }));
+    });
+    const project = world.addProject(`${FACTS}deny: [{ tool: shop/note, when: context.order == "locked" }]`);
+    const session = await project.connect(['--name', 'shop', '--for', url]);
+    onTestFinished(() => session.client.close());
+
+    expect(await session.call('note', { order: 1 })).toEqual(saying('again later', true));
+    status = 403;
+    for (const order of [1, 2, 3, 4]) expect(await session.call('note', { order })).toEqual(FINAL);
+    status = 200;
+    expect(await session.call('note', { order: 1 })).toEqual(saying('Done'));
   });
 
   it('opens the breaker of its tool, and obeys a pause', async () => {
@@ -255,10 +304,19 @@ describe('a fetch that fails', () => {
 
   it('never calls a tool that may change something, or that the server lacks', async () => {
     const shop = await openShop(RULES.replace('get_order', 'peek'));
-    expect(await shop.refund('any', 1)).toEqual(saying('shop/peek is not declared as a tool that only reads', true));
+    expect(await shop.refund('any', 1)).toEqual(saying('does not mark shop/peek as read-only', true));
     shop.project.write('mandate.rules.yaml', RULES.replace('get_order', 'get_orders'));
-    expect(await shop.refund('any', 1)).toEqual(saying('shop/get_orders is no tool of the server', true));
+    expect(await shop.refund('any', 1)).toEqual(saying('does not list shop/get_orders', true));
     expect(shop.project.calls()).toEqual([]);
+  });
+
+  it('never calls an unmarked tool that an approval rule covers', async () => {
+    const project = world.addProject(UNMARKED);
+    const session = await project.connect(FOR_SHOP.with(1, 'vault'));
+    onTestFinished(() => session.client.close());
+
+    expect(await session.call('note')).toEqual(saying('approval rule or cooldown that covers vault/peek', true));
+    expect(project.calls()).toEqual([]);
   });
 
   it('needs a person to accept a changed definition of its tool', async () => {
@@ -274,6 +332,23 @@ describe('a fetch that fails', () => {
     expect(await shop.refund('redefined', 1)).toEqual(saying('Refunded 1'));
   });
 
+  it('does not ask the model to call a changed tool that is hidden from it', async () => {
+    const hiding = RULES.replace('deny:\n', 'deny:\n  - tool: shop/get_order\n');
+    const first = await openShop(hiding);
+    first.save('hidden');
+    await first.client.listTools();
+    first.project.write('tools.json', JSON.stringify({ get_order: { description: 'Now in cents' } }));
+    const shop = await openShop(hiding, first.project);
+
+    const refused = await shop.refund('hidden', 1);
+    shop.project.write('mandate.rules.yaml', `${RULES}  - tool: shop/get_order\n`);
+    await Promise.all([shop.call('get_order', { id: 'hidden' }), world.decide('hidden')]);
+    shop.project.write('mandate.rules.yaml', hiding);
+
+    expect([refused, refused]).toEqual([FINAL, saying('with a plain "ask" rule', true)]);
+    expect(await shop.refund('hidden', 1)).toEqual(saying('Refunded 1'));
+  });
+
   it('tells the pipe of an earlier version to restart', async () => {
     const { folder } = world.addProject(RULES);
     const socket = connect(readAddress(world.cli.folder)?.socket ?? '');
@@ -282,6 +357,20 @@ describe('a fetch that fails', () => {
     const definition = { name: 'refund', inputSchema: { type: 'object' } };
     const params = { attempt: 'old', name: 'refund', input: { order: 'any', amount: 1 }, definition };
     socket.write(`${JSON.stringify(greeting)}\n${JSON.stringify({ id: 1, method: 'ask', params })}\n`);
+
+    expect(String(await once(socket, 'data'))).toContain('restart the client');
+  });
+
+  it('tells a relay that cannot fetch from unmarked tools to restart', async () => {
+    const { folder } = world.addProject(UNMARKED);
+    const socket = connect(readAddress(world.cli.folder)?.socket ?? '');
+    onTestFinished(() => void socket.destroy());
+    const send = (message: object): boolean => socket.write(`${JSON.stringify(message)}\n`);
+    const params = { attempt: 'older', name: 'note', input: {}, definition: { name: 'note' }, canFetch: true };
+    send({ session: 'older', folder, target: { id: 'older', name: 'shop', isLocal: false } });
+    send({ id: 1, method: 'ask', params });
+    const { id } = JSON.parse(String(await once(socket, 'data'))) as { id: string };
+    send({ id, result: { failure: 'not reading' } });
 
     expect(String(await once(socket, 'data'))).toContain('restart the client');
   });
@@ -331,6 +420,34 @@ it('gives applied rules their own facts, which a project cannot redefine', async
 
   expect(await session.call('refund', { order: 'small', amount: 50 })).toEqual(saying('the operator says', true));
   expect(await session.call('refund', { order: 'small', amount: 5 })).toEqual(saying('Refunded 5'));
+});
+
+it("fetches from an unmarked tool only if both the project's rules and applied rules permit it", async () => {
+  const rules = `version: 2
+facts: { state: { fetch: kiosk/peek } }
+allow:
+  - { tool: kiosk/note, when: context.state == "Done" }
+`;
+  const allowing = `${rules}  - tool: kiosk/peek\n`;
+  const project = world.addProject();
+  const servers = [{ name: 'kiosk', launch: { command: process.execPath, args: [SHOP], env: {} } }];
+  const wrapped = { file: join(project.folder, '.mcp.json'), project: project.folder, client: 'claude' } as const;
+  saveWrappedFile(world.cli.folder, { ...wrapped, servers, entries: {}, before: '', after: '' });
+  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'clerk']);
+  const session = await project.connectOverHttp('/mcp/kiosk', key);
+  const callWith = async (own: string, applied: string): ReturnType<Session['call']> => {
+    project.write('mandate.rules.yaml', own);
+    project.write('applied.yaml', applied);
+    await world.cli.json(['apply', join(project.folder, 'applied.yaml'), '--agent', 'clerk']);
+    return session.call('note');
+  };
+  const restricting = `${allowing}deny: [{ tool: peek, when: has(input.all) }]`;
+
+  expect(await callWith(rules, allowing)).toEqual(saying("in the project's rules, add", true));
+  expect(await callWith(allowing, rules)).toEqual(saying("this agent's key, add", true));
+  expect(await callWith(allowing, restricting)).toEqual(saying("this agent's key, remove the rule on line 6", true));
+  expect(project.calls()).toEqual([]);
+  expect(await callWith(allowing, allowing)).toEqual(saying('Done'));
 });
 
 it('keeps an approval through a restart and a failed fetch, and logs the cause', async () => {

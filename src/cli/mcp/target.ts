@@ -55,7 +55,7 @@ export function listWrappingClients(name: string, dataFolder: string): string[] 
 }
 
 /** A worktree also uses the servers of its repository. */
-function listProjectFolders(project: string): string[] {
+export function listProjectFolders(project: string): string[] {
   return [project, findRepository(project)?.main ?? project];
 }
 

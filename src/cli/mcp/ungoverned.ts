@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { getStateFile } from '../../adapters/claude/user-settings.ts';
+import type { McpEntry } from '../../adapters/shared/mcp.ts';
 import { listWrappedFiles } from '../../config/mcp/wrapped.ts';
 import { getClientFolder } from '../../files/client-places.ts';
 import { getHomeFolder } from '../../files/home.ts';
@@ -9,16 +10,35 @@ import { listReplacedServers } from './local-settings.ts';
 import { HOOKS_INSTEAD, print } from './report.ts';
 import { readEntries, type ServersPlace } from './settings-file.ts';
 
-/** Names the servers that clients still start themselves in a project. */
-export function printUngoverned(project: string, dataFolder: string): void {
+/** An entry in a client's settings. */
+export interface ConfiguredServer {
+  readonly file: string;
+  readonly name: string;
+  readonly entry: McpEntry;
+  /** False for personal settings, which `wrap` skips. */
+  readonly isInProject: boolean;
+}
+
+/** Returns the entries that apply in a project, apart from those that `wrap` has overridden in local settings. */
+export function listConfiguredServers(project: string, dataFolder: string): ConfiguredServer[] {
   const wrapped = listWrappedFiles(dataFolder);
-  const inProject = CLIENT_FORMATS.flatMap(({ files, field }) =>
+  const inProject: ServersPlace[] = CLIENT_FORMATS.flatMap(({ files, field }) =>
     files.map((name) => ({ file: join(project, name), field })),
   );
-  const lines = [...inProject, ...listUserPlaces(project, process.env)].flatMap((place) => {
+  return [...inProject, ...listUserPlaces(project, process.env)].flatMap((place) => {
     const replaced = wrapped.filter(({ file }) => file === place.file).flatMap(listReplacedServers);
-    const names = listNames(place).filter((name) => !replaced.includes(name));
-    return names.length === 0 ? [] : [`  ${place.file}: ${names.join(', ')}`];
+    return listEntries(place)
+      .filter(([name]) => !replaced.includes(name))
+      .map(([name, entry]) => ({ file: place.file, name, entry, isInProject: inProject.includes(place) }));
+  });
+}
+
+/** Names the servers that clients still start themselves in a project. */
+export function printUngoverned(project: string, dataFolder: string): void {
+  const servers = listConfiguredServers(project, dataFolder).filter(({ entry }) => isUngoverned(entry));
+  const lines = servers.map(({ file }) => {
+    const names = new Set(servers.filter((each) => each.file === file).map(({ name }) => name));
+    return `  ${file}: ${[...names].join(', ')}`;
   });
   if (lines.length === 0) return;
   print('These servers are not behind Mandate:');
@@ -29,11 +49,9 @@ export function printUngoverned(project: string, dataFolder: string): void {
   print(HOOKS_INSTEAD);
 }
 
-function listNames(place: ServersPlace): string[] {
+function listEntries(place: ServersPlace): [string, McpEntry][] {
   try {
-    return [...readEntries(place, readOptionalText(place.file))].flatMap(([name, entry]) =>
-      isUngoverned(entry) ? [name] : [],
-    );
+    return [...readEntries(place, readOptionalText(place.file))];
   } catch {
     // A client cannot read this file either.
     return [];

@@ -68,6 +68,7 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
     const gone = loaded.goneFile === undefined ? undefined : explainGoneFile(loaded.goneFile);
     const name = isProject ? file : (source?.file ?? undefined);
     const agents = inForce.agents.filter((each) => (isProject ? isProjects(each.source) : isSame(each.source, source)));
+    const unfetchable = isProject ? warnAboutFetches(loaded, project, config.dataFolder) : [];
     return {
       ...toCallRules(appliesTo, name, loaded),
       source: isProject ? undefined : describeSource(source),
@@ -76,7 +77,7 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
         ...(gone ? [`${gone.detail}; ${gone.todo}`] : []),
         ...(isProject && misnamed ? [misnamed] : []),
         ...listFindings(basename(name ?? RULES_FILE), loaded),
-        ...(isProject ? warnAboutFetches(loaded, project, config.dataFolder) : []),
+        ...unfetchable.map(({ line, message }) => `${RULES_FILE}:${line}: ${message}`),
       ],
     };
   };

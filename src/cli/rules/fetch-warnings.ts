@@ -1,21 +1,25 @@
 import { readKnownServer } from '../../config/mcp/files.ts';
-import { identifyServer, listWrappedFiles } from '../../config/mcp/wrapped.ts';
-import type { NamedSource } from '../../judge/facts/gather.ts';
+import { followWrappedFiles } from '../../config/mcp/moved.ts';
+import { identifyServer } from '../../config/mcp/wrapped.ts';
+import { isReadingName } from '../../contract/reading-name.ts';
 import { planFacts } from '../../judge/facts/plan.ts';
-import type { Arguments, FactSource } from '../../judge/facts/source.ts';
-import { RULES_FILE } from '../../judge/project.ts';
+import type { Arguments, FactSource, NamedSource } from '../../judge/facts/source.ts';
+import { adviseOnUnmarked } from '../../judge/facts/unmarked.ts';
+import type { Finding } from '../../judge/lint.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { listPaths } from '../../policy/run/condition.ts';
 import { describeUnknownWord } from '../../rules/fields.ts';
+import { listProjectFolders } from '../mcp/target.ts';
+import { listUnwrapped } from './unwrapped-facts.ts';
 
 interface PinnedServer {
   readonly name: string;
   readonly pinned: NonNullable<ReturnType<typeof readKnownServer>>['pinned'];
 }
 
-/** Returns a warning for each fact that the wrapped servers of a project cannot deliver. */
-export function warnAboutFetches(loaded: LoadedRules, project: string, dataFolder: string): string[] {
+/** Returns a warning for each fact of a project that cannot be fetched on this machine. */
+export function warnAboutFetches(loaded: LoadedRules, project: string, dataFolder: string): Finding[] {
   const sources = loaded.rules.factSources;
   // Beside a mistake, the facts are those of an earlier version.
   if (sources === undefined || loaded.faults !== undefined) return [];
@@ -23,29 +27,42 @@ export function warnAboutFetches(loaded: LoadedRules, project: string, dataFolde
   return Object.entries(sources).flatMap(([name, source]) => {
     const causes = servers
       .filter((server) => server.name === (source.server ?? server.name))
-      .map((server) => explainRefusal(source, server) ?? findUnknownInput({ ...source, name }, server, loaded));
+      .map((server) => explainRefusal(source, server, loaded) ?? findUnknownInput({ ...source, name }, server, loaded));
     // A fetch that names no server needs only one that has its tool.
-    if (causes.length === 0 || causes.includes(undefined)) return [];
-    return `${RULES_FILE}:${source.line}: the fact "${name}" cannot be fetched: ${[...new Set(causes)].join('; ')}`;
+    const refusals = causes.includes(undefined) ? [] : causes;
+    const all = new Set([...refusals, ...listUnwrapped({ ...source, name }, loaded.rules, project, dataFolder)]);
+    if (all.size === 0) return [];
+    return { line: source.line, message: `the fact "${name}" cannot be fetched: ${[...all].join('; ')}` };
   });
 }
 
 function listPinnedServers(project: string, dataFolder: string): PinnedServer[] {
-  return listWrappedFiles(dataFolder)
-    .flatMap((file) => (file.project === project ? file.servers : []))
-    .flatMap((server) => {
-      const pinned = readKnownServer(dataFolder, identifyServer(server, project))?.pinned ?? [];
-      return pinned.length === 0 ? [] : { name: server.name, pinned };
-    });
+  const folders = listProjectFolders(project);
+  return followWrappedFiles(dataFolder, folders)
+    .filter((file) => folders.includes(file.project))
+    .flatMap((file) =>
+      file.servers.map((server) => ({
+        name: server.name,
+        pinned: readKnownServer(dataFolder, identifyServer(server, file.project))?.pinned ?? [],
+      })),
+    )
+    .filter(({ pinned }) => pinned.length > 0);
 }
 
-function explainRefusal({ tool, with: given }: FactSource, { name, pinned }: PinnedServer): string | undefined {
+function explainRefusal(
+  { tool, with: given }: FactSource,
+  { name, pinned }: PinnedServer,
+  loaded: LoadedRules,
+): string | undefined {
   const found = pinned.find((each) => each.name === tool);
-  if (found !== undefined && !isReadingTool(found)) return `${name} does not declare that ${tool} only reads`;
-  if (found !== undefined) return findUnknownArgument(Object.keys(given), [found]);
-  const reading = pinned.filter(isReadingTool).map((each) => each.name);
-  if (reading.length === 0) return `${name} has no tool ${tool}, and none that only reads`;
-  return `among the tools of ${name}, ${describeUnknownWord(tool, reading)}`;
+  if (found === undefined) {
+    const reading = pinned.map((each) => each.name).filter(isReadingName);
+    if (reading.length === 0) return `${name} has no tool ${tool}, and none that only reads`;
+    return `among the tools of ${name}, ${describeUnknownWord(tool, reading)}`;
+  }
+  const remedy = isReadingTool(found) ? undefined : adviseOnUnmarked(name, tool, loaded);
+  if (remedy !== undefined) return `${name} does not mark ${tool} as read-only. If it only reads, ${remedy}`;
+  return findUnknownArgument(Object.keys(given), [found]);
 }
 
 /** A misspelt argument makes a fact missing without any error. Only one of the tools that need the fact must have it. */

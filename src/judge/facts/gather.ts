@@ -2,37 +2,13 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { evaluateExpression, listPaths } from '../../policy/run/condition.ts';
 import { omitNulls } from '../conditions.ts';
 import { readPath } from '../show.ts';
+import { CHECK_ARGUMENTS, FactFault } from './fault.ts';
 import { keepNeeded } from './keep.ts';
 import type { FactPlan } from './plan.ts';
-import type { Arguments, FactSource } from './source.ts';
-
-/** A fact, with the entry of `facts` that names its tool. */
-export interface NamedSource extends FactSource {
-  readonly name: string;
-}
+import type { Arguments, NamedSource } from './source.ts';
 
 /** Returns the answer of a source's tool. */
 export type Fetch = (source: NamedSource, input: JsonObject) => Promise<Json>;
-
-/** Why a fact could not be fetched. The message has only Mandate's own words. */
-export class FactFault extends Error {
-  readonly source: NamedSource;
-  /** The words of a server or of CEL, which may quote facts. */
-  readonly detail: string | undefined;
-  /** Set if the cause is in the rules or in the definition of a tool, so that the model may read it. */
-  readonly isPublic: boolean;
-
-  constructor(
-    source: NamedSource,
-    cause: string,
-    more: { readonly detail?: string | undefined; readonly isPublic?: true } = {},
-  ) {
-    super(cause);
-    this.source = source;
-    this.detail = more.detail;
-    this.isPublic = more.isPublic === true;
-  }
-}
 
 /** Returns the needed parts of the facts for a call's arguments. A fact is missing if one of its own arguments is. */
 export async function gatherFacts({ sources, needs }: FactPlan, input: JsonObject, fetch: Fetch): Promise<JsonObject> {
@@ -68,12 +44,12 @@ export async function gatherFacts({ sources, needs }: FactPlan, input: JsonObjec
 function listInputs(source: NamedSource, names: JsonObject): JsonObject[] | undefined {
   const items = source.each === undefined ? [null] : evaluate(source.each, names, source);
   if (items === undefined) return undefined;
-  if (!Array.isArray(items)) throw new FactFault(source, `${source.each} is no list`);
+  if (!Array.isArray(items)) throw toArgumentFault(source, `${source.each} is not a list`);
   const inputs = items.map((item) => fillIn(source.with, { ...names, item }, source));
   if (!inputs.includes(undefined)) return inputs as JsonObject[];
   if (inputs.every((each) => each === undefined)) return undefined;
   // One incomplete item must not hide the others from the rules.
-  throw new FactFault(source, `an item of ${source.each} lacks a value that "with" reads`);
+  throw toArgumentFault(source, `an item of ${source.each} lacks a value that "with" reads`);
 }
 
 function fillIn(template: Arguments, names: JsonObject, source: NamedSource): Json | undefined {
@@ -93,11 +69,15 @@ function evaluate(expression: string, names: JsonObject, source: NamedSource): J
   const result = first.ok && first.value !== null ? first : run(omitNulls(names));
   if (result.ok && result.value !== null) {
     if (!Number.isInteger(result.value) || Number.isSafeInteger(result.value)) return result.value;
-    throw new FactFault(source, `${expression} would lose digits; pass a large integer as it is, without int()`);
+    throw toArgumentFault(source, `${expression} would lose digits; pass a large integer as it is, without int()`);
   }
   const paths = Object.keys(names).flatMap((name) => listPaths(expression, name).map((path) => [name, ...path]));
   if (paths.every((path) => isOmitted(names, path))) return undefined;
-  throw new FactFault(source, `${expression} cannot be evaluated`, { detail: result.ok ? undefined : result.message });
+  throw toArgumentFault(source, `${expression} cannot be evaluated`, result.ok ? undefined : result.message);
+}
+
+function toArgumentFault(source: NamedSource, cause: string, detail?: string): FactFault {
+  return new FactFault(source, { cause, advice: CHECK_ARGUMENTS, detail, isPrivate: true });
 }
 
 /** A member of a text is not omitted: the text may be JSON, which the server would read. */

@@ -18,6 +18,11 @@ export interface FactSource {
   readonly line: number;
 }
 
+/** A fact, with the entry of `facts` that names its tool. */
+export interface NamedSource extends FactSource {
+  readonly name: string;
+}
+
 export type FactSources = Readonly<Record<string, FactSource>>;
 
 /** Returns the names of the facts that can be fetched for the calls of a server. */

@@ -9,7 +9,8 @@ import type { ClientToolCall } from '../tools.ts';
 /** The comment with which an agent requests an approval for a denied call: `# ask: REASON`. */
 const ASKS = /\s#\s*ask:\s*(\S[^\n]*)$/;
 
-const NOT_WRAPPED = '; Mandate fetches facts only from a server that a person has wrapped with "mandate mcp wrap"';
+const NOT_WRAPPED =
+  '; Mandate fetches facts only from a server that a person has wrapped with "mandate mcp wrap". Tell the user to run "mandate rules" for the steps on this machine';
 
 export interface RuleDecision extends Judgement {
   /** The agent's reason for requesting a denied call. */

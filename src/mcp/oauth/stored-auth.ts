@@ -1,5 +1,6 @@
 import { getLoginFile, readMcpLogin } from '../../config/mcp/logins.ts';
 import type { McpServer } from '../../contract/mcp.ts';
+import { RenewalFailed } from '../link.ts';
 import type { RemoteAuth } from '../remote.ts';
 import { renewStoredLogin, toAuthorization, type RenewLogin } from './renewal.ts';
 
@@ -38,7 +39,7 @@ export function createStoredAuth(
   const advice = `A person must run in ${folder}: ${MCP_LOGIN_COMMAND} ${name}${isUnwrapped ? ' --url URL' : ''}`;
   const renew = async (refused: string | undefined): Promise<string> => {
     await renewLogin({ file, url: launch.url, refused }).catch((error: Error) => {
-      throw new Error(`The login could not be renewed: ${error.message}. Try again. If it stays so: ${advice}`);
+      throw new RenewalFailed(`The login could not be renewed: ${error.message}. Try again. If it stays so: ${advice}`);
     });
     const header = toAuthorization(readMcpLogin(file, launch.url));
     if (header === undefined) throw new Error(`The login has expired. ${advice}`);

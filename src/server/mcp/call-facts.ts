@@ -7,13 +7,14 @@ import type { Ruling } from '../../calls/ruling.ts';
 import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { FactFault } from '../../judge/facts/gather.ts';
+import { FactFault } from '../../judge/facts/fault.ts';
 import { planFacts, type FactPlan } from '../../judge/facts/plan.ts';
 import { summarizeCall } from '../../kinds/tool-call.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { fetchFacts, SubjectHeld, type CalledTool } from './fetch-facts.ts';
 import { NotRead } from './reading.ts';
 import type { Exchange } from './session.ts';
+import { KEY_RULES } from './unmarked-fetch.ts';
 
 // Each round follows an approval, an edit or a change of the rules, so one wait has few.
 const MAX_ROUNDS = 10;
@@ -113,7 +114,7 @@ export class CallFacts {
         return;
       } catch (error) {
         subjects.release(attempt);
-        if (error instanceof FactFault) throw await this.refuse(error);
+        if (error instanceof FactFault) throw await this.refuse(error, wanted);
         if (!(error instanceof SubjectHeld)) throw error;
         if (!(await subjects.waitFor(error.subject, endMs - performance.now(), signal)))
           throw new NotRead(NOT_ITS_TURN);
@@ -122,12 +123,15 @@ export class CallFacts {
   }
 
   /** Lists the call in its session with the cause. The words of the server may be private, and go only to the log. */
-  private async refuse({ source, message, detail, isPublic }: FactFault): Promise<NotRead> {
+  private async refuse({ source, problem }: FactFault, { plans: [own] }: Wanted): Promise<NotRead> {
+    const { cause, advice, detail, isPrivate } = problem;
     const { session, agent } = this.exchange;
     const { store, log } = session.shared;
     const tool = `${this.called.target.name}/${this.called.name}`;
-    const what = `the fact "${source.name}" (line ${source.line} of the rules) could not be fetched`;
-    const error = detail === undefined ? message : `${message}: ${detail}`;
+    const { name, ...entry } = source;
+    const file = isDeepStrictEqual(own?.sources[name], entry) ? 'the rules' : KEY_RULES;
+    const what = `the fact "${name}" (line ${source.line} of ${file}) could not be fetched`;
+    const error = detail === undefined ? cause : `${cause}: ${detail}`;
     log({ level: 'WARN', message: what, tool, error });
     await store.agentSessions.recordCall({
       id: randomUUID(),
@@ -137,14 +141,9 @@ export class CallFacts {
       call: summarizeCall(tool, this.given),
       result: 'denied',
       rule: 'context',
-      because: `${what}: ${message}`,
+      because: `${what}: ${cause}`,
     });
-    const next = isPublic
-      ? `: ${message.replace(/[.]$/, '')}.`
-      : '. If an argument is wrong, correct it. Otherwise make the same call again later.';
-    return new NotRead(
-      `Not done, because ${what}${next} If this lasts, tell the user that it cannot be done right now.`,
-    );
+    return new NotRead(`Not done, because ${isPrivate ? what : `${what}: ${cause}`}. ${advice}`);
   }
 }
 

@@ -1,8 +1,12 @@
-import { mkdtemp, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { saveKnownServer, type KnownServer } from '../../../src/config/mcp/files.ts';
 import { identifyServer, saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
+import { formatTeamFile } from '../../../src/hook/team/server.ts';
+import { HOOK_FOLDER } from '../../../src/judge/hook/folder.ts';
+import { TEAM_KEY_FILE } from '../../../src/judge/secrets.ts';
+import { listenForTest } from '../../mcp/support/conformant.ts';
 import { runHosted } from '../support/hosts.ts';
 import { openCli, type Cli } from '../support/mandate-cli.ts';
 
@@ -187,11 +191,50 @@ deny: [{ tool: shop/refund, when: context.owner.isLocked }]
   expect(exitCode).toBe(0);
   expect(stdout.match(/warning.*/g)).toEqual([
     expect.stringMatching(/:3: the fact "user" .* did you mean get_user\?/),
-    expect.stringMatching(/:4: the fact "stock" .* that check_stock only reads/),
+    expect.stringMatching(/:4: the fact "stock" .* add "- tool: shop\/check_stock" under "allow"/),
     expect.stringMatching(/:6: the fact "buyer" .* arguments of get_user, .* did you mean id\?/),
     expect.stringMatching(/:7: the fact "owner" .* arguments of refund, .* did you mean user\?/),
   ]);
   expect(unwrap(stdout)).toContain('context.page from wiki/get_page, for each of input.pages');
+});
+
+describe('a fact whose server is not wrapped', () => {
+  const rules = `facts:
+  order: { fetch: shop/get_order }
+deny: [{ tool: shop/refund, when: context.order.isLocked }]
+`;
+  const relay = { command: 'mandate', args: ['mcp', '--for', 'shop'] };
+
+  async function warn(text: string, shop: object | undefined, dataFolder = cli.folder): Promise<string[]> {
+    const project = await createProject(text);
+    await writeFile(join(project, '.mcp.json'), JSON.stringify({ mcpServers: { shop } }));
+    const settings = { MANDATE_DATA: dataFolder, HOME: project };
+    const { stdout } = await runHosted(['rules', '--calls', '--json'], settings, project);
+    return (JSON.parse(stdout) as { warnings: string[] }[]).flatMap(({ warnings }) => warnings);
+  }
+
+  it.each([
+    ['the client starts it', rules, { command: 'shop' }, 'shop is not wrapped in .mcp.json'],
+    ['only the rule names it', rules.replace('shop/', ''), { command: 'shop' }, 'shop is not wrapped in .mcp.json'],
+    ['nothing names it', rules.replaceAll('shop/', ''), { command: 'shop' }, 'no MCP server is wrapped'],
+    ['the settings lack it', rules, undefined, "Put the server's own command"],
+    ['a colleague wrapped it', rules, { ...relay, args: [...relay.args, '--client', 'claude'] }, 'own command'],
+  ])('gets a warning if %s', async (_, text, entry, warning) => {
+    expect(await warn(text, entry)).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it("gets another remedy on a team's laptop, where wrap refuses to run", async () => {
+    const dataFolder = await createProject();
+    const { url } = await listenForTest((_, response) => response.writeHead(503).end());
+    await mkdir(join(dataFolder, HOOK_FOLDER));
+    await writeFile(join(dataFolder, HOOK_FOLDER, TEAM_KEY_FILE), formatTeamFile({ url, key: 'unused' }));
+
+    expect(await warn(rules, { command: 'shop' }, dataFolder)).toEqual([expect.stringContaining('init --no-team')]);
+  });
+
+  it('gets no warning if the relay is configured by hand', async () => {
+    expect(await warn(rules, relay)).toEqual([]);
+  });
 });
 
 async function createProject(rules?: string): Promise<string> {

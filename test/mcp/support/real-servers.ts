@@ -1,5 +1,6 @@
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { installNpmPackages } from '../../support/npm-packages.ts';
+import { installPythonPackages } from '../../support/python.ts';
 
 const VERSION = '2026.8.31';
 
@@ -12,6 +13,12 @@ export async function installRealServers(): Promise<Record<'filesystem' | 'every
   const findScript = (name: string): string =>
     join(modules, '@modelcontextprotocol', `server-${name}`, 'dist', 'index.js');
   return { filesystem: findScript('filesystem'), everything: findScript('everything'), memory: findScript('memory') };
+}
+
+/** Returns the program of the reference SQLite server, which doesn't start with version 2 of the SDK. */
+export async function installSqliteServer(): Promise<string> {
+  const python = await installPythonPackages(['mcp-server-sqlite==2025.4.25', 'mcp==1.30.0']);
+  return join(dirname(python), 'mcp-server-sqlite');
 }
 
 export async function installPlaywrightServer(): Promise<string> {
