@@ -4,7 +4,6 @@ import { figureOfTimes, type Figure } from './figure.ts';
 import { measureAllowed } from './measure-allowed.ts';
 import { measureEvents } from './measure-events.ts';
 import { measureLatency } from './measure-latency.ts';
-import { measureMemory } from './measure-memory.ts';
 import { measureThroughput } from './measure-throughput.ts';
 import { measureTransactions } from './measure-transactions.ts';
 
@@ -14,7 +13,6 @@ interface ActionSizes {
   readonly transactions: number;
   readonly rounds: number;
   readonly actionsPerRound: number;
-  readonly parked: number;
 }
 
 const LATENCY_GOAL = { atMost: 4.3 };
@@ -23,7 +21,7 @@ const CLOCK_AHEAD_MS = 100;
 /** All figures of one action, compared with the bare workflow. */
 export async function measureAction(
   environment: BenchEnvironment,
-  { warmUp, latencySamples: samples, transactions, rounds, actionsPerRound: actions, parked }: ActionSizes,
+  { warmUp, latencySamples: samples, transactions, rounds, actionsPerRound: actions }: ActionSizes,
   progress: (line: string) => void,
 ): Promise<Figure[]> {
   const { client, variants, startWorker, database } = environment;
@@ -48,7 +46,6 @@ export async function measureAction(
   for (const worker of [bare, mandate]) await worker.advanceClock(CLOCK_AHEAD_MS);
   const ahead = await measureLatency(environment, samples);
   await Promise.all([bare.stop(), mandate.stop()]);
-  progress(`Memory: ${parked} parked actions each`);
   return [
     events,
     ...commits,
@@ -56,7 +53,6 @@ export async function measureAction(
     figureOfTimes('approve to effect begun, p50', times, 0.5, LATENCY_GOAL),
     figureOfTimes('approve to effect begun, p95', times, 0.95),
     figureOfTimes(`approve to effect begun, clock ${CLOCK_AHEAD_MS} ms ahead, p50`, ahead.times, 0.5, LATENCY_GOAL),
-    ...(await measureMemory(environment, { parked, warmUp })),
     allowed,
   ];
 }

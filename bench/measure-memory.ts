@@ -1,12 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { approveAll, newIds, startAndWait } from './actions.ts';
+import { newIds, startAndWait } from './actions.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 import type { Variant } from './variant.ts';
 import type { WorkerChild } from './worker-child.ts';
 
-// So that everything parked stays in the cache, with what is left of the warm-up.
+// So that everything parked stays in the cache.
 const CACHED_PER_ACTION = 2;
+// A longer backlog would add memory that has nothing to do with waiting.
+const BATCH = 100;
 // Of processor time; pollers and timers of an idle worker take less.
 const QUIET_SECONDS_A_SECOND = 0.05;
 const QUIET_WITHIN_MS = 15_000;
@@ -17,15 +19,17 @@ type Memory = Readonly<Record<'rss' | 'heap', number>>;
 /** What each parked action adds to its worker's memory while the worker keeps all of them cached. */
 export async function measureMemory(
   { client, variants: [bare, mandate], startWorker }: BenchEnvironment,
-  { parked, warmUp }: { readonly parked: number; readonly warmUp: number },
+  { before: earlier, parked }: { readonly before: number; readonly parked: number },
 ): Promise<Figure[]> {
+  const park = async (variant: Variant, count: number): Promise<void> => {
+    for (let left = count; left > 0; left -= BATCH) await startAndWait(client, variant, newIds(Math.min(left, BATCH)));
+  };
   const kibEach = async (variant: Variant): Promise<Memory> => {
-    const worker = await startWorker(variant, Math.max(CACHED_PER_ACTION * parked, 100));
-    const warm = newIds(warmUp);
-    await startAndWait(client, variant, warm);
-    await approveAll(client, variant, warm);
+    const worker = await startWorker(variant, Math.max(CACHED_PER_ACTION * (earlier + parked), 100));
+    // A new worker's heap grows and shrinks by more than a few hundred actions take, so the first ones aren't measured.
+    await park(variant, earlier);
     const before = await measureQuiet(worker);
-    await startAndWait(client, variant, newIds(parked));
+    await park(variant, parked);
     const after = await measureQuiet(worker);
     await worker.stop();
     return { rss: (after.rss - before.rss) / 1024 / parked, heap: (after.heap - before.heap) / 1024 / parked };

@@ -20,6 +20,7 @@ const LOCAL_POSTGRESQL = 'postgresql://postgres@127.0.0.1:5432/postgres';
 // Each part loads only its own code, so that its process stays small.
 export const PARTS: Readonly<Record<string, Measure>> = {
   action: async (environment, size) => (await import('./measure-action.ts')).measureAction(environment, size, progress),
+  memory: async (environment, { memory }) => (await import('./measure-memory.ts')).measureMemory(environment, memory),
   tools: async (environment, size) => (await import('./measure-tools.ts')).measureTools(environment, size),
   load: async (_, { load }, postgresql = LOCAL_POSTGRESQL) =>
     (await import('./measure-load.ts')).measureLoad(postgresql, load, progress),
@@ -59,7 +60,7 @@ export const PARTS: Readonly<Record<string, Measure>> = {
 };
 
 /** The other parts start Mandate as a user would, with a database of its own. */
-export const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load', 'due', 'storage'];
+export const ON_POSTGRESQL = ['action', 'memory', 'inbox', 'revocation', 'tools', 'load', 'due', 'storage'];
 
 /** Measures one part in this process. */
 export async function measurePart(measure: Measure, size: Size, postgresql: string | undefined): Promise<PartResult> {
