@@ -35,6 +35,7 @@ const SLIPS: readonly (readonly [RegExp, string])[] = [
 
 const ADVICE: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   BLOCK_AS_IMPLICIT_KEY: "quote a text that contains a colon and a space, as in 'Release: now?'",
+  BLOCK_IN_FLOW: 'put a comma between two fields, or quote a text that contains a colon and a space',
   BAD_DQ_ESCAPE: BACKSLASH,
   // For example, {{inputs.name}} within braces.
   NON_STRING_KEY: "quote a text that begins with {, as in '{{inputs.name}}'",
@@ -60,4 +61,17 @@ export function describeYamlError({ code, message }: YAMLError): string {
   }
   if (code === 'BAD_SCALAR_START') return `${message}; quote the text`;
   return ADVICE[code] ?? message.replaceAll(/\s*\n\s*/g, ' ');
+}
+
+/** Returns one error for each line to which `corrected` adds quotes. */
+export function describeMissingQuotes(file: string, text: string, corrected: string, showsLines: boolean): string {
+  const written = text.split('\n');
+  const errors = corrected.split('\n').flatMap((line, index) => {
+    const before = written[index] ?? '';
+    if (line === before) return [];
+    const column = line.split('').findIndex((character, at) => character !== before[at]) + 1;
+    const advice = showsLines ? `; change the line to: ${line.trim()}` : '';
+    return [`${file}:${index + 1}:${column}: this value needs quotes${advice}`];
+  });
+  return errors.join('\n');
 }

@@ -12,7 +12,8 @@ import {
 } from 'yaml';
 import type { Fault } from '../contract/issues.ts';
 import { validateIntegerSize } from '../contract/large-integer.ts';
-import { BACKSLASH, describeYamlError, findCommonMistake, LOST_TEXT } from './yaml-errors.ts';
+import { BACKSLASH, describeMissingQuotes, describeYamlError, findCommonMistake, LOST_TEXT } from './yaml-errors.ts';
+import { addMissingQuotes } from './yaml-quotes.ts';
 
 /** A parsed YAML text, with the positions of its parts. */
 export interface ParsedYaml {
@@ -21,13 +22,26 @@ export interface ParsedYaml {
   locate(segments: Fault['segments']): string;
   /** Returns the source of an unquoted value that YAML does not read as text, such as `1.10`. Undefined for text. */
   getNonTextSource(segments: Fault['segments']): string | undefined;
+  /** Returns the error for a part that is valid YAML but lacks quotes, such as `{ because: too much, ask Lea }`. */
+  explainMissingQuotes(segments: Fault['segments']): string | undefined;
+}
+
+interface YamlOptions {
+  /** Whether an error may repeat a whole line. Leave it off for a file that can contain credentials. */
+  readonly showsLines?: boolean;
+  /** Returns the errors that would remain after the missing quotes are added, so that they are reported together. */
+  readonly checkCorrected?: (text: string) => string | undefined;
 }
 
 // More errors at once would not help.
 const MAX_FAULTS = 5;
 
 /** Reads YAML or JSON. Throws an Error with one line per fault, which starts with `file:line:column`. */
-export function parseYaml(file: string, content: string): ParsedYaml {
+export function parseYaml(
+  file: string,
+  content: string,
+  { showsLines = false, checkCorrected }: YamlOptions = {},
+): ParsedYaml {
   // Some old programs end lines with only a carriage return.
   const text = content.replace(/^\uFEFF/, '').replaceAll(/\r\n?/g, '\n');
   const lineCounter = new LineCounter();
@@ -35,18 +49,26 @@ export function parseYaml(file: string, content: string): ParsedYaml {
     const { line, col } = lineCounter.linePos(offset);
     return `${line}:${col}`;
   };
-  const document = parseDocument(text, {
-    uniqueKeys: true,
-    // Names are always text, even 1.10 or on.
-    stringKeys: true,
-    merge: true,
-    prettyErrors: false,
-    lineCounter,
-  });
+  const document = readDocument(text, lineCounter);
   const faults = [...document.errors, ...document.warnings].slice(0, MAX_FAULTS);
+  const changed = faults.length > 0 ? undefined : findMisreadValue(document, text);
+  const isValid = faults.length === 0 && changed === undefined;
+  const explainQuotes = (offset: number | undefined): string | undefined => {
+    const corrected = correctQuotes(text, offset);
+    if (corrected === text) return undefined;
+    const advice = describeMissingQuotes(file, text, corrected, showsLines);
+    const isRepaired = !isValid && findFirstFault(readDocument(corrected), corrected) === undefined;
+    const remaining = isRepaired ? checkCorrected?.(corrected) : undefined;
+    return remaining === undefined ? advice : `${advice}\n${remaining}`;
+  };
+  const missingQuotes = explainQuotes(faults.length > 0 ? findFirstFault(document, text) : changed?.offset);
+  if (missingQuotes !== undefined && showsLines) throw new Error(missingQuotes);
   if (faults.length > 0) {
     const slip = findCommonMistake(blankBlockTexts(document, text));
     if (slip !== undefined) throw new Error(`${file}:${slip.line}:${slip.column}: ${slip.message}`);
+    // Within brackets, the parser reports several errors about "flow" collections, and none mentions quotes.
+    if (missingQuotes !== undefined && faults.some(({ message }) => /flow/i.test(message)))
+      throw new Error(missingQuotes);
     const lines = faults.map((fault) => {
       const { offset = fault.pos[0], message = describeYamlError(fault) } =
         findSyntaxMistake(document, text, fault) ?? {};
@@ -54,18 +76,37 @@ export function parseYaml(file: string, content: string): ParsedYaml {
     });
     throw new Error([...new Set(lines)].join('\n'));
   }
-  const changed = findMisreadValue(document, text);
   if (changed !== undefined) throw new Error(`${file}:${formatOffsetAsLineColumn(changed.offset)}: ${changed.message}`);
   try {
     return {
       value: document.toJS(),
       locate: (segments) => formatOffsetAsLineColumn(findNearestEntryOffset(document, segments)),
       getNonTextSource: (segments) => findSourceOfNonTextValue(document, segments),
+      explainMissingQuotes: (segments) => explainQuotes(findNearestEntryOffset(document, segments)),
     };
   } catch (cause) {
     // A small text can expand to unlimited data through its aliases, so the parser rejects too many of them.
     throw new Error(`${file}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
   }
+}
+
+function readDocument(text: string, lineCounter = new LineCounter()): Document {
+  // Names are always text, even 1.10 or on.
+  return parseDocument(text, { uniqueKeys: true, stringKeys: true, merge: true, prettyErrors: false, lineCounter });
+}
+
+function findFirstFault(document: Document, text: string): number | undefined {
+  const offsets = [...document.errors, ...document.warnings].map(({ pos }) => pos[0]);
+  return offsets.toSorted((one, other) => one - other)[0] ?? findMisreadValue(document, text)?.offset;
+}
+
+/** Adds quotes at the fault at `offset` and at the following ones, for as long as that makes their entries valid. */
+function correctQuotes(text: string, offset: number | undefined, attempts = MAX_FAULTS): string {
+  const quoted = offset === undefined || attempts === 0 ? undefined : addMissingQuotes(text, offset);
+  if (quoted === undefined) return text;
+  const next = findFirstFault(readDocument(quoted.text), quoted.text);
+  const isStillInvalid = next !== undefined && next >= quoted.start && next <= quoted.end;
+  return isStillInvalid ? text : correctQuotes(quoted.text, next, attempts - 1);
 }
 
 interface Slip {

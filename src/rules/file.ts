@@ -19,6 +19,8 @@ export { findRulesFile, RULES_FILE };
 const LISTS = ['allow', 'deny', 'ask'] as const;
 const SETTINGS = ['version', 'extends', 'mode', 'approvers', 'wait', 'facts', ...LISTS, 'tests'];
 const MAX_FILE_BYTES = 200_000;
+// Each correction parses the file again.
+const MAX_CORRECTIONS = 5;
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const LONGEST_WAIT_SECONDS = 12 * 3600;
 
@@ -38,10 +40,14 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
  * one.
  */
 export function parseRulesFile(file: string, text: string): RulesFile {
-  const yaml = parseYaml(file, text);
+  const yaml = parseYaml(file, text, {
+    showsLines: true,
+    checkCorrected: (corrected) => loadRulesText(file, corrected).faults,
+  });
   const faults: string[] = [];
   const addFault = (segments: readonly (string | number)[], message: string): void => {
-    faults.push(`${file}:${yaml.locate(segments)}: ${message}`);
+    const missingQuotes = faults.length < MAX_CORRECTIONS ? yaml.explainMissingQuotes(segments) : undefined;
+    faults.push(missingQuotes ?? `${file}:${yaml.locate(segments)}: ${message}`);
   };
   const { value } = yaml;
   if (value === null || value === undefined) return { rules: DEFAULT_RULES, tests: [] };
@@ -109,7 +115,7 @@ export function parseRulesFile(file: string, text: string): RulesFile {
     addFault(['wait'], 'wait must be a time such as 30s or 5m; more than 14m counts as 14m');
   if (value['approvers'] !== undefined && approvers === undefined)
     addFault(['approvers'], 'approvers must be a list of user IDs');
-  if (faults.length > 0) throw new Error(faults.join('\n'));
+  if (faults.length > 0) throw new Error([...new Set(faults)].join('\n'));
   const rules: RuleSet = {
     ...(version === 2 && { version }),
     isShadow: mode === 'shadow',
@@ -167,6 +173,11 @@ export function loadRulesText(name: string, text: string): LoadedRules {
   } catch (error) {
     return toFaults(error);
   }
+}
+
+/** Returns whether a file has nothing but whitespace and comments. */
+export function isEmptyRulesFile({ rules, text }: LoadedRules): boolean {
+  return text !== undefined && rules === DEFAULT_RULES;
 }
 
 function toFaults(error: unknown): LoadedRules {
