@@ -50,8 +50,9 @@ async function loadCached(project: string, hookFolder: string, cache: string, ca
     return { rules: usable, ...(version !== undefined && { version }) };
   }
   const loaded = await load();
-  const { rules, version, faults } = loaded;
-  if (faults !== undefined || build === undefined) return loaded;
+  const { rules, version, faults, goneFile } = loaded;
+  // `init --forget-rules` changes the rules of an emptied file without touching it.
+  if (faults !== undefined || goneFile !== undefined || build === undefined) return loaded;
   try {
     replaceFile(cache, JSON.stringify([{ source, rules, version }, ...entries].slice(0, capacity)));
   } catch {

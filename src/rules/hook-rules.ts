@@ -10,7 +10,7 @@ import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER, restrictsQuietTools } from '../j
 import type { RuleLine } from '../judge/rule-line.ts';
 import { hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
 import { isWritten } from '../judge/special-case.ts';
-import { findRulesFile, loadRulesFile, loadRulesText, RULES_FILE } from './file.ts';
+import { findRulesFile, isEmptyRulesFile, loadRulesFile, loadRulesText, RULES_FILE } from './file.ts';
 
 // A missing copy reads as an empty text, so each copy begins with a line.
 const HEADING = '# kept\n';
@@ -18,27 +18,27 @@ const HEADING = '# kept\n';
 /**
  * Returns the rules for coding agents in a folder, and keeps a copy of them in the data folder. While the file is faulty
  * or unreadable, that copy applies, and without one the built-in rules. Once the file has vanished, as after
- * `git stash -u`, only the restrictions of the copy apply.
+ * `git stash -u`, or has been emptied, only the restrictions of the copy apply.
  */
 export function loadHookRules(folder: string, dataFolder: string | undefined): HookRules {
   const file = findRulesFile(folder);
   if (dataFolder === undefined) return loadRulesFile(file);
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   const present = file === undefined ? loadRulesFile(file) : loadAndKeep(file, hookFolder);
-  const emptied = findFolderOfGoneRules(folder, file, hookFolder);
-  const gone = emptied === undefined ? undefined : loadKept(emptied, hookFolder);
-  if (emptied === undefined || gone === undefined) return present;
+  const goneFrom = findFolderOfGoneRules(folder, file, hookFolder);
+  const gone = goneFrom === undefined ? undefined : loadKept(goneFrom, hookFolder);
+  if (goneFrom === undefined || gone === undefined) return present;
   // The version lets the record of a call cite a line of the vanished file.
   const source = file === undefined ? gone : present;
-  return { ...source, rules: addRestrictions(gone.rules, present.rules), goneFile: join(emptied, RULES_FILE) };
+  return { ...source, rules: addRestrictions(gone.rules, present.rules), goneFile: join(goneFrom, RULES_FILE) };
 }
 
-/** Returns the last text of a rules file that has vanished. */
+/** Returns the last text of a rules file that was deleted or emptied. */
 export function readGoneText(goneFile: string, dataFolder: string): string | undefined {
   return loadKept(dirname(goneFile), join(dataFolder, HOOK_FOLDER))?.text;
 }
 
-/** Ends the restrictions of a rules file that has vanished. */
+/** Ends the restrictions of a rules file that was deleted or emptied. */
 export function forgetRules(goneFile: string, dataFolder: string): void {
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   rmSync(getKeptPath(dirname(goneFile), hookFolder), { force: true });
@@ -49,6 +49,10 @@ function loadAndKeep(file: string, hookFolder: string): HookRules {
   const loaded = loadRulesFile(file);
   const kept = loadKept(dirname(file), hookFolder);
   if (loaded.text === undefined) return kept === undefined ? loaded : { ...kept, faults: loaded.faults, isKept: true };
+  if (isEmptyRulesFile(loaded) && kept !== undefined && !isEmptyRulesFile(kept)) {
+    noteQuietRules(file, loaded.text, kept.rules, hookFolder);
+    return { ...kept, rules: addRestrictions(kept.rules, loaded.rules), goneFile: file };
+  }
   if (kept?.text !== loaded.text) save(getKeptPath(dirname(file), hookFolder), HEADING + loaded.text);
   noteQuietRules(file, loaded.text, loaded.rules, hookFolder);
   return loaded;
@@ -90,10 +94,14 @@ function noteQuietRules(file: string, text: string, rules: RuleSet, hookFolder: 
   const restricts = RESTRICTS_QUIET_TOOLS.get(rules) ?? restrictsQuietTools(rules);
   RESTRICTS_QUIET_TOOLS.set(rules, restricts);
   const mark = getMarkPath(file, hookFolder);
-  if (restricts && !existsSync(mark)) save(mark, '');
-  if (restricts) return;
-  if (existsSync(mark)) rmSync(mark, { force: true });
   const copy = join(hookFolder, QUIET_RULES_FOLDER, `${dirname(file)}.yaml`);
+  if (restricts) {
+    if (!existsSync(mark)) save(mark, '');
+    // The copy of an earlier empty version would match again if the file were emptied.
+    if (existsSync(copy)) rmSync(copy, { force: true });
+    return;
+  }
+  if (existsSync(mark)) rmSync(mark, { force: true });
   if (readOptionalText(copy) !== text) save(copy, text);
 }
 

@@ -1,5 +1,5 @@
 import { lstatSync } from 'node:fs';
-import { findRulesFile, loadRulesFile } from './file.ts';
+import { findRulesFile, isEmptyRulesFile, loadRulesFile, loadRulesText } from './file.ts';
 import type { SourceChange } from '../store/agent/rules.ts';
 
 /** Returns a source as its file is now. Returns undefined if this machine does not have the file. */
@@ -8,7 +8,9 @@ export function readSourceFile(source: SourceChange): SourceChange | undefined {
   const own = source.folder === null ? undefined : findRulesFile(source.folder);
   const file = own ?? source.file;
   if (file === null || isGone(file)) return undefined;
-  return readInto({ ...source, file, folder: own === undefined ? source.folder : null }, file);
+  // Coding agents treat an emptied file like a deleted one.
+  if (source.kind === 'project' && isEmptyRulesFile(loadRulesFile(file))) return undefined;
+  return readInto({ ...source, folder: own === undefined ? source.folder : null }, file);
 }
 
 /** A link without a target is not gone, but unreadable. */
@@ -23,8 +25,24 @@ function isGone(file: string): boolean {
 
 /** Returns a source with the content of a file. A file with mistakes keeps the last version. */
 export function readInto(source: SourceChange, file: string): SourceChange {
-  const { faults, version = null, text } = loadRulesFile(file);
+  const loaded = loadRulesFile(file);
+  if (isEmptyRulesFile(loaded)) return readEmptyFile(source, file, loaded.version);
+  const { faults, version = null, text } = loaded;
   return faults === undefined ? { ...source, file, version, text, faults: null } : { ...source, file, faults };
+}
+
+/**
+ * A file that has lost all its rules is treated as invalid. Following it would drop its `deny` rules, and following the
+ * last version would keep `allow` rules that its owner may have meant to withdraw.
+ */
+function readEmptyFile(source: SourceChange, file: string, ownVersion: string | undefined): SourceChange {
+  // All empty files are stored as one version, so that editing a comment doesn't look like a loss of rules.
+  const { version = null, text } = loadRulesText(file, '');
+  const hadRules = source.file === file && ![null, version, ownVersion].includes(source.version);
+  if (!hadRules) return { ...source, file, version, text, faults: null };
+  const remedy =
+    'restore its rules, or remove them on purpose by writing the lines "version: 2" and "extends: built-in"';
+  return { ...source, faults: `${file} is now empty; ${remedy}` };
 }
 
 /** Returns a source whose file has not been read yet. */

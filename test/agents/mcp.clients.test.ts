@@ -122,7 +122,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
 
   it('uses a wrapped server over HTTP with a key', async () => {
     const { workplace, attend, use, read, path, approve, useHttp } = mcp;
-    writeFileSync(path('mandate.rules.yaml'), '');
+    writeFileSync(path('mandate.rules.yaml'), 'extends: built-in');
     await workplace.startServer();
     useHttp(JSON.parse(await workplace.mandate('keys', 'create', 'laptop', '--json')) as { key: string; url: string });
 

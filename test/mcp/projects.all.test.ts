@@ -105,6 +105,9 @@ it('keeps the restrictions of a rules file that has vanished, and ends its permi
   rmSync(join(getFolder('stashed'), 'mandate.rules.yaml'));
   expect(await pay('third', 'safe', { amount: 900 })).toContain('Denied by rule pay');
   expect(await pay('third', 'safe', { amount: 21 })).toContain('Waiting');
+
+  writeFileSync(join(getFolder('stashed'), 'mandate.rules.yaml'), '');
+  expect(await pay('third', 'safe', { amount: 901 })).toContain('Denied by rule pay');
 });
 
 it("protects a client's settings where the server's variables have moved them", async () => {

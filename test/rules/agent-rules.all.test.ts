@@ -102,6 +102,29 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     expect((await readRulesView(store)).sources).toMatchObject([{ file, isGone: true }]);
   });
 
+  it.each(['key', 'setting'])(
+    'deny every call after the file of a %s is emptied, until it is corrected',
+    async (of) => {
+      const file = write('a', DENY);
+      if (of === 'key') await remember('support', file);
+      else server = createAgentRules(store, file);
+      await server.load('support');
+
+      write('a', '# nothing');
+      expect(await judge('support')).toBe('deny');
+      expect((await server.load('support')).faults).toContain('is now empty');
+      write('a', 'version: 2\nextends: built-in');
+      expect(await judge('support')).toBe('unmatched');
+    },
+  );
+
+  it('follow a file that has only ever had comments', async () => {
+    await remember('support', write('a', '# one'));
+    write('a', '# two');
+
+    expect(await judge('support')).toBe('unmatched');
+  });
+
   it('are those that another machine has stored later, until the file here changes', async () => {
     const file = write('a', ALLOW);
     await remember('support', file);

@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { loadRulesThroughCache } from '../../src/hook/cached-rules.ts';
@@ -53,6 +53,28 @@ it.each(['version: 2\n', ''])(
     expect(await judge(project, data, 'npm publish')).toEqual(['allow']);
   },
 );
+
+it.each(['', ' \n\t\r\n', '# deny: [make release]\n', '\uFEFF', '---\n', Buffer.from('\uFEFF\r\n', 'utf16le')])(
+  'treats a file that was emptied to %j like a deleted one',
+  (content) => {
+    const [project, data] = [createFolder({ [FILE]: LINES }), createFolder()];
+    const load = (): string => JSON.stringify(loadHookRules(project, data));
+    load();
+    rmSync(join(project, FILE));
+    const deleted = load();
+
+    writeFileSync(join(project, FILE), content);
+
+    expect([load(), load()]).toEqual([deleted, deleted]);
+  },
+);
+
+it('reports no loss for a file that has only ever had comments', () => {
+  const [project, data] = [createFolder({ [FILE]: '# one' }), createFolder()];
+  loadHookRules(project, data);
+
+  expect(listGone(writeFiles(project, { [FILE]: '# two' }), data)).toEqual([]);
+});
 
 it("applies a branch's own file in place of the earlier one", async () => {
   const [project, data] = [createRepository({ [FILE]: 'deny: [make one]' }), createFolder()];

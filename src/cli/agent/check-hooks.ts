@@ -5,7 +5,7 @@ import { findRulesFile } from '../../rules/file.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { getHomeFolder } from '../../files/home.ts';
 import { CHECK_ANSWER, CHECK_COMMAND } from '../../judge/hook/check.ts';
-import { nameFallback } from '../../judge/hook/faults.ts';
+import { nameFallback, type HookRules } from '../../judge/hook/faults.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { describeRulesOff } from '../../judge/rule-set.ts';
@@ -42,9 +42,11 @@ const REFUSES_ALL = 'refuses a harmless call';
 export async function checkProject(dataFolder: string): Promise<readonly Diagnosis[]> {
   const project = findProjectFolder(process.cwd());
   const rulesFile = findRulesFile(process.cwd());
-  const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile, dataFolder) }];
+  const loaded = loadHookRules(process.cwd(), dataFolder);
+  const hasRules = rulesFile !== undefined && rulesFile !== loaded.goneFile;
+  const rules = hasRules ? [{ check: 'rules file', ...checkRulesFile(rulesFile, loaded) }] : [];
   const folders = { project, home: getHomeFolder(), dataFolder };
-  const inFile = rulesFile === undefined ? undefined : loadHookRules(process.cwd(), dataFolder).rules;
+  const inFile = rulesFile === undefined ? undefined : loaded.rules;
   const used = listClientHooks(folders, inFile).filter(({ isUnused }) => !isUnused);
   const gaps =
     used.length === 0
@@ -72,8 +74,7 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   ];
 }
 
-function checkRulesFile(file: string, dataFolder: string): CheckOutcome {
-  const { rules, faults, isKept } = loadHookRules(process.cwd(), dataFolder);
+function checkRulesFile(file: string, { rules, faults, isKept }: HookRules): CheckOutcome {
   if (faults !== undefined)
     return failureWithFix(`${nameFallback({ isKept })}, because ${faults.replaceAll('\n', '; ')}`, `correct ${file}`);
   const off = describeRulesOff(rules);

@@ -1,17 +1,18 @@
+import { existsSync } from 'node:fs';
 import type { LoadedRules } from '../rule-set.ts';
 
 /** The rules by which hooks and tasks judge. */
 export interface HookRules extends LoadedRules {
   /** Set if the file has `faults`, and `rules`, `version` and `text` are those of its last good version. */
   readonly isKept?: true | undefined;
-  /** A rules file that has vanished. `rules` have its restrictions, and none of its permissions. */
+  /** A rules file that was deleted or emptied. `rules` have its restrictions, and none of its permissions. */
   readonly goneFile?: string | undefined;
 }
 
-/** Returns what people read about a rules file that has vanished. */
+/** Returns what people read about a rules file that was deleted or emptied. */
 export function explainGoneFile(file: string): { readonly detail: string; readonly todo: string } {
   return {
-    detail: `${file} is gone, so its restrictions stay and its permissions have ended`,
+    detail: `${file} is ${existsSync(file) ? 'empty' : 'gone'}, so its restrictions stay and its permissions have ended`,
     todo: 'bring it back with git or with "mandate init", or end its restrictions with: mandate init --forget-rules',
   };
 }

@@ -76,7 +76,8 @@ async function showProject(stored: SourceChange, store: Store): Promise<ShownRul
   const source = read ?? stored;
   const { owner: file, version, text } = source;
   const loaded = text === undefined && version !== null ? await loadVersion(version, store) : load(text);
-  const state = read === undefined ? "; the file isn't on this server, so this is its last stored version" : '';
+  const state =
+    read === undefined ? "; the file is empty or isn't on this server, so this is its last stored version" : '';
   const origin = `${file}${version === null ? '' : `, version ${shortenVersion(version)}`}${state}`;
   return { sort: 'project', id: file, name: basename(dirname(file)), origin, source, loaded };
 }

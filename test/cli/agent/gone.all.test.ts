@@ -49,3 +49,27 @@ it('keeps the rules on after git stash and git clean, shows what has gone, and l
   expect(home.read('shop/.git/info/exclude')).toBe(excluded);
   expect(await home.mandate(['status'])).not.toContain('is gone');
 });
+
+it('keeps the rules of an emptied file until a person restores or forgets them', async () => {
+  const home = new HookHome('.claude');
+  const read = { session_id: 's1', cwd: home.project, tool_name: 'Read', tool_input: { file_path: 'secret.txt' } };
+  const fromOutside = { ...home.message('cd ../shop && make release'), cwd: home.path('home') };
+  home.write(RULES, '# later\n');
+  await home.init();
+  home.write(RULES, TEXT);
+  await home.call('ls');
+
+  home.write(RULES, '# later\n');
+  expect(await home.runHook(HOOK, 'PreToolUse', read)).toContain('Denied by rule');
+  expect(await home.runHook(HOOK, 'PreToolUse', fromOutside, { cwd: 'home' })).toContain('Denied by rule');
+  expect(await home.mandate(['judge', 'make release'])).toContain('Denied');
+  expect(await home.mandate(['status'])).toContain('mandate.rules.yaml is empty');
+
+  await home.init();
+  expect(home.read(RULES)).toBe(`${TEXT}# later\n`);
+
+  home.write(RULES, '');
+  expect(await home.call('make release')).toContain('Denied by rule');
+  await home.mandate(['init', '--forget-rules']);
+  expect(await home.call('make release')).toBe('');
+});

@@ -168,7 +168,7 @@ describe('a hook', () => {
     [{ scope: 'tool', tool: 'Bash', agent: 'codex' }, false],
     [{ scope: 'executors' }, false],
   ])('refuses an allowed call during the pause %j: %s', async (target, isHeld) => {
-    world.writeRules('');
+    world.writeRules('extends: built-in');
 
     expect((await whilePaused(target, () => world.call('ls', { session: 'p' }))).includes('an audit')).toBe(isHeld);
     expect(await world.call('ls', { session: 'p' })).toBe('mandate ');

@@ -108,7 +108,7 @@ it('denies every call while the rules file has a mistake, and keeps an approval'
 
   expect(await world.call(aCall())).toMatchObject({ status: 'denied', message: expect.stringContaining('alow') });
   expect(await world.call(asked)).toMatchObject({ status: 'denied' });
-  world.writeRules('');
+  world.writeRules('extends: built-in');
   expect(await world.call(asked)).toMatchObject({ status: 'run', id });
 });
 
