@@ -1,8 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { git } from '../git/git.ts';
-import { RULES_FILE } from '../judge/project.ts';
-import { readRulesSchema, SCHEMA_COMMENT, SCHEMA_FILE } from './rules/schema-file.ts';
 
 /** The files of a playground, and their sources in the package. */
 const FILES: Readonly<Record<string, string>> = {
@@ -27,11 +25,8 @@ export async function fillPlayground(folder: string, root: string): Promise<void
   await run('init', '--initial-branch=main');
   for (const [file, source] of Object.entries(FILES)) {
     const text = await readFile(path.join(root, source), 'utf8');
-    const adapted =
-      file === RULES_FILE ? `${SCHEMA_COMMENT}\n${text}` : text.replaceAll(PACKAGE_IMPORT, redirectImport);
-    await writeFile(path.join(folder, file), adapted);
+    await writeFile(path.join(folder, file), text.replaceAll(PACKAGE_IMPORT, redirectImport));
   }
-  await writeFile(path.join(folder, SCHEMA_FILE), readRulesSchema());
   await writeFile(path.join(folder, '.mcp.json'), `${JSON.stringify(MCP_SETTINGS, null, 2)}\n`);
   // The tutorial's agent reads only this file, and `mandate mcp wrap` may leave a committed one as it is.
   await writeFile(path.join(folder, '.gitignore'), '.mcp.json\n');

@@ -93,7 +93,7 @@ it('judges each call once beside the hooks of version 0.3.0, and replaces the pe
   expect(await send(home, 'fix', FORCED, { cwd: 'team' })).toBe('');
   expect(await home.mandate(['status'])).toMatch(/^outdated +Claude Code: .*settings\.local\.json/m);
 
-  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +loses its hook/);
+  expect(await home.init([], { cwd: 'fix' })).toMatch(/settings\.local\.json +will lose its hook/);
   expect(home.read(PERSONAL)).toBeUndefined();
   expect(await send(home, 'shop', FORCED)).toContain(RULE);
 });

@@ -135,7 +135,6 @@ it('adds a hook for each client, changes nothing the second time, and restores e
     'home/.config/opencode/plugins/mandate.js',
     'home/.gemini/settings.json',
     'shop/.claude/mandate/.gitignore',
-    'shop/mandate.rules.schema.json',
     'shop/mandate.rules.yaml',
   ]);
   expect(installed['home/.claude/settings.json']).toContain('    "permissions": { "allow": ["Bash(ls)"] },');
@@ -156,7 +155,15 @@ it('removes only its own hook from settings that have changed since', async () =
 
   expect(readFileSync(file, 'utf8')).toBe(SETTINGS.replace('Bash(ls)', 'Bash(cat)'));
   expect(readFileSync(join(project, 'mandate.rules.yaml'), 'utf8')).toBe('deny:\n  - drop-data\n');
-  expect(Object.keys(files())).toContain('shop/mandate.rules.schema.json');
+});
+
+it('lists its changes as a plan until they are confirmed', async () => {
+  const before = files();
+
+  const { stdout } = await mandate('init', '--no-start');
+
+  expect(stdout).toMatch(/settings\.json +will be changed.*mandate\.rules\.yaml +will be created/s);
+  expect(files()).toEqual(before);
 });
 
 it('updates an installation that has only the hook for calls', async () => {

@@ -11,6 +11,9 @@ import {
 } from 'jsonc-parser';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 
+const LIST_OF_STRINGS = /^[ \t]*".*": \[\r?\n(?:[ \t]*".*",?\r?\n)+[ \t]*\],?/gm;
+const PRETTIER_WIDTH = 80;
+
 /** The text of a file before and after the hook was added. `before` is null for a new file. */
 export interface Addition {
   readonly before: string | null;
@@ -79,7 +82,16 @@ function addHook(text: string, hook: JsonHook, isFlat: boolean): string {
 
 /** The index -1 appends to a list, and undefined removes a value. */
 export function setValue(text: string, path: JSONPath, value: unknown): string {
-  return applyEdits(text, modify(text, path, value, { formattingOptions: detectFormatting(text) }));
+  const edits = modify(text, path, value, { formattingOptions: detectFormatting(text) });
+  const changed = applyEdits(text, edits);
+  // The edit gives each item its own line, also in a neighbouring list, but Prettier keeps a short list on one line.
+  return changed.replaceAll(LIST_OF_STRINGS, (list: string, start: number) => {
+    const isEdited = edits.some(
+      ({ offset, content }) => start < offset + content.length && offset < start + list.length,
+    );
+    const line = list.replaceAll(/(,?)\r?\n\s*/g, (_, comma: string) => (comma === '' ? '' : ', '));
+    return isEdited && !text.includes(list.replace(/,$/, '')) && line.length <= PRETTIER_WIDTH ? line : list;
+  });
 }
 
 /**

@@ -78,14 +78,15 @@ export function addInitCommand(program: Command): void {
     .option('--notify', 'show a desktop notification when a call waits for approval (default: unchanged, initially on)')
     .option('--no-notify', 'turn off desktop notifications')
     .addOption(
-      new Option('--forget-rules', 'stop enforcing the deny and ask rules of a rules file that you deleted').conflicts(
-        'undo',
-      ),
+      new Option(
+        '--forget-rules',
+        'stop enforcing the deny and ask rules of a rules file that you deleted or emptied',
+      ).conflicts('undo'),
     )
     .option('--undo', 'remove the hooks and restore the changed files')
     .addHelpText(
       'after',
-      `\nCreates mandate.rules.yaml, and a copy of its schema for editors.\nAdds a hook to each installed client:\n${CLIENT_NAMES}.\nIf MANDATE_URL and MANDATE_AGENT_KEY are set, the hooks use that team server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
+      `\nCreates mandate.rules.yaml.\nAdds a hook to each installed client:\n${CLIENT_NAMES}.\nIf MANDATE_URL and MANDATE_AGENT_KEY are set, the hooks use that team server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
     )
     .action(updateHooks);
 }
@@ -128,7 +129,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (returning !== undefined) changes.push(returning);
   else if (findRulesFile(project) === undefined) changes.push(...planDefaultRules(project, options.shadow === true));
   printChanges(project, changes);
-  for (const each of replaced) print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} loses its hook`);
+  for (const each of replaced) print(`  ${nameFile(project, join(each, PERSONAL_HOOK)).padEnd(34)} will lose its hook`);
   const hasChanges = changes.length > 0 || replaced.length > 0;
   if (hasChanges && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".
@@ -167,7 +168,7 @@ function nameFile(project: string, file: string): string {
 function printChanges(project: string, changes: readonly PlannedFile[]): void {
   for (const { file, before, after } of changes) {
     const name = nameFile(project, file);
-    print(`  ${name.padEnd(34)} ${before === undefined ? 'created' : 'changed'}`);
+    print(`  ${name.padEnd(34)} will be ${before === undefined ? 'created' : 'changed'}`);
     if (before !== undefined)
       print(createTwoFilesPatch(name, name, before, after, '', '', { context: 2, headerOptions: OMIT_HEADERS }));
   }
