@@ -5,6 +5,7 @@ import { getCacheFolder } from '../../config/cache-folder.ts';
 import { listWorkspaceFolders } from '../../files/workspaces.ts';
 import { readConfig } from '../../config/config.ts';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
+import type { WrappedFile } from '../../config/mcp/wrapped.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { saveSharing } from '../../dev/sharing.ts';
 import { getHomeFolder } from '../../files/home.ts';
@@ -13,14 +14,22 @@ import { findProjectFolder } from '../../judge/local-context.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { RULES_FILE } from '../../rules/file.ts';
 import { HOOK_FOLDER } from '../../hook/hook-server.ts';
-import { hasTeamHook, listAllHookFiles, readSettings, type SetupFolders } from '../agent/setup/client-settings.ts';
+import {
+  hasTeamHook,
+  listAllHookFiles,
+  readSettings,
+  type HookFile,
+  type SetupFolders,
+} from '../agent/setup/client-settings.ts';
 import { readInstallation } from '../agent/setup/installation.ts';
-import { undoInstallation } from '../agent/setup/undo.ts';
+import { explainKeptHook, undoInstallation } from '../agent/setup/undo.ts';
 import { findStartingServerPid } from '../../hook/start-in-background.ts';
 import { confirmChanges } from '../confirm.ts';
 import { unwrapFiles } from '../mcp/unwrap.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
 import { formatFields } from '../output.ts';
+
+type Row = readonly [label: string, text: string];
 
 export function addUninstallCommand(program: Command): void {
   program
@@ -50,8 +59,8 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
     (await findRunningPageServer(dataFolder)) !== undefined ||
     findStartingServerPid(join(dataFolder, HOOK_FOLDER)) !== undefined;
   const steps = [
-    ...hooks.map((file) => ['remove the hook', file] as const),
-    ...wrapped.map(({ file, local }) => ['unwrap MCP servers', local?.file ?? file] as const),
+    ...hooks.map((hook) => describeHookStep(hook, dataFolder)),
+    ...wrapped.map(describeUnwrapStep),
     ...(isRunning ? [['stop Mandate', 'working tasks are interrupted'] as const] : []),
   ];
   if (steps.length === 0) print('Nothing to undo: Mandate is not running, and has no hooks or wrapped settings here.');
@@ -68,9 +77,19 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
   printRemains(dataFolder, projects, lost);
 }
 
-function listFilesWithHooks(projects: readonly SetupFolders[]): string[] {
+function describeHookStep(hook: HookFile, dataFolder: string): Row {
+  const reason = explainKeptHook(hook, dataFolder);
+  return reason === undefined ? ['remove the hook', hook.file] : ['keep the hook', `${hook.file} (${reason})`];
+}
+
+function describeUnwrapStep({ file, local, project }: WrappedFile): Row {
+  if (local === undefined && !existsSync(project)) return ['keep MCP servers', `${file} (its project was not found)`];
+  return ['unwrap MCP servers', local?.file ?? file];
+}
+
+function listFilesWithHooks(projects: readonly SetupFolders[]): HookFile[] {
   const files = projects.flatMap((folders) => CLIENT_IDS.flatMap((client) => listAllHookFiles(client, folders)));
-  return [...new Set(files.map(({ file }) => file))].filter(hasHook);
+  return files.filter(({ file }, index) => files.findIndex((each) => each.file === file) === index && hasHook(file));
 }
 
 function hasHook(file: string): boolean {
@@ -94,7 +113,7 @@ function printRemains(dataFolder: string, projects: readonly SetupFolders[], los
   const hooks = listFilesWithHooks(projects);
   print('\nThis remains:');
   printRows([
-    ...hooks.map((file) => ['hook', file] as const),
+    ...hooks.map(({ file }) => ['hook', file] as const),
     ...places.filter(([, place]) => existsSync(place)),
     ['the program', 'remove it with: npm uninstall --global mandate'],
   ]);
@@ -102,7 +121,7 @@ function printRemains(dataFolder: string, projects: readonly SetupFolders[], los
   for (const project of lost) print(`${project} was not found. If it has moved, run there: mandate uninstall`);
 }
 
-function printRows(rows: readonly (readonly [string, string])[]): void {
+function printRows(rows: readonly Row[]): void {
   const lines = formatFields(rows.map(([label, text]) => [`  ${label}`, escapeControls(text)]));
   process.stdout.write(`${lines}\n`);
 }

@@ -45,3 +45,19 @@ it('removes the hooks after the data folder was deleted, as their denial advises
   expect(home.read(USERS) ?? '').not.toContain('hook.sh');
   expect(existsSync(home.path('data'))).toBe(false);
 });
+
+it('announces only the removals that it makes', async () => {
+  const home = new HookHome('.claude', '.codex');
+  const [shared, broken] = ['shop/.claude/settings.json', 'home/.codex/hooks.json'];
+  await home.init(['--shared']);
+  home.git('-C', 'shop', 'add', '.');
+  home.git('-C', 'shop', 'commit', '--quiet', '-m', 'Share the hook');
+  home.write(broken, `${home.read(broken)}}`);
+
+  const output = await home.mandate(['uninstall', '--yes']);
+
+  const list = (step: RegExp): unknown[] => [...output.matchAll(step)].map(([, file]) => file);
+  expect(list(/^ +remove the hook +(\S+)/gm)).toEqual([home.path(USERS)]);
+  expect(list(/^ +keep the hook +(\S+)/gm)).toEqual([home.path(shared), home.path(broken)]);
+  expect([USERS, shared, broken].filter((file) => home.read(file)?.includes('hook.sh'))).toEqual([shared, broken]);
+});

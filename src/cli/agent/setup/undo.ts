@@ -1,7 +1,7 @@
-import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { runGit } from '../../../judge/local-context.ts';
-import { RULES_FILE } from '../../../rules/file.ts';
+import { isEmptyRulesFile, loadRulesFile, RULES_FILE } from '../../../rules/file.ts';
 import { forgetRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
@@ -41,7 +41,7 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   const schema = { ...rules, file: join(project, SCHEMA_FILE) };
   for (const each of [...hookFiles, ...listExclusions(project, others), ...(isLeaving ? [] : [rules, schema])]) {
     const { file, isUsers } = each;
-    // A rules file that stays still names its schema.
+    // Earlier versions wrote the schema too, and a rules file that stays still names it.
     if (each === schema && existsSync(rules.file)) continue;
     try {
       if (isUsers && others.length > 0) {
@@ -60,7 +60,8 @@ export function undoInstallation(folders: SetupFolders, { isLeaving = false } = 
   if (mark !== undefined) report(mark, 'removed');
   delete files[join(project, PROJECT_MARK)];
   saveInstallation(dataFolder, { files, projects });
-  if (!isLeaving && !existsSync(rules.file) && existsSync(project)) forgetRules(rules.file, dataFolder);
+  const hasRules = existsSync(rules.file) && !isEmptyRulesFile(loadRulesFile(rules.file));
+  if (!isLeaving && !hasRules && existsSync(project)) forgetRules(rules.file, dataFolder);
   if (others.length === 0) releaseHookFiles(dataFolder);
   // Hooks that remain, such as a team's, keep their server.
   if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
@@ -82,6 +83,37 @@ export function removePersonalHook(folders: SetupFolders): void {
   saveInstallation(folders.dataFolder, { ...installation, files });
 }
 
+/** Returns why undoing will leave the hook in a file, or undefined if it will remove the hook. */
+export function explainKeptHook({ file, isUsers, removeHook }: HookFile, dataFolder: string): string | undefined {
+  const written = readInstallation(dataFolder).files[file];
+  try {
+    const current = readSettings(file) ?? '';
+    if (belongsToTeam(current, isUsers ? undefined : readCommitted(file), written)) return 'it belongs to your team';
+    const restored = restoreText(current, removeHook, written);
+    if (restored === undefined) return undefined;
+    if (containsMandateHook(restored)) return 'it has a hook that "mandate init" did not write';
+    accessSync(file, constants.W_OK);
+    return undefined;
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
+function belongsToTeam(current: string, committed: string | undefined, written: WrittenFile | undefined): boolean {
+  const isOwn = written !== undefined && !hasSharedHook(written.before ?? '') && !hasSharedHook(committed ?? '');
+  return hasSharedHook(current) && !isOwn;
+}
+
+/** Returns the text without the changes of `init`, or undefined if nothing else is left. */
+function restoreText(
+  current: string,
+  removeHook: HookFile['removeHook'],
+  written: WrittenFile | undefined,
+): string | undefined {
+  const isUntouched = written?.after === current && !containsMandateHook(written.before ?? '');
+  return isUntouched ? (written.before ?? undefined) : removeHook(current, written);
+}
+
 function restoreFile(
   { file, isUsers, removeHook }: Pick<HookFile, 'file' | 'isUsers' | 'removeHook'>,
   written: WrittenFile | undefined,
@@ -89,13 +121,11 @@ function restoreFile(
   const current = readSettings(file);
   if (current === undefined) return;
   const committed = isUsers ? undefined : readCommitted(file);
-  const isOwn = written !== undefined && !hasSharedHook(written.before ?? '') && !hasSharedHook(committed ?? '');
-  if (hasSharedHook(current) && !isOwn) {
+  if (belongsToTeam(current, committed, written)) {
     report(file, 'kept: the hook in this file belongs to your team. To remove the hook for everybody, edit the file.');
     return;
   }
-  const isUntouched = written?.after === current && !containsMandateHook(written.before ?? '');
-  const restored = isUntouched ? (written.before ?? undefined) : removeHook(current, written);
+  const restored = restoreText(current, removeHook, written);
   if (restored === current) return;
   if (restored !== undefined) {
     writeFileSync(file, restored);
