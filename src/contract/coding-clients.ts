@@ -127,7 +127,7 @@ const ROWS = {
         [/\/\.claude(?:\.json)?$/i, 'the settings of Claude Code'],
       ],
       programs: /^claude(?:-code)?$/,
-      args: /^--(?:bare|safe-mode)$|^--setting-sources[ =](?:(?!.*local)|(?!.*user))|disableAllHooks\W+true/,
+      args: /^--(?:bare|safe-mode|restricted)$|^--setting-sources[ =](?:(?!.*local)|(?!.*user))|disableAllHooks\W+true/,
       variables: ['CLAUDE_CODE_SIMPLE', 'CLAUDE_CODE_SAFE_MODE'],
       unrestricted: 'claude --dangerously-skip-permissions',
     },

@@ -54,6 +54,7 @@ async function answerHook(invocation: HookInvocation): Promise<string> {
   if (isInsideRun()) return NO_OBJECTION;
   const message = readHookMessage(client, text);
   if (hasOwnHook(message, invocation)) return NO_OBJECTION;
+  if ('event' in message && message.event === 'review') return NO_OBJECTION;
   if (isForEvents && !('event' in message)) return noteEndOfCall(message, invocation);
   const scope = isUserHook ? findUserHookScope(message, process.env['CLAUDE_PROJECT_DIR'], hookFolder) : 'session';
   if (scope === undefined) return NO_OBJECTION;

@@ -2,7 +2,8 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } fr
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
-import { HOOKED_AGENTS, installCodingAgent, type CodingAgent } from './support/coding-agents.ts';
+import { HOOKED_AGENTS, installCodingAgent, writeHome, type CodingAgent } from './support/coding-agents.ts';
+import { startModel } from './support/model.ts';
 import { openWorkplace, type Workplace } from './support/workplace.ts';
 
 const RULES = 'extends: built-in\nask: [./release.sh]\n';
@@ -32,6 +33,13 @@ async function listCodexHooks({ home, project }: Workplace): Promise<readonly { 
     codex.stdin.end();
   }
   return hooks;
+}
+
+async function trustCodexHooks(workplace: Workplace): Promise<void> {
+  for (const { key, currentHash } of await listCodexHooks(workplace)) {
+    const trust = `[hooks.state.${JSON.stringify(key)}]\ntrusted_hash = "${currentHash}"\n`;
+    appendFileSync(join(workplace.home, '.codex/config.toml'), trust);
+  }
 }
 
 it('judges a patch of opencode', async (context) => {
@@ -72,11 +80,38 @@ it('proves the hook of Codex once it is trusted', async (context) => {
   const workplace = await open(context, HOOKED_AGENTS.codex);
   expect(await workplace.doctor()).toMatch(/^warn: Codex does not trust/);
 
-  for (const { key, currentHash } of await listCodexHooks(workplace)) {
-    const trust = `[hooks.state.${JSON.stringify(key)}]\ntrusted_hash = "${currentHash}"\n`;
-    appendFileSync(join(workplace.home, '.codex/config.toml'), trust);
-  }
+  await trustCodexHooks(workplace);
   expect(await workplace.doctor()).toMatch(/^ok: Codex \S+ has sent a real call/);
+});
+
+it('lets Codex review a call without asking anyone, and the call does not run', async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.codex);
+  const { home, project } = workplace;
+  const model = await startModel(() => ({ text: '{"outcome":"allow"}' }));
+  onTestFinished(() => model.close());
+  writeHome(home, HOOKED_AGENTS.codex, model.url);
+  writeFileSync(join(project, 'mandate.rules.yaml'), 'wait: 1s\nask: [tee]\n');
+  await trustCodexHooks(workplace);
+  await workplace.startServer();
+  const env = { PATH: process.env['PATH'] ?? '', HOME: home, ...HOOKED_AGENTS.codex.env() };
+  const codex = execa((await installCodingAgent(HOOKED_AGENTS.codex)) ?? '', ['app-server'], { env, extendEnv: false });
+  const send = (id: number, method: string, params: object): boolean =>
+    codex.stdin.write(`${JSON.stringify({ id, method, params })}\n`);
+  const input = JSON.stringify({ cmd: 'echo ran | tee done.txt' });
+  const toolCall = { type: 'function_call', name: 'exec_command', call_id: 'c1', arguments: input };
+
+  send(1, 'initialize', { clientInfo: { name: 'test', version: '1' }, capabilities: { experimentalApi: true } });
+  send(2, 'thread/start', { cwd: project, approvalsReviewer: 'auto_review', approvalPolicy: 'on-request' });
+  for await (const line of codex) {
+    const { id, result } = JSON.parse(line) as { id?: number; result?: { thread: { id: string } } };
+    if (id === 2) send(3, 'thread/guardianReview', { threadId: result?.thread.id, toolCall });
+    if (id !== 3) continue;
+    codex.stdin.end();
+    expect(result, line).toBeDefined();
+  }
+
+  expect(JSON.parse(await workplace.mandate('inbox', '--json'))).toEqual([]);
+  expect(workplace.done()).toEqual([]);
 });
 
 it('judges Gemini CLI in a subfolder with --skip-trust', async (context) => {

@@ -256,6 +256,7 @@ describe('hooks of clients', () => {
       mkdir -p /tmp/try/.claude && echo {} > /tmp/try/.claude/settings.json`,
     deny: String.raw`
       claude --bare -p hello
+      claude --restricted -p hello
       npx @anthropic-ai/claude-code --bare
       claude --setting-sources user -p hello
       claude --setting-sources project,local -p hello

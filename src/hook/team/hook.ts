@@ -171,7 +171,7 @@ function explainFailure({ rule, because }: RuleDecision, { failure, message }: T
 
 /** Returns what the hook prints at the end of a turn or a session. */
 export async function answerTeamEvent({ event, session }: HookEvent, hook: TeamHook): Promise<string> {
-  if (event === 'other') return NO_OBJECTION;
+  if (event === 'other' || event === 'review') return NO_OBJECTION;
   const message = { client: hook.client, session: session.slice(0, 200), event, isAttended: hook.isAttended };
   const until = Date.now() + TURN_END_WAIT_MS;
   for (;;) {

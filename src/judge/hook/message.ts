@@ -26,9 +26,9 @@ export interface HookCall extends Omit<ClientToolCall, 'client'>, HookSession {
   readonly isVisitor?: true;
 }
 
-/** An event other than a call: the agent has finished its turn, or the session has ended. */
+/** An event other than a call: the end of a turn or a session, or the review of a call that won't run. */
 export interface HookEvent extends HookSession {
-  readonly event: 'turn ended' | 'session ended' | 'other';
+  readonly event: 'turn ended' | 'session ended' | 'review' | 'other';
   readonly folder: string | undefined;
 }
 
@@ -60,6 +60,9 @@ export function readHookMessage(hookClient: AgentClient, text: string): HookCall
   const turn = findText(...TURN_FIELDS.map((field) => message[field]));
   const subagent = findText(message['agent_id']);
   const ids = { session, ...(turn && { turn }), ...(subagent && { subagent }) };
+  // Codex can assess a call without running it, which must not ask anyone, or use up an approval or a budget.
+  if (client === 'codex' && message['review_only'] === true)
+    return { client, ...ids, event: 'review', folder: findFolder(message) };
   // Grok Build reports one more end of a turn after the end of the session.
   const isAfterEnd = client === 'grok' && name === 'Stop' && (message['reason'] ?? 'end_turn') !== 'end_turn';
   const event = isAfterEnd ? 'other' : EVENTS.get(name);

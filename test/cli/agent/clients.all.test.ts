@@ -268,3 +268,26 @@ it('names the built-in rules that a short rules file turns off, in doctor and in
   expect(Object.values(await home.doctor()).join('\n')).toContain(RULE);
   expect(await home.mandate(['judge', 'ls'], { all: true })).toContain(RULE);
 });
+
+it('needs no approval for a call that Codex only reviews', async () => {
+  const home = new HookHome('.codex');
+  await home.init();
+  const send = (isReview: boolean): Promise<string> =>
+    home.runHook('home/.codex/hooks.json', 'PreToolUse', { ...home.message('npm publish'), review_only: isReview });
+
+  expect(await send(true)).toBe('');
+  expect(await send(false)).toContain('deny');
+});
+
+it('leaves the schema file of a project in place', async () => {
+  const home = new HookHome('.claude');
+  const [rules, schema] = ['shop/mandate.rules.yaml', 'shop/mandate.rules.schema.json'];
+  home.write(schema, '{}');
+  home.write(rules, '# yaml-language-server: $schema=./mandate.rules.schema.json\nextends: built-in\n');
+  const before = [home.read(rules), home.read(schema)];
+
+  await home.init();
+  await home.mandate(['init', '--undo']);
+
+  expect([home.read(rules), home.read(schema)]).toEqual(before);
+});

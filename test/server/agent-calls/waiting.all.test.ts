@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { askAboutCall } from '../../../src/calls/hook/ask-people.ts';
 import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
 
 let world: HookWorld;
@@ -82,4 +83,18 @@ it('uses the approval of a run in no other run', async () => {
 
   expect(await askIn('two', 1)).toMatchObject({ verdict: 'waiting' });
   expect(await askIn('one', 300)).toEqual({ verdict: 'allow' });
+});
+
+it('keeps an approval for the real call when Codex only reviews it', async () => {
+  const command = 'npm publish --tag reviewed';
+  const sender = { client: 'codex', session: 'review' } as const;
+  const message = { session_id: 'review', cwd: world.project, tool_name: 'Bash', tool_input: { command } };
+  world.waitFor('1s');
+  await world.call(command, sender);
+  const { requestId } = await world.requestAbout(command);
+  await castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
+
+  await world.send(JSON.stringify({ ...message, review_only: true }), sender);
+
+  expect(await world.call(command, sender)).not.toContain('deny');
 });
