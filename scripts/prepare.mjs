@@ -8,6 +8,8 @@ To install the command, clone the repository, and run this in the clone: npm run
 
 // The first `npx mandate` in a clone links the package into npm's folder and runs this script again while the user waits.
 if (process.env.npm_command === 'exec' && existsSync(new URL('../dist/cli/help.json', import.meta.url))) process.exit();
+// npm 10 runs this script for `npm pack` even with --ignore-scripts.
+if (process.env.npm_command === 'pack' && process.env.npm_config_ignore_scripts === 'true') process.exit();
 
 try {
   createRequire(import.meta.url).resolve('esbuild');

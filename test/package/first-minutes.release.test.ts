@@ -1,5 +1,5 @@
 // What a new user does with a fresh clone of the last commit, and what GitHub does with it for a tag.
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -43,6 +43,20 @@ describe("the README's one command", () => {
     const { stdout } = await execa(path.join(prefix, 'bin', 'mandate'), ['--version']);
 
     expect(stdout).toBe(version);
+  });
+
+  it.each([
+    { changed: [], steps: ['pack', 'install'], isRebuilt: false },
+    { changed: ['src/client.ts'], steps: ['run', 'pack', 'install'], isRebuilt: true },
+  ])('only repeats what is outdated after changes to $changed', async ({ changed, ...expected }) => {
+    const startedAt = new Date();
+    for (const file of changed) utimesSync(path.join(clone, file), startedAt, startedAt);
+
+    const { exitCode, stdout } = await runShell('npm run install:global', clone);
+
+    const steps = stdout.match(/(?<=^> npm )\w+/gm);
+    const isRebuilt = statSync(path.join(clone, 'dist', 'client.js')).mtime > startedAt;
+    expect({ exitCode, steps, isRebuilt }).toEqual({ exitCode: 0, ...expected });
   });
 
   // After a release of Temporal's SDK, update the lock file.
