@@ -32,12 +32,13 @@ interface CallOptions {
 }
 
 const OWN_WORK: Authorship = { findAuthor: () => 'agent' };
-const ONLY_MANDATE =
-  'Mandate pushes the commit and opens the pull request after the review; leave your work in this folder';
 const DELIVERY: RuleSet = {
   isShadow: false,
   waitSeconds: 0,
-  lines: ['git push', 'gh pr create'].map((text) => ({ verdict: 'deny', kind: 'run', text })),
+  lines: [
+    { verdict: 'deny', kind: 'run', text: 'git push', because: 'Mandate pushes the commit after the review' },
+    { verdict: 'deny', kind: 'run', text: 'gh pr create', because: 'Mandate opens the pull request after the review' },
+  ],
 };
 const ONLY_HERE = 'the calls of a subagent on another machine cannot be judged; start it without isolation';
 const READ_ONLY = 'nothing may change before the plan is accepted; finish with your plan as the last message';
@@ -103,7 +104,9 @@ export class TurnCalls {
     const context = addMoves(local, deps.hostEnv, this.variables, { MANDATE_DATA: deps.dataFolder });
     const decision = decideCall(call, context, this.rules);
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
-    if (!isForbidden && judgeCall(call, context, DELIVERY).verdict === 'deny') return deny('deliver', ONLY_MANDATE);
+    const delivery = judgeCall(call, context, DELIVERY);
+    if (!isForbidden && delivery.verdict === 'deny')
+      return deny('deliver', `${delivery.because}; leave your work in this folder`);
     if (decision.verdict === 'deny') return { decision, refusal: explainDenial(decision, call) };
     if (call.input['isolation'] === 'remote') return deny('remote-agent', ONLY_HERE);
     const isReading = decision.verdict === 'allow' && TASK_CLIENTS[adapter].planTools.test(call.tool);

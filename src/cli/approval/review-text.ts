@@ -4,7 +4,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import type { Evidence } from '../../contract/run/evidence.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
-import { escapeControls } from '../../values/plain-text.ts';
+import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { countRows, readInlineDiff, type DiffFile } from '../../policy/review/diff.ts';
 import { revealHidden } from '../../policy/review/file-flags.ts';
 import {
@@ -32,6 +32,8 @@ export interface Layout {
   readonly link?: string | undefined;
   /** The columns of the terminal. The lines of a diff do not wrap. */
   readonly width: number;
+  /** Replaces the long command that checks out the commit with a pointer to it. */
+  readonly isBrief?: boolean;
 }
 
 /** Formats a whole request: the evidence, the diff, then the action and its terms. */
@@ -84,8 +86,13 @@ export function reviewText(view: RequestDetails, layout: Layout): string {
   return [
     ...evidence.map((text) => fitText('', text, width)),
     ...diffLines(view.files, layout),
-    ...(command === undefined ? [] : ['', `Try it in your checkout: ${escapeControls(command)}`]),
+    ...(command === undefined ? [] : ['', describeCheckout(command, view.item, layout)]),
   ].join('\n');
+}
+
+function describeCheckout(command: string, { requestId }: InboxItem, { isBrief }: Layout): string {
+  if (isBrief === true) return `To try it in your checkout, see: mandate inbox ${quoteIdForShell(requestId)}`;
+  return `Try it in your checkout: ${escapeControls(command)}`;
 }
 
 function evidenceLines(evidence: Evidence, { colors, width }: Layout): string[] {

@@ -98,7 +98,7 @@ export async function startTask(written: string | undefined, given: DoOptions, i
   printLeftOut(task);
   if (isLocal) await passShell(config, runId, variables);
   const decider = createDecider(config.token, () => who);
-  const order = { request, runId, who, decider, detach, json, headline: describeTask(task, base) };
+  const order = { request, runId, who, decider, detach, json, headline: describeTask(task, base, options) };
   await (detach ? startRunWithoutFollowing : attachToRun)(config, order).catch((error: unknown) => {
     if (task.feedback === undefined) throw error;
     return explainRefusedTask(error, runId, { url: task.feedback.url, hasText: text !== undefined, json });
@@ -161,16 +161,19 @@ function createRequest(task: Task, branch: string, requester: string, runId: str
   });
 }
 
-function describeTask(task: Task, base: FoundBase): string {
+function describeTask(task: Task, base: FoundBase, options: DoOptions): string {
   const { agent, model, pushRemote, approvers, budget, isSandboxed } = task;
+  // The default budget still applies to a custom program, but nothing says that it uses a paid model.
+  const showsBudget = agent.command === undefined || options.budget !== undefined;
   const facts = [
     describeTaskAgent(agent) + (model === undefined ? '' : ` (${model})`),
     base.mergesInto === undefined
       ? `from ${nameStart(base)}${pushRemote === undefined ? '' : ` to ${pushRemote}`}`
       : `adds a commit to ${nameStart(base)}`,
     approvers.length > 0 && `reviewed by ${approvers.join(' or ')}`,
-    `at most ${formatBudget(budget)}`,
+    showsBudget && `at most ${formatBudget(budget)}`,
     isSandboxed ? 'sandboxed' : 'not sandboxed',
   ];
-  return escapeControls(`${facts.filter(Boolean).join(', ')}.${describeAccess(task)} You can leave.`);
+  const howToLeave = options.detach === true ? '' : ' Ctrl-C leaves it running.';
+  return escapeControls(`${facts.filter(Boolean).join(', ')}.${describeAccess(task)}${howToLeave}`);
 }

@@ -25,7 +25,8 @@ interface PromptOptions {
 export function promptText(view: RequestDetails, { isBrief, link, place }: PromptOptions): string {
   const { item } = view;
   const layout = { ...LAYOUT, link, width: readWidth(process.stderr) };
-  const brief = isBrief && item.context['nonDelegable'] === undefined ? briefText(view, layout) : undefined;
+  const brief =
+    isBrief && item.context['nonDelegable'] === undefined ? briefText(view, { ...layout, isBrief }) : undefined;
   if (brief !== undefined) return brief;
   return [
     `\n${colors.bold('A decision is needed')}`,

@@ -99,8 +99,9 @@ describe('a task', () => {
     const { exitCode, stderr, stdout } = await mandate(TASK, { input: 'approve\napprove\n' });
 
     expect(stderr).toMatch(
-      /notes\.txt.*\nscripted-agent, from origin\/main, at most \$5, not sandboxed\. You can leave\.\n.*Round the total to cents.*npm test failed.*npm test passed/s,
+      /notes\.txt.*\nscripted-agent, from origin\/main, not sandboxed\. Ctrl-C leaves it running\.\n.*Round the total to cents.*npm test failed.*npm test passed/s,
     );
+    expect(stderr).toMatch(/Denied: git push.*Mandate pushes the commit after the review; leave/);
     const [branch = ''] = pushedBranches();
     expect({ exitCode, branches: pushedBranches() }).toEqual({
       exitCode: 0,
@@ -114,10 +115,11 @@ describe('a task', () => {
   });
 
   it('says that it waits when the piped answers run out, and continues in the background after Ctrl-C', async () => {
-    const following = startProcess(program, [...TASK, '--json'], shell(), shop.checkout);
+    const following = startProcess(program, [...TASK, '--json', '--budget', '2'], shell(), shop.checkout);
     following.closeInput('approve\n');
     await following.sees(/Push .*\nStandard input has no answer left.*: mandate approve \S+\n/);
     expect(following.output.stderr.match(/no answer left/g)).toHaveLength(1);
+    expect(following.output.stderr).toContain('at most $2');
     following.kill('SIGINT');
     const { runId } = JSON.parse(following.output.stdout.split('\n')[0] ?? '') as { runId: string };
 

@@ -25,8 +25,8 @@ beforeAll(async () => {
 afterAll(() => mandate.stop());
 
 const approve = ({ requestId }: InboxItem) => castVote(client, requestId, { by: 'ana', verdict: 'approve' });
-const promptOf = async (item: InboxItem): Promise<string> =>
-  promptText(await viewRequest(item, mandate.config), { isBrief: true, link: undefined, place: {} });
+const promptOf = async (item: InboxItem, isBrief = true): Promise<string> =>
+  promptText(await viewRequest(item, mandate.config), { isBrief, link: undefined, place: {} });
 
 /** Runs the command of a request in the user's checkout, and returns the file that it has checked out. */
 function tryLocally({ folder }: ScriptedTask, { review }: InboxItem): string {
@@ -62,7 +62,9 @@ describe('a review', () => {
     expect(item).toMatchObject({ title: 'Round the total', review: { task: TASK }, context: { project: 'shop' } });
     expect(item.context['titledBy']).toBeUndefined();
     expect(tryLocally(task, item)).toBe('3\n');
-    expect(await promptOf(item)).toMatch(/Commit message:\n\| Round\n.*Try it.*git switch.*has moved/s);
+    expect(await promptOf(item)).toMatch(/Commit message:\n\| Round\n.*To try it.*mandate inbox.*has moved/s);
+    expect(await promptOf(item)).not.toContain('git bundle');
+    expect(await promptOf(item, false)).toContain(item.review?.command);
     expect(task.turn(1)).toContain('- check-1: test "$(cat cart.js)" != "a b"\n');
     expect((await client.runs()).find(({ runId }) => runId === task.runId)?.isWaiting).toBe(true);
     expect(runText(await client.show(task.runId))).not.toMatch(/running|VERIFY/);
