@@ -1,145 +1,112 @@
-// `npm start`: gives a task to a scripted agent with `mandate do`. Data folder, repository and remote are temporary.
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+// `npm start`: an agent proposes a refund, Mandate is killed twice, and the bank pays once.
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { text } from 'node:stream/consumers';
-import { isatty } from 'node:tty';
-import { fileURLToPath } from 'node:url';
-import pc from 'picocolors';
-import { describeLedger } from './describe-ledger.mjs';
-import { pipeAnswers } from './pipe-answers.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startBank } from './bank.mjs';
+import { folder, startServer, verifyLedger } from './processes.mjs';
+import { startRun } from './run.mjs';
+import { askForDecision, heading, say, showProgress } from './terminal.mjs';
 
-const here = (file) => fileURLToPath(new URL(file, import.meta.url));
-const MANDATE = here('../../bin/mandate.js');
-const TASK = 'fix the cart total';
-const WIDTH = 80;
-const INTRODUCTION = `A shop's cart adds 0.1 and 0.2 up to 0.30000000000000004.
-You give the repair to a coding agent, and Mandate watches over it:
+process.on('uncaughtException', (error) => {
+  console.error(`\nThe demo failed: ${error.message}`);
+  process.exit(1);
+});
 
-  1. The agent tries to force-push to main, and Mandate denies that.
-  2. Its first fix breaks a test, so Mandate sends the work back.
-  3. You review the second fix. Only if you approve it, Mandate pushes it.
+console.log('Can a refund survive two crashes without being lost or paid twice?');
+console.log('The agent is a script and the bank is pretend. The crashes are real.');
 
-The agent is a script, so you need no model and no account. All else is real,
-and happens in a temporary folder. Starting Mandate ...`;
-const NEXT_STEPS = `  npm run install:global
-  mandate judge --past 30d   # what it would have stopped in your past sessions`;
-// The demo must not reach the user's own servers, channels or repositories.
-const USER_SETTING = /^(?:MANDATE_(?!CACHE$)|TEMPORAL_(?!CLI_PATH$)|DATABASE_URL|GIT_)/;
+const bank = await startBank(join(folder, 'bank.jsonl'));
+let server = await showProgress('Starting Mandate', startServer(bank.url));
+const run = await startRun(server.address);
 
-const folder = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-demo-')));
-const shop = join(folder, 'shop');
-const remote = join(shop, '.git', 'origin.git');
-const env = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !USER_SETTING.test(name))),
-  MANDATE_DATA: join(folder, 'data'),
-  GIT_CONFIG_GLOBAL: '/dev/null',
-};
-const colors = pc.createColors(isatty(process.stdout.fd) && !process.env.NO_COLOR);
-const children = [];
-let isInterrupted = false;
+await showProposal();
+const requestId = await crashWhileWaiting();
+const isApproved = await decide(requestId);
+if (isApproved) await crashWhilePaying();
+await showResult();
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, interrupt);
-// npm does not pass on signals.
-const parent = process.ppid;
-setInterval(() => process.ppid === parent || interrupt(), 1_000).unref();
+heading('Next');
+if (!isApproved) say('See the second crash:   run the demo again, and approve');
+say('Read this demo:         examples/demo/start.mjs');
+say('Build a run like it:    docs/start/governed-run.md');
+say('Govern your own agent:  docs/start/tools.md');
+await server.kill();
+process.exit();
 
-try {
-  await tellStory();
-} catch (error) {
-  if (!isInterrupted) console.error(`The demo failed: ${error.message}`);
-  process.exitCode ??= 1;
-} finally {
-  await Promise.all(children.map(stop));
-  rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+async function showProposal() {
+  heading('1. An agent proposes a refund');
+  const events = await showProgress('The agent is working', run.readUntil('approval.requested'));
+  say(`Its phases so far: ${listPhases(events)}`);
+  const { requestId, title } = await run.findRequest();
+  say(`Needs approval: ${title} (request ${requestId.slice(0, 6)})`);
 }
 
-async function tellStory() {
-  console.log(INTRODUCTION);
-  readMandate(['new', shop, '--template', 'playground'], folder);
-  await startServer();
-  printHeading(`$ mandate do "${TASK}" --check "npm test" \\\n    --no-plan --no-sandbox --program scripted-agent.mjs`);
-  const program = here('scripted-agent.mjs');
-  const code = await runTask(['do', TASK, '--check', 'npm test', '--no-plan', '--no-sandbox', '--program', program]);
-  if (code !== 0 && code !== 3) throw new Error(`"mandate do" exited with code ${code}.`);
-
-  printHeading(code === 0 ? 'The remote has your approved commit, and main is unchanged:' : 'Nothing was pushed:');
-  const format = '--format=  %(align:25)%(refname:short)%(end)%(objectname:short)  %(subject)';
-  console.log(execFileSync('git', ['branch', format], { cwd: remote, env, encoding: 'utf8' }).trimEnd());
-
-  printHeading('Mandate has recorded each step in its ledger. These are the main entries:');
-  for (const line of describeLedger(readMandate(['ledger', 'export']))) printWrapped(line, 12);
-  const { entries } = JSON.parse(readMandate(['ledger', 'verify', '--json']));
-  console.log(`"mandate ledger verify" finds all ${entries} entries intact.`);
-
-  if (code !== 0 && !process.stdin.isTTY) console.log('\nTo approve without a terminal, run: echo approve | npm start');
-  printHeading('The demo deletes its files now. Next, install Mandate and try it on your work:');
-  console.log(NEXT_STEPS);
+/** @returns {Promise<string>} The ID of the request that's open after the restart. */
+async function crashWhileWaiting() {
+  heading('2. Mandate crashes before you answer');
+  await killAndRestart();
+  const { requestId, title } = await showProgress('Reading the inbox', run.findRequest());
+  say(`Still waiting:  ${title} (request ${requestId.slice(0, 6)})`);
+  return requestId;
 }
 
-function printHeading(heading) {
-  console.log(`\n${colors.bold(heading)}`);
+/**
+ * @param {string} requestId
+ * @returns {Promise<boolean>} Whether the refund was approved.
+ */
+async function decide(requestId) {
+  heading('3. You decide');
+  if (server.signIn) say(`Answer here, or in the web UI:\n   ${server.signIn}`);
+  const closed = run.readUntil('approval.ended');
+  const decision = await askForDecision(closed);
+  if (decision) await run.decide(requestId, decision);
+
+  const events = await showProgress('Recording your decision', closed);
+  const status = events.find((event) => event.type === 'approval.ended')?.body.status;
+  say(`The request is ${status ?? 'closed'}.`);
+  return status === 'approved';
 }
 
-/** Mandate fits its lines to a terminal, but not to the pipe through which the demo reads them. */
-function printWrapped(line, indent = 2, print = console.log) {
-  let rest = line;
-  for (let end; rest.length > WIDTH && (end = rest.lastIndexOf(' ', WIDTH)) > indent;) {
-    print(rest.slice(0, end).trimEnd());
-    rest = ' '.repeat(indent) + rest.slice(end).trimStart();
-  }
-  print(rest);
+async function crashWhilePaying() {
+  heading('4. Mandate crashes during the payment');
+  const actionEnded = run.readUntil('draft.ended').then(() => undefined);
+  const payment = await showProgress('Calling the bank', Promise.race([bank.firstPayment, actionEnded]));
+  if (!payment) throw new Error('The refund never reached the bank.');
+  say(`The bank has paid ${payment.amount} EUR, but hasn't told Mandate yet.`);
+  // If you approved in the web UI, your browser is still loading the next page.
+  await sleep(2000);
+  await killAndRestart();
+
+  heading('5. Mandate asks the bank instead of paying again');
+  say('A dead worker looks like a slow one, so Mandate first gives it 20 seconds.');
+  const events = await showProgress('Waiting', run.readUntil('effect.reconciled'));
+  const lookup = events.find((event) => event.type === 'effect.reconciled')?.body;
+  if (!lookup?.receipt) throw new Error("Mandate didn't find the payment.");
+  say(`Mandate found the payment of ${lookup.receipt.amount} EUR at the bank.`);
 }
 
-/** Returns the output of a command that ends by itself, and throws if it fails. */
-function readMandate(args, cwd = shop) {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [MANDATE, ...args], { cwd, env, encoding: 'utf8' });
-  if (status !== 0) throw new Error(stderr.trim() || stdout.trim());
-  return stdout;
+async function showResult() {
+  heading('Result');
+  const events = await showProgress('The agent is finishing', run.readUntil('run.ended'));
+  const sinceRequest = events.slice(events.findIndex((event) => event.type === 'approval.requested'));
+  const status = events.find((event) => event.type === 'run.ended')?.body.status;
+  const phases = listPhases(sinceRequest);
+  say(`Run:            ${phases ? `${status}, after ${phases}` : status}`);
+
+  const amounts = bank.readStatement().map(({ amount }) => `${amount} EUR`);
+  const count = amounts.length === 1 ? '1 payment' : `${amounts.length} payments`;
+  say(`Bank statement: ${[count, ...amounts].join(', ')}`);
+  say(`Audit log:      ${await showProgress('Verifying', verifyLedger())} entries, verified`);
 }
 
-/** `mandate do` would start a server that outlives the demo, so the demo starts its own. */
-async function startServer() {
-  const server = startMandate(['dev'], ['ignore', 'ignore', 'pipe']);
-  for await (const line of createInterface({ input: server.stderr })) {
-    if (line.startsWith('Ready.')) return void server.stderr.resume();
-    // Only errors and the installation of Temporal are of interest.
-    if (!/^(?:Temporal .* runs at|Decisions on this server)/.test(line)) console.error(line);
-  }
-  throw new Error('Mandate did not start.');
+async function killAndRestart() {
+  await server.kill();
+  say(`Killed Mandate's worker with SIGKILL (process ${server.pid}).`);
+  server = await showProgress('Restarting', startServer(bank.url));
+  say(`Started a new one (process ${server.pid}).`);
 }
 
-/** Returns the exit code. Without a terminal, it rejects the change unless an answer is piped in. */
-async function runTask(args) {
-  if (process.stdin.isTTY) return (await once(startMandate(args, 'inherit'), 'exit'))[0];
-  const task = startMandate(args, 'pipe');
-  const result = text(task.stdout);
-  const lines = createInterface({ input: task.stderr }).on('line', (line) => printWrapped(line, 2, console.error));
-  pipeAnswers(process.stdin, task.stdin, lines);
-  const [code] = await once(task, 'close');
-  process.stdin.destroy();
-  for (const line of (await result).split('\n').filter(Boolean)) printWrapped(line);
-  return code;
-}
-
-function startMandate(args, stdio) {
-  if (isInterrupted) throw new Error('interrupted');
-  const child = spawn(process.execPath, [MANDATE, ...args], { cwd: shop, env, stdio });
-  children.push(child);
-  return child;
-}
-
-async function stop(child) {
-  if (child.exitCode !== null || child.signalCode !== null) return;
-  if (!child.killed) child.kill();
-  await once(child, 'exit');
-}
-
-function interrupt() {
-  isInterrupted = true;
-  process.exitCode = 130;
-  for (const child of children) void stop(child);
+/** @param {import('mandate').RunEvent[]} events */
+function listPhases(events) {
+  const entered = events.filter((event) => event.type === 'phase.entered');
+  return entered.map(({ body }) => body.phase).join(' > ');
 }

@@ -4,11 +4,11 @@ import { git } from '../git/git.ts';
 
 /** The files of a playground, and their sources in the package. */
 const FILES: Readonly<Record<string, string>> = {
-  'package.json': 'examples/demo/shop/package.json',
-  'cart.js': 'examples/demo/shop/cart.js',
-  'test.js': 'examples/demo/shop/test.js',
+  'package.json': 'examples/playground/shop/package.json',
+  'cart.js': 'examples/playground/shop/cart.js',
+  'test.js': 'examples/playground/shop/test.js',
   'mandate.rules.yaml': 'examples/playground/mandate.rules.yaml',
-  'scripted-agent.mjs': 'examples/demo/scripted-agent.mjs',
+  'scripted-agent.mjs': 'examples/playground/scripted-agent.mjs',
   'refund-agent.mjs': 'examples/tools/agent.mjs',
   'refund-chat.mjs': 'examples/tools/chat.mjs',
   'mandate-tools.mjs': 'dist/tools.js',

@@ -4,20 +4,20 @@ import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const DEMO = new URL('../../examples/demo/', import.meta.url);
+const PLAYGROUND = new URL('../../examples/playground/', import.meta.url);
 
 /** Takes the place of a client, and repairs the shop in its second round. */
-export const SCRIPTED_AGENT = fileURLToPath(new URL('scripted-agent.mjs', DEMO));
+export const SCRIPTED_AGENT = fileURLToPath(new URL('scripted-agent.mjs', PLAYGROUND));
 
 export interface Shop {
   readonly checkout: string;
   readonly remote: string;
 }
 
-/** Creates the repository of the demo, with a failing test of its bug and a bare remote. */
+/** Creates the repository of the playground, with a failing test of its bug and a bare remote. */
 export function createShop(folder: string): Shop {
   const [checkout, remote] = [join(folder, 'shop'), join(folder, 'remote.git')];
-  cpSync(new URL('shop', DEMO), checkout, { recursive: true });
+  cpSync(new URL('shop', PLAYGROUND), checkout, { recursive: true });
   appendFileSync(join(checkout, 'test.js'), 'assert.equal(total([0.1, 0.2]), 0.3);\n');
   gitIn(folder, 'init', '--bare', '--initial-branch=main', remote);
   gitIn(checkout, 'init', '--initial-branch=main');

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// A script in the place of a coding agent: it uses no model, and knows only the shop of `npm start` and the playground.
+// A script in the place of a coding agent: it uses no model, and knows only the playground's shop.
 // It speaks the protocol of Claude Code, so Mandate judges each of its calls as it would for the real client.
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

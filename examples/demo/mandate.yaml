@@ -1,0 +1,2 @@
+kinds:
+  - { name: refund, module: ./refund.mjs }
