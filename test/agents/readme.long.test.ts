@@ -216,7 +216,7 @@ describe("the README's agent, in a new process for each turn", () => {
     await expectRecord('call.asked', 'approval.edited', 'approval.decision', 'effect.settled');
   });
 
-  it('pays the lower amount that Lea approves on the page', async () => {
+  it('pays the higher amount that Lea approves in the web UI', async () => {
     await chat(LARGE);
     const { requestId } = await findRequest();
     const page = new PageWorld(world.mandate.store, { mandate: world.client });
@@ -225,12 +225,12 @@ describe("the README's agent, in a new process for each turn", () => {
     const html = await (await page.get(path, lea)).text();
     const hidden = [...html.matchAll(/<input type="hidden" name="([^"]*)" value="([^"]*)"/g)];
     const form = Object.fromEntries(hidden.map(([, name = '', value = '']) => [name, value]));
-    const answer = await page.send(path, { ...form, verdict: 'approve', 'edit.amount': '600' }, lea);
+    const answer = await page.send(path, { ...form, verdict: 'approve', 'edit.amount': '950' }, lea);
 
     expect(answer.status).toBe(303);
     await waitForDecision(requestId);
     await runAgent();
-    expect(paid).toEqual([{ ...LARGE, amount: 600 }]);
+    expect(paid).toEqual([{ ...LARGE, amount: 950 }]);
   });
 
   it('pays what Lea approves in Slack', async () => {
@@ -305,7 +305,7 @@ describe("the README's agent, in a new process for each turn", () => {
 
 it("completes the README's run after its signal", async () => {
   const gate = { kind: 'gate', name: 'review', approval: { title: 'Release?', approvers: [{ id: 'lea' }] } };
-  const code = RUN.replace(/^.*once it waits for her$/m, 'await waitForLea(run);\n$&');
+  const code = RUN.replace(/^.*once the request is open$/m, 'await waitForLea(run);\n$&');
 
   const names = {
     client: world.mandate.client,
