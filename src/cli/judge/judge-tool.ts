@@ -8,6 +8,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { describeUses, toBudgetFields } from '../../judge/budget.ts';
 import { listApproverSets } from '../../judge/terms.ts';
 import { explainTool, formatLineNotes } from '../../judge/explain.ts';
+import { explainGoneFile, type HookRules } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { atTime, DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
@@ -16,6 +17,7 @@ import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 import { isClientTool } from '../../judge/tools.ts';
 import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { EXIT, invalidInput } from '../errors.ts';
@@ -64,9 +66,10 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
 
   const isLocal = agent === undefined || client !== undefined;
   const source = tried ?? (isLocal ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
-  const loaded = atTime(source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
-  if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const wrapped = isLocal ? findWrapped() : undefined;
+  const kept = wrapped !== undefined && tried === undefined ? findKeptRules(config.dataFolder) : undefined;
+  const loaded = atTime(kept?.loaded ?? source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, now);
+  if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const judgement = wrapped ? judgeServerCall(wrapped, { given: input, ...call }, loaded) : judgeTool(call, loaded);
   const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
   const matching = explainTool(call, loaded.rules);
@@ -77,6 +80,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const sets = listApproverSets(asked).flatMap(({ approvers, quorum = 1 }) =>
     approvers === undefined ? [] : `${quorum} of ${approversText(approvers)}`,
   );
+  const origin = kept?.origin ?? describeSource(source);
   const rows: [string, string | undefined][] = [
     ['result', `${RESULTS[verdict]}: ${because}`],
     ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
@@ -97,13 +101,19 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     ['approvers', sets.length === 0 ? undefined : sets.join('; and ')],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
     ['editable', asked.editable?.join(', ')],
-    ['file', describeSource(source)],
+    ['file', origin],
     ['not for', names === '' ? undefined : `${names}, with other rules. Test those with: --agent NAME`],
   ];
-  printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: describeSource(source) }, () =>
+  printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: origin }, () =>
     formatFields(rows.map(([name, text]) => [name, text && escapeControls(text)])),
   );
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
+}
+
+/** Returns the rules that wrapped servers follow while this project's file is deleted or emptied. */
+function findKeptRules(dataFolder: string): { readonly loaded: HookRules; readonly origin: string } | undefined {
+  const loaded = loadHookRules(findProjectFolder(process.cwd()), dataFolder);
+  return loaded.goneFile === undefined ? undefined : { loaded, origin: explainGoneFile(loaded.goneFile).detail };
 }
 
 function parseObject(text: string, field: 'input' | 'context'): JsonObject {

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { HookHome } from '../../hook/hook-home.ts';
+import { BANK } from '../../mcp/support/mcp-world.ts';
 
 const HOOK = 'home/.claude/settings.json';
 const RULES = 'shop/mandate.rules.yaml';
@@ -72,4 +73,19 @@ it('keeps the rules of an emptied file until a person restores or forgets them',
   expect(await home.call('make release')).toContain('Denied by rule');
   await home.mandate(['init', '--forget-rules']);
   expect(await home.call('make release')).toBe('');
+});
+
+it('predicts the verdict on a wrapped tool from the rules of an emptied or deleted file', async () => {
+  const home = new HookHome('.claude');
+  const judge = async (): Promise<unknown> =>
+    JSON.parse(await home.mandate(['judge', '--tool', 'bank/pay', '{}', '--json']));
+  home.write('shop/.mcp.json', JSON.stringify({ mcpServers: { bank: { command: process.execPath, args: [BANK] } } }));
+  home.write(RULES, 'deny: [tool: bank/pay]');
+  await home.mandate(['mcp', 'wrap', '--yes']);
+  await judge();
+
+  home.write(RULES, '');
+  expect(await judge()).toMatchObject({ verdict: 'deny' });
+  rmSync(home.path(RULES));
+  expect(await judge()).toMatchObject({ verdict: 'deny' });
 });
