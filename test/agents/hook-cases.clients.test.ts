@@ -107,7 +107,7 @@ it('lets Codex review a call without asking anyone, and the call does not run', 
     if (id === 2) send(3, 'thread/guardianReview', { threadId: result?.thread.id, toolCall });
     if (id !== 3) continue;
     codex.stdin.end();
-    expect(result, line).toBeDefined();
+    expect(result).toBeDefined();
   }
 
   expect(JSON.parse(await workplace.mandate('inbox', '--json'))).toEqual([]);

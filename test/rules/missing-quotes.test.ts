@@ -69,8 +69,8 @@ it.each([
     `ask:\r\n- ${fields.join(' # why\r\n  ')}\r\n`,
     `ask:\n  - {\n      ${fields.join(',\n      ')},\n    }\n`,
   ]) {
-    expect(listFaults(text).length, text).toBeLessThan(2);
-    expect(followAdvice(text), text).toEqual({ ask: [rule] });
+    expect(listFaults(text).length).toBeLessThan(2);
+    expect(followAdvice(text)).toEqual({ ask: [rule] });
   }
 });
 

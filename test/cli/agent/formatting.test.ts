@@ -1,4 +1,4 @@
-import { format } from 'prettier';
+import { check } from 'prettier';
 import { expect, it } from 'vitest';
 import { listHookFiles } from '../../../src/cli/agent/setup/client-settings.ts';
 import { createDefaultRulesText, planDefaultRules } from '../../../src/cli/agent/setup/default-rules.ts';
@@ -6,12 +6,11 @@ import { writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { SCHEMA_COMMENT, SCHEMA_FILE } from '../../../src/cli/rules/schema-file.ts';
 import { createFolder } from '../../judge/project.ts';
 
-async function expectFormatted(filepath: string, text: string): Promise<void> {
-  expect(text).toBe(await format(text, { filepath }));
-}
-
-it.each([false, true])("writes the first rules file in Prettier's default style, with shadow mode %s", (isShadow) =>
-  expectFormatted('rules.yaml', createDefaultRulesText(isShadow)),
+it.each([false, true])(
+  "writes the first rules file in Prettier's default style, with shadow mode %s",
+  async (isShadow) => {
+    expect(await check(createDefaultRulesText(isShadow), { parser: 'yaml' })).toBe(true);
+  },
 );
 
 it('names the schema in the first rules file only if the project has it', () => {
@@ -27,7 +26,7 @@ it.each([undefined, '{\n  "permissions": { "allow": ["Bash(ls)", "Read"] }\n}\n'
 
     for (const client of ['claude', 'gemini'] as const) {
       const [, shared] = listHookFiles(client, folders);
-      await expectFormatted('settings.json', shared?.addHook(before) ?? 'missing');
+      expect(await check(shared?.addHook(before) ?? 'missing', { parser: 'json' })).toBe(true);
     }
   },
 );
@@ -37,6 +36,6 @@ it.each([4, 45, 46, 47, 48, 49])('wraps a server whose name has %i letters in th
   const before = '{\n  "mcpServers": {\n    "a": { "command": "a" }\n  }\n}\n';
   const args = ['mcp', '--for', 'a'.repeat(length)];
 
-  await expectFormatted(place.file, writeEntry(place, before, 'a', { command: 'mandate', args }));
-  await expectFormatted(place.file, writeEntry(place, before, 'a', { args, command: 'mandate' }));
+  expect(await check(writeEntry(place, before, 'a', { command: 'mandate', args }), { parser: 'json' })).toBe(true);
+  expect(await check(writeEntry(place, before, 'a', { args, command: 'mandate' }), { parser: 'json' })).toBe(true);
 });
