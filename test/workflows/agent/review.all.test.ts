@@ -166,7 +166,7 @@ it('shows the diff, the failed check and the command after the last round', asyn
   const task = await startScriptedTask(mandate, [write(2), write(3)], { checks: ['grep -v 2 cart.js'], maxRounds: 1 });
   const item = await task.nextRequest();
 
-  expect(await promptOf(item)).toMatch(/check-1 failed.*\+ 2\n.*git switch.*Allow up to 2 rounds\?/s);
+  expect(await promptOf(item)).toMatch(/check-1 failed.*\+ 2\n.*mandate inbox.*Allow up to 2 rounds\?/s);
   expect(tryLocally(task, item)).toBe('2\n');
   await approve(item);
   await task.decideNext();
