@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import pc from 'picocolors';
 
 const { stdin, stdout } = process;
-const { bold } = pc.createColors(Boolean(stdout.isTTY) && !process.env.NO_COLOR);
+const bold = stdout.isTTY ? pc.bold : String;
 const CLEAR_LINE = stdout.isTTY ? '\r\u001b[K' : '';
 const PROMPT = '   Approve? [y/n] ';
 const PIPE_WAIT_MS = 20_000;

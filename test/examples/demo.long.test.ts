@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { execa } from 'execa';
-import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { chromium } from 'playwright-core';
+import { afterEach, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
 import { isGone } from '../support/processes.ts';
@@ -104,6 +105,25 @@ describe('npm start', { timeout: 300_000 }, () => {
     await expectNothingLeft();
     expect(readScreen()).not.toContain('failed');
     expect(readPayments()).toEqual([]);
+  });
+
+  it.runIf(RUNS_REPETITIONS && HAS_TERMINAL && inject('chromium'))('accepts an approval in the web UI', async () => {
+    const browser = await chromium.launch({ executablePath: inject('chromium'), args: ['--no-sandbox'] });
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    const { child, readScreen, waitFor } = await startDemo(IN_TERMINAL);
+    await waitFor(PROMPT);
+
+    await page.goto(/http:\S+/.exec(readScreen())?.[0] ?? '');
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByRole('link', { name: 'Refund 900' }).click();
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByLabel('To approve, type approve').fill('approve');
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByText('You approved').first().waitFor();
+    const { exitCode } = await child;
+
+    expect({ exitCode, payments: readPayments() }).toMatchObject({ exitCode: 0, payments: [PAYMENT] });
   });
 
   it.runIf(RUNS_REPETITIONS).each([
