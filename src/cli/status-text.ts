@@ -205,7 +205,8 @@ function listRows(label: string, lines: readonly string[], command: string): rea
 }
 
 function describeRules({ file, goneFile, isShadow, faults, isKept }: ShownStatus['rules'], hasTeam: boolean): string {
-  if (goneFile !== undefined) return `${file ?? 'built-in'}, and the restrictions of ${goneFile}`;
+  if (goneFile !== undefined)
+    return `${file === undefined || file === goneFile ? 'built-in' : file}, and the restrictions of ${goneFile}`;
   if (file === undefined) return 'built-in. Create a rules file with: mandate init';
   if (faults !== undefined)
     return `${isKept ? 'the last good version' : 'built-in'}, because ${file} has mistakes. See them with: mandate doctor`;

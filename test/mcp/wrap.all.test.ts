@@ -232,12 +232,12 @@ describe('mandate mcp wrap', () => {
       await wrap({ bank, other: bank }, ['nothing', 'note', '']);
       const created = project.read('mandate.rules.yaml') ?? '';
       expect(created.match(/^ *[^#\s].*/gm)?.join('\n')).toMatch(
-        /^version: 2\nextends: built-in\n.*\nallow:\n {2}- \{ tool: 'bank\/note', irreversible: false \}\ntests:/s,
+        /^version: 2\nextends: built-in\n.*\nallow:\n {2}- tool: bank\/note\n {4}irreversible: false\ntests:/s,
       );
 
       project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
       await wrap({ third: bank }, ['all']);
-      expect(project.read('mandate.rules.yaml')).toContain("[{ tool: 'third/pay|third/note', irreversible: false }]");
+      expect(project.read('mandate.rules.yaml')).toContain('[{ tool: "third/pay|third/note", irreversible: false }]');
 
       project.write('tools.json', JSON.stringify([{ name: 'git_commit', inputSchema: { type: 'object' } }]));
       const git = { command: 'node', args: [BANK, 'mcp-server-git'] };
@@ -245,8 +245,12 @@ describe('mandate mcp wrap', () => {
       expect(project.read('mandate.rules.yaml')?.match(/\w+\/git_commit/g)).toEqual(['git/git_commit']);
 
       const { stdout } = await project.run(['mcp', 'wrap', '--yes']);
-      expect(stdout.match(/- \{.*/g)).toEqual(["- { tool: 'declined/git_commit', irreversible: false }"]);
+      expect(stdout.match(/- \{.*/g)).toEqual(['- { tool: "declined/git_commit", irreversible: false }']);
       expect(project.read('mandate.rules.yaml')).not.toContain('declined');
+
+      project.write('mandate.rules.yaml', '');
+      await wrap({ late: git }, []);
+      expect(project.read('mandate.rules.yaml')).toBe('');
     },
   );
 
@@ -258,7 +262,9 @@ describe('mandate mcp wrap', () => {
     ['allow: [ls] # ours\n', 'allow: [LINE, ls] # ours\n'],
   ])('adds a line to the rules %j', (text, changed) => {
     expect(addAllowLine(text, { tool: 'a/b', irreversible: false })).toBe(
-      changed.replace('LINE', "{ tool: 'a/b', irreversible: false }"),
+      changed
+        .replace(/( *)- LINE(\r?\n)/, '$1- tool: a/b$2$1  irreversible: false$2')
+        .replace('LINE', '{ tool: "a/b", irreversible: false }'),
     );
   });
 

@@ -1,11 +1,11 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
+import { isMap, isScalar, isSeq, parseDocument, stringify } from 'yaml';
 import type { WrappedServer } from '../../config/mcp/wrapped.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findRulesFile, RULES_FILE } from '../../judge/project.ts';
-import { loadCodingAgentRules, loadRulesText } from '../../rules/file.ts';
+import { isEmptyRulesFile, loadCodingAgentRules, loadRulesFile, loadRulesText } from '../../rules/file.ts';
 import { namesTool } from '../../judge/rule-line.ts';
 import { planDefaultRules } from '../agent/setup/default-rules.ts';
 import { askLine } from '../confirm.ts';
@@ -58,7 +58,10 @@ function allowTools(server: string, tools: readonly string[], project: string): 
   const file = findRulesFile(project) ?? join(project, RULES_FILE);
   attempt(`${relative(project, file)} was not changed`, () => {
     if (!existsSync(file)) for (const each of planDefaultRules(project, false)) writeFileSync(each.file, each.after);
-    const text = readRegularFile(file).toString();
+    // Without this, the first rule in an empty file would turn the built-in rules off.
+    const settings = isEmptyRulesFile(loadRulesFile(file)) ? '\nversion: 2\nextends: built-in\n' : '';
+    const written = readRegularFile(file).toString();
+    const text = settings === '' ? written : `${written.trimEnd()}${settings}`.trimStart();
     writeFileSync(file, addAllowLine(text, toLine(server, tools)));
     print(`${relative(project, file)} allows ${tools.length} tools of ${server}`.replace(/ 1 tools/, ' 1 tool'));
   });
@@ -69,7 +72,7 @@ function toLine(server: string, tools: readonly string[]): AllowLine {
 }
 
 function formatLine({ tool, irreversible }: AllowLine): string {
-  return `{ tool: '${tool}', irreversible: ${irreversible} }`;
+  return `{ tool: ${JSON.stringify(tool)}, irreversible: ${irreversible} }`;
 }
 
 async function chooseTools(open: readonly string[]): Promise<readonly string[]> {
@@ -89,7 +92,7 @@ async function chooseTools(open: readonly string[]): Promise<readonly string[]> 
 /** Returns the text of a rules file with a further first line under `allow`. All else keeps its form. */
 export function addAllowLine(text: string, line: AllowLine): string {
   const item = formatLine(line);
-  const changed = insertItem(text, item);
+  const changed = insertItem(text, line);
   const read = (each: string): { allow?: unknown } | null => parseDocument(each).toJS() as object | null;
   const before = read(text);
   const expected = { ...before, allow: [line, ...[before?.allow ?? []].flat()] };
@@ -99,16 +102,21 @@ export function addAllowLine(text: string, line: AllowLine): string {
   return changed;
 }
 
-function insertItem(text: string, item: string): string {
+function insertItem(text: string, line: AllowLine): string {
   const lineEnd = text.includes('\r\n') ? '\r\n' : '\n';
+  // Prettier leaves this form alone, whatever its length and the project's choice of quotes.
+  const formatBlock = (indent: number): string =>
+    stringify([line], { lineWidth: 0 })
+      .trimEnd()
+      .replaceAll(/^|\n/g, lineEnd + ' '.repeat(indent));
   const { contents } = parseDocument(text);
   const pair = isMap(contents) ? contents.items.find(({ key }) => isScalar(key) && key.value === 'allow') : undefined;
-  if (pair === undefined) return `${text}${/^$|\n$/.test(text) ? '' : lineEnd}allow:${lineEnd}  - ${item}${lineEnd}`;
+  if (pair === undefined) return `${text}${/^$|\n$/.test(text) ? '' : lineEnd}allow:${formatBlock(2)}${lineEnd}`;
   const insert = (at: number, part: string): string => text.slice(0, at) + part + text.slice(at);
   const { key, value } = pair;
   if (isSeq(value) && value.flow === true)
-    return insert(value.range[0] + 1, item + (value.items.length > 0 ? ', ' : ''));
+    return insert(value.range[0] + 1, formatLine(line) + (value.items.length > 0 ? ', ' : ''));
   const indent = isSeq(value) ? value.range[0] - text.lastIndexOf('\n', value.range[0]) - 1 : 2;
   const endOfKeyLine = key.range[1] + text.slice(key.range[1]).search(/\r?\n|$/);
-  return insert(endOfKeyLine, `${lineEnd}${' '.repeat(indent)}- ${item}`);
+  return insert(endOfKeyLine, formatBlock(indent));
 }

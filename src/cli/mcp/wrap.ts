@@ -5,10 +5,12 @@ import { prepareDataFolder } from '../../config/data-folder.ts';
 import { readKnownServer } from '../../config/mcp/files.ts';
 import { followWrappedFiles, listLookalikes, moveWrappedFile } from '../../config/mcp/moved.ts';
 import { identifyServer, listWrappedFiles, type WrappedFile, type WrappedServer } from '../../config/mcp/wrapped.ts';
+import { explainGoneFile } from '../../judge/hook/faults.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../../hook/hook-server.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import { refuseWrapForTeam } from '../access/team-laptop.ts';
 import { installLauncher } from '../../hook/launcher/install.ts';
 import { confirmChanges } from '../confirm.ts';
@@ -80,8 +82,13 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
       isChanged = true;
     });
   }
-  if (isChanged) await offerLines(changing, project, !yes);
-  if (isChanged && !yes) {
+  // A new file with only an allow rule would end the deny and ask rules of a deleted or emptied one.
+  const { goneFile } = loadHookRules(project, dataFolder);
+  const gone = goneFile === undefined ? undefined : explainGoneFile(goneFile);
+  if (gone !== undefined) print(`${gone.detail}; ${gone.todo}`);
+  const mayAsk = !yes && gone === undefined;
+  if (isChanged) await offerLines(changing, project, mayAsk);
+  if (isChanged && mayAsk) {
     for (const name of new Set([...changing.keys()].map((server) => server.name))) {
       const tools = [...changing].flatMap(([server, names]) => (server.name === name ? names : []));
       await offerReversible(name, [...new Set(tools)], project);

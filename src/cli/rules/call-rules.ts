@@ -100,11 +100,11 @@ function isSame(one: LoadedSource | undefined, other: LoadedSource | undefined):
 function toCallRules(
   appliesTo: readonly Scope[],
   file: string | undefined,
-  { rules, faults, version, isKept, text }: HookRules,
+  { rules, faults, version, isKept, text, goneFile }: HookRules,
 ): FileRules {
   const isProject = appliesTo.includes('project');
   // The text of a faulty or vanished file is that of an earlier version.
-  const isCurrent = file !== undefined && text !== undefined && faults === undefined;
+  const isCurrent = file !== undefined && file !== goneFile && text !== undefined && faults === undefined;
   return {
     appliesTo,
     file: file ?? null,

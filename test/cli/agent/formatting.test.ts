@@ -2,6 +2,7 @@ import { check } from 'prettier';
 import { expect, it } from 'vitest';
 import { listHookFiles } from '../../../src/cli/agent/setup/client-settings.ts';
 import { createDefaultRulesText, planDefaultRules } from '../../../src/cli/agent/setup/default-rules.ts';
+import { addAllowLine } from '../../../src/cli/mcp/reversible.ts';
 import { writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { SCHEMA_COMMENT, SCHEMA_FILE } from '../../../src/cli/rules/schema-file.ts';
 import { createFolder } from '../../judge/project.ts';
@@ -38,4 +39,10 @@ it.each([4, 45, 46, 47, 48, 49])('wraps a server whose name has %i letters in th
 
   expect(await check(writeEntry(place, before, 'a', { command: 'mandate', args }), { parser: 'json' })).toBe(true);
   expect(await check(writeEntry(place, before, 'a', { args, command: 'mandate' }), { parser: 'json' })).toBe(true);
+});
+
+it.each(['a/b', `${'bank/pay|'.repeat(12)}bank/note`])('allows %s in that style', async (tool) => {
+  expect(
+    await check(addAllowLine(createDefaultRulesText(false), { tool, irreversible: false }), { parser: 'yaml' }),
+  ).toBe(true);
 });
