@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { format } from 'prettier';
 import { mergePythonPackage } from './python-module.mjs';
 import { getQuickOptions, LEFT_OUT } from './quick-script.mjs';
 import { buildToolsPackage, readToolsTypes } from './tools-package.mjs';
@@ -88,6 +89,11 @@ await compile([...PROGRAMS, ...LEFT_OUT, ...libraries], {
   sourcesContent: false,
 });
 await compile(STANDALONE, { splitting: false });
+// The copies must not fail a project's `prettier --check`.
+for (const name of STANDALONE.flatMap((entry) => [`${entry}.js`, `${entry}.d.ts`])) {
+  const filepath = join(dist, name);
+  writeFileSync(filepath, await format(readFileSync(filepath, 'utf8'), { filepath }));
+}
 // `mandate init` copies these files to the data folder. A hook starts them for each call while Mandate is not running.
 await compileHookFile('hook');
 await compileHookFile('launcher/launch');

@@ -182,7 +182,7 @@ async function createNodeFiles(folder: string, pipeline: string, language: Langu
   const hasPackage = isMandateInstalled(folder);
   const adaptProgramText = (text: string): string => {
     const checked = extension === 'mjs' ? `// @ts-check\n${text}` : text;
-    return hasPackage ? checked : checked.replace("'mandate/agent'", "'./mandate-agent.mjs'");
+    return hasPackage ? checked : checked.replace('"mandate/agent"', '"./mandate-agent.mjs"');
   };
   const files = [
     await createFileFromTemplate('pipeline.yaml', 'pipeline.yaml', folder, (text) =>

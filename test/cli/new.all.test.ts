@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { check } from 'prettier';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openCli, type Cli } from './support/mandate-cli.ts';
 
@@ -38,6 +39,14 @@ it.each([
   expect((await readdir(folder)).sort()).toEqual([...files, 'own.txt']);
   expect(await execa(program, args, { cwd: folder })).toMatchObject({ stdout: 'govern' });
   expect(await cli.run(command)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('exists') });
+});
+
+it.each(['pipeline', 'tools'])("writes the %s template in Prettier's default style", async (template) => {
+  const folder = join(cli.folder, `formatted-${template}`);
+  await cli.run(['new', folder, '--template', template]);
+
+  for (const filepath of await readdir(folder))
+    expect(await check(await readFile(join(folder, filepath), 'utf8'), { filepath })).toBe(true);
 });
 
 it('creates a playground whose agents do nothing until they are under rules', async () => {
