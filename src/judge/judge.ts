@@ -18,7 +18,7 @@ import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
 import { trackMoves } from './detect/removals.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
-import { createBranchFinder, type BranchFinder } from './git/current-branch.ts';
+import { createBranchFinder, type BranchFinder, visitsFolders } from './git/current-branch.ts';
 import type { Push } from './git/push-state.ts';
 import { trackSwitch } from './git/switches.ts';
 import { findRemovedWork } from './loss/removed-work.ts';
@@ -28,6 +28,7 @@ import { ruleMatch, type RuleMatch } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { Files } from './shell/files.ts';
 import { Scope } from './shell/scope.ts';
+import { UNCERTAIN } from './shell/switch-log.ts';
 import { ScriptSimulator } from './shell/walker.ts';
 import type { Invocation, Visitor } from './shell/visitor.ts';
 import { translateWindowsScript } from './windows/translate.ts';
@@ -79,7 +80,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const enter = (words: readonly string[], scope: Scope): void => {
     site = findSite(words, scope, sites.get(simulator.callers.at(-1)));
     sites.set(words, site);
-    findBranch = createBranchFinder(words, scope, context);
+    findBranch = simulator.callers.some(visitsFolders) ? UNCERTAIN : createBranchFinder(words, scope, context);
   };
   const record = (
     words: readonly string[],

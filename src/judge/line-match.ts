@@ -18,7 +18,7 @@ import { getProgramName } from './shell/arguments.ts';
 export interface Part extends JudgedCommand {
   readonly file?: ChangedFile;
   readonly isRead?: true;
-  /** The program whose search of a folder reaches the file. It's empty for a client's own search tool. */
+  /** The program whose search of a folder reaches the file. It's empty for a wildcard or a client's own tool. */
   readonly searchedBy?: string | undefined;
   /** The folder that a pattern writes as `~`. */
   readonly home?: string;
@@ -81,7 +81,7 @@ function listReadParts(
     // `secrets/` also names a search of that folder.
     if (isSearch && context.exists?.(`${read.path}/`) !== false) searchers.set(`${read.path}/`, undefined);
     for (const path of listReachedFiles(read, globs, context)) {
-      if (!searchers.has(path)) searchers.set(path, isSearch ? program : undefined);
+      if (!searchers.has(path)) searchers.set(path, isSearch ? program : '');
     }
   }
   return [...searchers]

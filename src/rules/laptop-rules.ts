@@ -51,9 +51,16 @@ export function selectServerRules(rules: RuleSet, hasCopy: boolean): RuleSet {
   const written = rules.lines.filter(({ line }) => line !== undefined);
   return {
     ...rules,
-    lines: hasCopy ? written.filter((line) => !readsBranch(line)) : written,
+    lines: hasCopy ? written.flatMap(assumeGoodBranch) : written,
     evaluate: (expression, input, context, now) => evaluateCondition(expression, input, context, now),
   };
+}
+
+/** An `allow` rule has to stay, because it may be an exception to a rule without a condition. */
+function assumeGoodBranch(line: RuleLine): RuleLine[] {
+  if (!readsBranch(line)) return [line];
+  const { budget: _budget, terms: _terms, ...plain } = line;
+  return line.verdict === 'allow' ? [{ ...plain, when: 'true' }] : [];
 }
 
 function toLaptopLine(line: RuleLine): SentLine {

@@ -23,3 +23,11 @@ it.each(['HUSKY=0 npm ci && git commit', 'DIR=/tmp/out; DIR=~/Documents ls; rm -
     expect(findRule(command)).toBe('');
   },
 );
+
+it.each([
+  'while IFS=, read -r name folder; do rm -rf "$folder/cache"; done < packages.csv',
+  'list-packages | while IFS=: read -r name folder; do rm -rf "$folder/cache"; done',
+  'ls | while IFS=_ read -r name folder; do rm -rf "$folder/cache"; done',
+])("doesn't assume that a field of unknown input is empty: %s", (command) => {
+  expect(findRule(command)).toBe('');
+});

@@ -28,6 +28,7 @@ describe('the branch of a command', () => {
     ['main', 'git worktree add -b fix ../fix && cd ../fix && git commit'],
     ['main', 'for name in a b; do git switch $name && git commit; done'],
     ['fix', 'git commit && git switch main'],
+    ['fix', 'ssh build git switch main && git commit'],
     ['fix', 'git checkout main -- a.js; git checkout -p main; git commit'],
     ['fix', 'git -C ../other switch main; git commit'],
   ])('is certainly not main, starting on %s: %s', (branch, command) => {
@@ -71,6 +72,9 @@ describe('the branch of a command', () => {
     'cd "$REPO" && git commit',
     'GIT_DIR=../other/.git git commit',
     'ssh build git commit',
+    'for d in */; do git -C $d commit; done',
+    "git submodule foreach 'git commit'",
+    'find . -name .git -execdir git commit \\;',
   ])('is missing, so the denial applies: %s', (command) => {
     expect(judgeOn('fix', command)).toMatchObject({
       verdict: 'deny',
@@ -133,19 +137,44 @@ describe('in a real repository', () => {
     expect(judgeIn(project, 'git commit').verdict).toBe('deny');
   });
 
+  it('knows the branch that a stopped rebase will update', () => {
+    const project = createProject();
+    const folders = [project, join(project, 'tree')];
+    for (const folder of folders) expect(() => git(folder, 'rebase', '--root', '--exec', 'false')).toThrow('false');
+
+    expect(folders.map((folder) => judgeIn(folder, 'git commit --amend'))).toMatchObject([
+      { because: 'main is protected' },
+      { verdict: 'allow' },
+    ]);
+  });
+
   it('follows a command into another checkout', () => {
     const project = createProject();
     const tree = join(project, 'tree');
     symlinkSync('../src', join(tree, 'link'));
 
     expect(listMisjudged(project, 'allow', ['cd tree && git commit', 'git -C tree commit'])).toEqual([]);
-    expect(listMisjudged(tree, 'deny', ['git -C .. commit', 'cd link && git commit'])).toEqual([]);
+    expect(
+      listMisjudged(tree, 'deny', [
+        'git -C .. commit',
+        'cd link && git commit',
+        'cd $(git rev-parse --git-common-dir)/.. && git commit',
+      ]),
+    ).toEqual([]);
   });
 
   it('loses the branch if a move to another checkout may be skipped', () => {
     const project = createProject();
-    const skippable = ['make && cd tree; git commit', 'if make; then cd tree; fi; git commit'];
-    const certain = ['make && cd tree && git commit', 'cd tree; make && cd src; git commit'];
+    const skippable = [
+      'make && cd tree; git commit',
+      'if make; then cd tree; fi; git commit',
+      'cd tree/typo; git commit',
+    ];
+    const certain = [
+      'make && cd tree && git commit',
+      'cd tree; make && cd src; git commit',
+      `make && cd src; cd ${project}/tree && git commit`,
+    ];
 
     expect(listMisjudged(project, 'deny', skippable)).toEqual([]);
     expect(listMisjudged(project, 'allow', certain)).toEqual([]);

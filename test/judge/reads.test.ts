@@ -126,10 +126,13 @@ it('tells the agent how to repeat a denied grep without any restricted file', ()
   expect(judgeIn(project, `grep -rn name . ${options}`).verdict).toBe('allow');
 });
 
-it.each(['rg -uu name', 'git grep name', 'grep -rn name .'])('names an allowed search instead of: %s', (command) => {
-  const project = writeFiles(createProject(), { 'config/secrets/$(old) key': '' });
-  const [, search = ''] = judgeIn(project, command).instead?.split('"') ?? [];
+it.each(['rg -uu name', 'find . -type f | xargs grep name', 'git grep name', 'grep -rn name .'])(
+  'names an allowed search instead of: %s',
+  (command) => {
+    const project = writeFiles(createProject(), { 'config/secrets/$(old) key': '' });
+    const [, search = ''] = judgeIn(project, command).instead?.split('"') ?? [];
 
-  expect(search).toBe('grep -rl PATTERN .');
-  expect(judgeIn(project, search).verdict).toBe('allow');
-});
+    expect(search).toBe('grep -rl PATTERN .');
+    expect(judgeIn(project, search).verdict).toBe('allow');
+  },
+);

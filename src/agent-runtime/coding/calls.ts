@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { HOOK_SECONDS } from '../../adapters/shared/task.ts';
+import { branchOf } from '../../policy/agent/delivery.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
 import type { Env } from '../../files/client-places.ts';
@@ -101,7 +102,9 @@ export class TurnCalls {
     });
     // The clone holds only the agent's own work, and git must not run what the agent has configured there.
     const local = { ...createLocalContext(call.folder, false), project: toPosixPath(coding.tree), session: OWN_WORK };
-    const context = addMoves(local, deps.hostEnv, this.variables, { MANDATE_DATA: deps.dataFolder });
+    // The clone's own branch is named after the base, but the work is pushed to another one.
+    const branch = branchOf(agent.spec);
+    const context = addMoves({ ...local, branch }, deps.hostEnv, this.variables, { MANDATE_DATA: deps.dataFolder });
     const decision = decideCall(call, context, this.rules);
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
     const delivery = judgeCall(call, context, DELIVERY);

@@ -36,7 +36,10 @@ export function createBranchFinder(words: readonly string[], scope: Scope, conte
   return (file) => {
     const named = isGit(words) ? undefined : listFolderOptions(words).at(-1)?.folder;
     const branch = findAt(file ?? scope.resolvePath(named ?? '', folder));
-    const isCertain = otherFolders.length <= MAX_FOLDERS && otherFolders.every((other) => findAt(other) === branch);
+    const isTypo = context.exists?.(folder) === false && !findCheckout(folder, scope, context).isNew;
+    // After `cd typo;` the shell is still where it started.
+    const others = isTypo ? [...otherFolders, context.folder ?? context.project] : otherFolders;
+    const isCertain = others.length <= MAX_FOLDERS && others.every((other) => findAt(other) === branch);
     return isCertain ? branch : undefined;
   };
 }
@@ -48,7 +51,7 @@ export function findWorkingFolder(words: readonly string[], scope: Scope): strin
   if (scope.variables.has('GIT_DIR') || words.some((word) => word.startsWith('--git-dir'))) return undefined;
 
   const folder = isGit(words) ? findGitStart(words, scope) : scope.folder;
-  return hasPlaceholder(folder) ? undefined : folder;
+  return hasPlaceholder(folder) || folder.includes('*') ? undefined : folder;
 }
 
 /** Like `findCheckout`, but follows symbolic links as git does. */
@@ -62,8 +65,23 @@ export function isGit([program = '']: readonly string[]): boolean {
   return /^(?:git|hub)$/i.test(getProgramName(program));
 }
 
-function readFirstBranch({ root, firstBranch }: Checkout, { askGit }: Context): string | undefined {
-  return firstBranch === REFTABLE_HEAD ? askGit?.(root, ['branch', '--show-current'])?.trim() : firstBranch;
+/** Returns whether a program runs its command in folders that the judge doesn't list. */
+export function visitsFolders(words: readonly string[]): boolean {
+  return words.includes('-execdir') || (isGit(words) && words.includes('submodule'));
+}
+
+function readFirstBranch({ root, firstBranch }: Checkout, context: Context): string | undefined {
+  const branch =
+    firstBranch === REFTABLE_HEAD ? context.askGit?.(root, ['branch', '--show-current'])?.trim() : firstBranch;
+  return branch || readRebasedBranch(root, context);
+}
+
+/** A rebase detaches `HEAD`, but its commits still end up on the branch. */
+function readRebasedBranch(root: string, { askGit, readFile }: Context): string | undefined {
+  const folder = askGit?.(root, ['rev-parse', '--absolute-git-dir'])?.trim();
+  if (folder === undefined) return undefined;
+  const head = readFile?.(`${folder}/rebase-merge/head-name`) ?? readFile?.(`${folder}/rebase-apply/head-name`);
+  return /^refs\/heads\/(.+)/.exec(head ?? '')?.[1];
 }
 
 /** Rules out `-`, `HEAD~2`, `@{-1}` and values that are only known at run time. */

@@ -18,6 +18,8 @@ export function trackSwitch({ words, scope }: Invocation, context: Context): voi
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (!isGit(words) && name !== 'gh' && name !== 'glab') return;
+  // Unlike a container, another machine can't share a checkout with this one.
+  if (scope.place.host !== undefined) return;
 
   const folder = findWorkingFolder(words, scope);
   const { switches } = scope.effects;

@@ -73,21 +73,21 @@ export function simulateChain(
 ): string {
   const { switches } = scope.effects;
   const start = switches.latest;
-  const visited: string[] = [];
+  const visited = new Set<string>();
   const printed = joinTexts(commands, (command, index) => {
     const operator = operators[index - 1];
     // In `a || b && c`, b runs after a failure, and c may run without b.
     if (operator === '||' || operators[index - 2] === '||') {
       switches.doubtSince(start);
-      scope.mayHaveStayedIn(visited);
+      scope.mayHaveStayedIn([...visited]);
     }
-    if (index > 0) visited.push(scope.folder);
+    if (index > 0) for (const folder of scope.possibleFolders) visited.add(folder);
 
     const simulate = (): string => simulateCommand(command);
     const isGuarded = index > 0 && operator === operators[0];
     return isGuarded ? simulateAfterTest(commands[0], operator === '&&', scope, simulate) : simulate();
   });
-  scope.mayHaveStayedIn(visited);
+  scope.mayHaveStayedIn([...visited]);
   return printed;
 }
 

@@ -1,5 +1,5 @@
 import { listOperands, listOptionValues, countArgumentsBeforeOperands, splitAssignment } from './arguments.ts';
-import { createPlaceholder } from './marks.ts';
+import { createPlaceholder, hasPlaceholder } from './marks.ts';
 import type { Scope } from './scope.ts';
 
 /** Records in `scope` how a command affects later ones, for example by changing the current folder. */
@@ -13,6 +13,7 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
       const before = scope.folder;
       scope.folder = folder === '-' ? scope.valueOfVariable('OLDPWD') : scope.resolvePath(folder);
       scope.variables.set('OLDPWD', before);
+      if (folder.startsWith('/')) scope.otherFolders = [];
       if (name === 'pushd') scope.folderStack = [before, ...scope.folderStack];
       return;
     }
@@ -52,8 +53,11 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
       const names = listOperands(args, '-d -rd -n -N -p -rp -t -u -a -i');
       const value = input.replace(/\n$/, '');
       const values = names.length > 1 ? splitFields(value, scope.valueOfVariable('IFS')) : [value];
+      const unknown = createPlaceholder('output', 'read');
+      // A placeholder or a wildcard may stand for several fields.
+      const absent = hasPlaceholder(value) || value.includes('*') ? unknown : '';
       for (const [index, variable] of names.entries()) {
-        scope.variables.set(variable, input === '' ? createPlaceholder('output', 'read') : (values[index] ?? ''));
+        scope.variables.set(variable, input === '' ? unknown : (values[index] ?? absent));
       }
       return;
     }
@@ -74,7 +78,8 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
 }
 
 function splitFields(line: string, separator: string): string[] {
-  return line.split(/^[^ ]$/.test(separator) ? separator : /\s+/);
+  // A separator such as `:` would cut a placeholder in two.
+  return line.split(/^[^ ]$/.test(separator) && !hasPlaceholder(line) ? separator : /\s+/);
 }
 
 function rememberCreatedFolders(paths: readonly string[], scope: Scope): void {

@@ -6,12 +6,12 @@ const MAX_READ_LENGTH = 4_000_000;
 /** The files that a simulation sees: those of the machine, and those that the call itself has written. */
 export class Files {
   readonly project: string;
-  readonly #disk: Pick<Context, 'readFile' | 'listFolders'>;
+  readonly #disk: Pick<Context, 'readFile' | 'listFolders' | 'findRepository'>;
   readonly #written = new Map<string, string>();
   readonly #read = new Map<string, string | undefined>();
   #readLength = 0;
 
-  constructor(context: Pick<Context, 'project' | 'readFile' | 'listFolders'>) {
+  constructor(context: Pick<Context, 'project' | 'readFile' | 'listFolders' | 'findRepository'>) {
     this.project = context.project;
     this.#disk = context;
   }
@@ -33,6 +33,11 @@ export class Files {
   /** Returns the text that earlier commands of the call have written to a file. */
   getWrittenText(path: string): string | undefined {
     return this.#written.get(path);
+  }
+
+  /** Returns the checkout whose history a worktree shares. */
+  findMainCheckout(folder: string): string | undefined {
+    return this.#disk.findRepository?.(folder)?.main;
   }
 
   listFolders(folder: string): readonly string[] {

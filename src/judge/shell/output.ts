@@ -143,14 +143,16 @@ function predictCatOutput(args: readonly string[], input: string, scope: Scope, 
     .join('\n');
 }
 
-function predictGitOutput(args: readonly string[], scope: Scope, { project }: Files): string | undefined {
+function predictGitOutput(args: readonly string[], scope: Scope, files: Files): string | undefined {
+  const { project } = files;
   const at = countArgumentsBeforeOperands(args, '-C -c --git-dir --work-tree');
   const rest = args.slice(at + 1);
   const folder = scope.resolvePath(getOptionValue(args.slice(0, at), '-C') ?? '.');
   const root = folder === project || folder.startsWith(`${project}/`) ? project : folder;
   if (args[at] === 'rev-parse' && rest.includes('--show-toplevel')) return root;
-  if (args[at] === 'rev-parse' && hasOption(rest, '--git-dir', '--git-common-dir', '--absolute-git-dir'))
-    return `${root}/.git`;
+  if (args[at] === 'rev-parse' && rest.includes('--git-common-dir'))
+    return `${files.findMainCheckout(folder) ?? root}/.git`;
+  if (args[at] === 'rev-parse' && hasOption(rest, '--git-dir', '--absolute-git-dir')) return `${root}/.git`;
   if (
     /^(?:branch --show-current|rev-parse --abbrev-ref HEAD|symbolic-ref --short HEAD)$/.test(args.slice(at).join(' '))
   )

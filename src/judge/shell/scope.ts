@@ -128,6 +128,10 @@ export class Scope {
     return copy;
   }
 
+  get possibleFolders(): readonly string[] {
+    return [this.folder, ...this.otherFolders];
+  }
+
   mayHaveStayedIn(folders: readonly string[]): void {
     const left = folders.filter((folder) => folder !== this.folder);
     if (left.length > 0) this.otherFolders = [...new Set([...this.otherFolders, ...left])];

@@ -119,9 +119,9 @@ export class ScriptSimulator {
         return this.#simulateNodes(node.commands, scope, input);
       case 'CompoundList': {
         // The body of an `if`, a `case` or a loop may not run.
-        const { folder } = scope;
+        const before = scope.possibleFolders;
         const printed = this.#simulateNodes(node.commands, scope, input);
-        scope.mayHaveStayedIn([folder]);
+        scope.mayHaveStayedIn(before);
         return printed;
       }
       case 'Statement':

@@ -118,3 +118,16 @@ it.each([
 
   expect(adoptDecision(chooseDecision(sent, loaded), loaded).verdict).toBe(verdict);
 });
+
+it("leaves an exception for some branches to the laptop, without adding the general rule's approvers", () => {
+  const text = `version: 2\nask: [{ run: git push, approvers: [bo] }]\nallow: [{ run: git push, when: "branch != 'main'" }]`;
+  const loaded = { rules: parseCodingAgentRules('rules.yaml', text) };
+  const ofProject = { verdict: 'ask', rule: 'make', because: 'it builds' };
+  const call = { tool: 'Bash', input: { command: 'git push && make' }, folder: '/shop', repository: 'shop', ofProject };
+  const findTerms = (decision: object) =>
+    adoptDecision(chooseDecision(HookMessage.shape.call.parse({ ...call, decision }), loaded), loaded).terms;
+  const terms = { approvers: [{ id: 'bo' }] };
+
+  expect(findTerms(ofProject)).toEqual({});
+  expect(findTerms({ ...ofProject, terms })).toEqual(terms);
+});

@@ -57,7 +57,7 @@ interface Stage {
 async function prepareStage(script: string, settings: object = {}): Promise<Stage> {
   const { root, folder, options } = createGitWorld({
     'cart.js': 'const total = 1;\n',
-    'mandate.rules.yaml': 'deny: [make erase]\nask: [{ run: make deploy, approvers: [ana] }]\n',
+    'mandate.rules.yaml': `deny: [make erase, { run: git commit, when: "branch == 'main'" }]\nask: [{ run: make deploy, approvers: [ana] }]\n`,
   });
   writeFiles(root, { 'client.sh': `${CLIENT}\n${script}\nfinish\n` });
   const command = ['sh', path.join(root, 'client.sh')];
@@ -124,6 +124,13 @@ it('refuses a call that the rules deny, and a push by the agent', async () => {
   });
   expect(entry?.body).toMatchObject({ line: 1 });
   expect(await mandate.store.rules.getText(entry?.body['rulesVersion'] as string)).toContain('make erase');
+});
+
+it('judges a call on the branch that the work goes to, although the task starts from main', async () => {
+  const stage = await prepareStage(`call Bash '{"command":"git commit"}' 'echo 1 > ran'`);
+  await stage.takeTurn('EXECUTE');
+
+  expect(existsSync(path.join(stage.agent.coding?.tree ?? '', 'ran'))).toBe(true);
 });
 
 it('fails a turn with a call that the hook has not judged', async () => {
