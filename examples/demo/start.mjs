@@ -12,7 +12,7 @@ process.on('uncaughtException', (error) => {
 });
 
 console.log('Can a refund survive two crashes without being lost or paid twice?');
-console.log('The agent is a script and the bank is pretend. The crashes are real.');
+console.log('The agent is a script and the bank is simulated. The crashes are real.');
 
 const bank = await startBank(join(folder, 'bank.jsonl'));
 let server = await showProgress('Starting Mandate', startServer(bank.url));
@@ -35,7 +35,7 @@ process.exit();
 async function showProposal() {
   heading('1. An agent proposes a refund');
   const events = await showProgress('The agent is working', run.readUntil('approval.requested'));
-  say(`Its phases so far: ${listPhases(events)}`);
+  say(`It works in fixed phases: ${listPhases(events)}`);
   const { requestId, title } = await run.findRequest();
   say(`Needs approval: ${title} (request ${requestId.slice(0, 6)})`);
 }
@@ -77,7 +77,7 @@ async function crashWhilePaying() {
   await killAndRestart();
 
   heading('5. Mandate asks the bank instead of paying again');
-  say('A dead worker looks like a slow one, so Mandate first gives it 20 seconds.');
+  say('The old worker might only be slow, so the new one first waits 20 seconds.');
   const events = await showProgress('Waiting', run.readUntil('effect.reconciled'));
   const lookup = events.find((event) => event.type === 'effect.reconciled')?.body;
   if (!lookup?.receipt) throw new Error("Mandate didn't find the payment.");
@@ -90,7 +90,7 @@ async function showResult() {
   const sinceRequest = events.slice(events.findIndex((event) => event.type === 'approval.requested'));
   const status = events.find((event) => event.type === 'run.ended')?.body.status;
   const phases = listPhases(sinceRequest);
-  say(`Run:            ${phases ? `${status}, after ${phases}` : status}`);
+  say(`Agent's run:    ${phases ? `${status}, after ${phases}` : status}`);
 
   const amounts = bank.readStatement().map(({ amount }) => `${amount} EUR`);
   const count = amounts.length === 1 ? '1 payment' : `${amounts.length} payments`;

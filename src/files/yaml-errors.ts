@@ -36,6 +36,7 @@ const SLIPS: readonly (readonly [RegExp, string])[] = [
 const ADVICE: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   BLOCK_AS_IMPLICIT_KEY: "quote a text that contains a colon and a space, as in 'Release: now?'",
   BLOCK_IN_FLOW: 'put a comma between two fields, or quote a text that contains a colon and a space',
+  DUPLICATE_KEY: 'this field appears twice; merge it into the first one',
   BAD_DQ_ESCAPE: BACKSLASH,
   // For example, {{inputs.name}} within braces.
   NON_STRING_KEY: "quote a text that begins with {, as in '{{inputs.name}}'",

@@ -5,7 +5,7 @@ import { type Evaluate, UNKNOWN_BRANCH, mentionsBranch, type RuleLine } from './
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluateCondition: Evaluate = (expression, input, context = {}, now = Date.now(), branch = undefined) => {
+export const evaluateCondition: Evaluate = (expression, input, context = {}, now = Date.now(), branch?: string) => {
   const run = (given: Json): ReturnType<Evaluate> =>
     evaluateExpression(expression, given as JsonObject, { isStrict: true, now });
   const names = { input, context, branch } as JsonObject;

@@ -188,7 +188,7 @@ interface RestrictedPart {
 }
 
 const BRANCH_ADVICE =
-  'switch branches or create the repository first, then run this command in a separate call, with no variable in its folder.';
+  'put "git switch NAME &&" directly before the command, or run the command in a separate call. Write names and folders without variables.';
 
 /** Returns the strictest judgement, with advice on how to avoid it. */
 function pickStrictest(restrictions: readonly RestrictedPart[]): Judgement {

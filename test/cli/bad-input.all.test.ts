@@ -50,7 +50,11 @@ describe('a pipeline that cannot run', () => {
       `name: x\nstages:\n  - kind: gate\n    approval: { approvers: [{ id: ana }] }\n`,
       '3:5: stages[0].name: is missing; must be text',
     ],
-    ['a field given twice', `name: x\nname: y\nstages: [{ ${GATE} }]\n`, '2:1: Map keys must be unique'],
+    [
+      'a field given twice',
+      `name: x\nname: y\nstages: [{ ${GATE} }]\n`,
+      '2:1: this field appears twice; merge it into the first one',
+    ],
     [
       'invalid YAML',
       `name: x\nstages: [\n`,

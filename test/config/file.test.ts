@@ -144,7 +144,11 @@ hardening:
       'trust:\n  pools: { docs: [{ repo: acme/docs }] }\n  tiers: { T1: { pools: [doc] }, T2: {}, T3: {}, T4: {} }',
       '3:26: trust.tiers.T1.pools[0]: the entry must be one of the configured pools (docs, other, *), given "doc"',
     ],
-    ['a field given twice', 'hardening:\n  alerts: [log]\n  alerts: [log]', '3:3: Map keys must be unique'],
+    [
+      'a field given twice',
+      'hardening:\n  alerts: [log]\n  alerts: [log]',
+      '3:3: this field appears twice; merge it into the first one',
+    ],
     ['a list', '- hardening', '1:1: must be an object'],
   ])('is refused for %s, with the place', async (_name, text, fault) => {
     const read = configOf(text);

@@ -109,6 +109,10 @@ describe('a condition', () => {
     expect(() => parse({ deny: [{ tool, when: ON_MAIN }] })).toThrow('write input.branch');
   });
 
+  it('suggests quotes for a bare name', () => {
+    expect(() => parse({ deny: [{ run: 'git commit', when: 'branch == main' }] })).toThrow("quotes, as in 'main'");
+  });
+
   it('can name the item of a loop "branch"', () => {
     const rules = parse({ deny: [{ tool: 'git/push', when: `input.branches.exists(branch, ${ON_MAIN})` }] });
     const judge = (branches: string[]) =>
