@@ -85,14 +85,14 @@ it('gives the hooks of version 0.3.0 the new judge with the first command, and l
   expect([home.read('home/.claude/settings.json'), home.read('data/judge/start.json')]).toEqual([undefined, undefined]);
 });
 
-it('is found by a hook of version 0.4.0 after an upgrade, before any command has run', async () => {
+it.each(['0.4.0', '0.5.0'] as const)('is found by a hook of %s right after an upgrade', async (version) => {
   const home = new HookHome('.claude');
-  home.restoreRelease('0.4.0');
+  home.restoreRelease(version);
   const settings = home.read('home/.claude/settings.json');
 
-  await install(home, 'global/node_modules/mandate', '0.5.0');
+  await install(home, 'global/node_modules/mandate', '9.0.0');
 
-  expect(await findJudge(home)).toBe('0.5.0');
+  expect(await findJudge(home)).toBe('9.0.0');
   expect(await home.call(FORCED)).toContain(RULE);
   expect(home.read('home/.claude/settings.json')).toBe(settings);
 });

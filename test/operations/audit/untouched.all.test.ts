@@ -56,7 +56,7 @@ async function eraseEverything({ pruning }: Store): Promise<void> {
 }
 
 describeOnSqlite('the data of a released format', (fresh) => {
-  it.each([1, 2, 3, 4, 5, 6])('verifies in format %d, before and after its erasure', async (format) => {
+  it.each([1, 2, 3, 4, 5, 6, 7])('verifies in format %d, before and after its erasure', async (format) => {
     const { store } = await openRecorded(fresh, format);
 
     const before = await auditDatabase(store);
