@@ -146,7 +146,7 @@ describe('npm start', { timeout: 300_000 }, () => {
   it.runIf(RUNS_REPETITIONS)('rejects the refund if a pipe stays silent', async () => {
     const { child } = await startDemo(PIPED);
 
-    expect(await child).toMatchObject({ exitCode: 0, all: expect.stringMatching(/Run: +rejected\n/) });
+    expect(await child).toMatchObject({ exitCode: 0, all: expect.stringMatching(/run: +rejected\n/) });
     expect(readPayments()).toEqual([]);
   });
 
