@@ -122,7 +122,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       record([language], findUnseenText(text));
       if (language === 'powershell' || language === 'cmd') {
         const { script, renamed } = translateWindowsScript(text, language);
-        // Their place in the script is unknown, so any switch in the call may come before them.
+        // The renamed commands have lost their place in the script, so any switch may come before them.
         const findFinalBranch: BranchFinder = (file) => createBranchFinder([], scope, context)(file);
         // A line may name `Remove-Item` as well as the `rm` that it becomes.
         for (const words of renamed) record(words, [], { findBranch: findFinalBranch });

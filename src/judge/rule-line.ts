@@ -75,8 +75,8 @@ const MAX_QUOTED = 120;
 export const UNKNOWN_BRANCH = "Mandate can't tell which branch the call would run on";
 
 /** A quick check that needs no CEL parser. It also matches `input.branch`. */
-export function mentionsBranch(condition: string | undefined): boolean {
-  return condition?.includes('branch') === true;
+export function mentionsBranch(condition: string): boolean {
+  return condition.includes('branch');
 }
 
 /** Returns the line as it is written, such as `refund when input.amount > 1000`. */

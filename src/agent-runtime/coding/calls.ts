@@ -10,7 +10,7 @@ import { decideCall, explainDenial, type RuleDecision } from '../../judge/hook/d
 import { readHookCall, type HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
-import { judgeCall, type RuleSet } from '../../judge/rule-set.ts';
+import { judgeCall, judgeInTime, type RuleSet } from '../../judge/rule-set.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget } from '../../policy/agent/budget.ts';
 import { overseerOf } from '../../policy/agent/next.ts';
@@ -105,9 +105,10 @@ export class TurnCalls {
     // The clone's own branch is named after the base, but the work is pushed to another one.
     const branch = branchOf(agent.spec);
     const context = addMoves({ ...local, branch }, deps.hostEnv, this.variables, { MANDATE_DATA: deps.dataFolder });
-    const decision = decideCall(call, context, this.rules);
+    const commands = judgeInTime(call, context);
+    const decision = decideCall(call, context, this.rules, commands);
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
-    const delivery = judgeCall(call, context, DELIVERY);
+    const delivery = judgeCall(call, context, DELIVERY, commands);
     if (!isForbidden && delivery.verdict === 'deny')
       return deny('deliver', `${delivery.because}; leave your work in this folder`);
     if (decision.verdict === 'deny') return { decision, refusal: explainDenial(decision, call) };

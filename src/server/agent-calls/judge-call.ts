@@ -69,19 +69,17 @@ export async function judgeCallInProject(
       : await logCall(call, local, join(dataFolder, HOOK_FOLDER), (folder, args) =>
           runGit(folder, args, env, MAX_GIT_MS),
         );
-  const decide = (): Promise<ProjectsDecision> => {
-    // Someone may switch branches while the call waits.
-    const context = { ...local, session, branch: local.findRepository?.(local.project)?.branch };
-    return decideWithGit(env, (askGit) =>
-      decideInProjects(call, { ...context, askGit }, { dataFolder, isVisitor: call.isVisitor }),
+  const decide = (branch: string | undefined): Promise<ProjectsDecision> =>
+    decideWithGit(env, (askGit) =>
+      decideInProjects(call, { ...local, session, branch, askGit }, { dataFolder, isVisitor: call.isVisitor }),
     );
-  };
-  let judged = await decide();
+  let judged = await decide(local.branch);
   if (dataFolder !== undefined) logWait(call, judged.decision, join(dataFolder, HOOK_FOLDER));
   const judgeAgain = async (): Promise<HookDecision> => {
     const isOutdated = ({ folder, loaded }: ProjectSource): boolean =>
       mayJudgeDifferently(loaded, loadHookRules(folder, dataFolder));
-    if (listSources(judged).some(isOutdated)) judged = await decide();
+    // Someone may have switched branches while the call waited.
+    if (listSources(judged).some(isOutdated)) judged = await decide(local.findRepository?.(local.project)?.branch);
     return toHookDecision(judged);
   };
   return {
