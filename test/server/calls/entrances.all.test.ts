@@ -276,7 +276,7 @@ describe('an MCP server over HTTP', () => {
   it('claims nothing with a key that was revoked during the wait', async () => {
     const key = await createKey();
     applied = undefined;
-    const waiting = (await connect('', key))('pay', 'cleo');
+    const waiting = (await connect('wait: 50s', key))('pay', 'cleo');
     const id = await findRequest('cleo');
     await revoke(key);
     await approve(id, 'ana');
