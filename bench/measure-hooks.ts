@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { findRunningHookServer, HOOK_FOLDER, postToServer, type HookServer } from '../src/hook/hook-server.ts';
-import { USER_HOOK } from '../src/judge/hook/folder.ts';
+import { USER_HOOK } from '../src/coding-judge/hook/folder.ts';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';

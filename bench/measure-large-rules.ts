@@ -1,4 +1,5 @@
-import { judgeCall, type LoadedRules } from '../src/judge/rule-set.ts';
+import type { LoadedRules } from '../src/judge/loaded-rules.ts';
+import { judgeCall } from '../src/coding-judge/rule-set.ts';
 import { judgeTool } from '../src/judge/tool-rules.ts';
 import { loadRulesText } from '../src/rules/file.ts';
 import type { Figure } from './figure.ts';

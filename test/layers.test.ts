@@ -21,6 +21,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   files: [TEMPORAL, /^zod$/],
   // It starts for each call of an agent, so it loads as little as possible.
   judge: [TEMPORAL, /^zod$/],
+  // Works out what a coding agent's commands and edits would do.
+  'coding-judge': [TEMPORAL, /^zod$/],
   // The code that differs between coding clients.
   adapters: [TEMPORAL],
   failures: [],
@@ -130,7 +132,7 @@ it('the hook loads no schemas, and the languages of rules and conditions only on
   for (const file of loaded)
     for (const { from, to, typesOnly, isLater } of imports) if (from === file && !typesOnly && !isLater) loaded.add(to);
 
-  expect(loaded).toContain('judge/rule-set.ts');
+  expect(loaded).toContain('coding-judge/rule-set.ts');
   expect([...loaded].filter((each) => /^(?:@marcbachmann\/cel-js|yaml|zod)$/.test(each))).toEqual([]);
   // Each of these would delay every call by some milliseconds.
   expect([...loaded].filter((each) => /^node:(?:child_process|crypto|http|net)$/.test(each))).toEqual([]);
@@ -142,7 +144,7 @@ it('the pipe of an MCP session loads no schemas, no SDK and no judge', () => {
     for (const { from, to, typesOnly, isLater } of imports) if (from === file && !typesOnly && !isLater) loaded.add(to);
 
   expect(loaded).toContain('mcp/relay.ts');
-  expect([...loaded].filter((each) => /^(?:@m|yaml|zod|undici|judge\/rule-set)/.test(each))).toEqual([]);
+  expect([...loaded].filter((each) => /^(?:@m|yaml|zod|undici|coding-judge\/rule-set)/.test(each))).toEqual([]);
 });
 
 function listSources(folder: string): string[] {

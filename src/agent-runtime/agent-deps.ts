@@ -1,4 +1,4 @@
-import type { HookRules } from '../judge/hook/faults.ts';
+import type { HookRules } from '../coding-judge/hook/faults.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
 import type { PassedSecret } from '../policy/passed-secrets.ts';
 import type { ArtifactStore } from '../store/artifact-store.ts';

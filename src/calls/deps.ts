@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import type { RightsDeps } from '../activities/approval/current-rights.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/loaded-rules.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
 import type { DefaultApprovers } from '../policy/approval/default-approvers.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';

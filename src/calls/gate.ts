@@ -16,7 +16,8 @@ import type {
   WaitingQuery,
 } from '../contract/call/waiting.ts';
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
-import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../coding-judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';

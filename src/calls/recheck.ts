@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { errorMessage } from '../contract/text.ts';
 import { readsFetchedFact } from '../judge/facts/source.ts';
-import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
+import { createLocalContext, findProjectFolder } from '../coding-judge/local-context.ts';
 import { assumeGoodFacts } from '../judge/rule-line.ts';
-import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/loaded-rules.ts';
+import { judgeCall } from '../coding-judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { getArguments, type CallRequest } from '../policy/call/call-request.ts';

@@ -1,6 +1,6 @@
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
 import type { KnownAccount } from '../contract/rules.ts';
-import { explainUnableApprover } from '../judge/lint-approvers.ts';
+import { explainUnableApprover } from '../rules/lint/lint-approvers.ts';
 import type { Needs } from '../policy/approval/quorum.ts';
 
 export interface UndecidableRequest extends Pick<InboxRow, 'requestId' | 'title'> {

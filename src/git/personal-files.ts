@@ -1,5 +1,5 @@
-import { listInstalledFiles } from '../judge/detect/installed.ts';
-import { createLocalContext } from '../judge/local-context.ts';
+import { listInstalledFiles } from '../coding-judge/detect/installed.ts';
+import { createLocalContext } from '../coding-judge/local-context.ts';
 
 /**
  * Takes names from `git status`, and leaves out the personal hook and the wrapped MCP servers. They work only for this

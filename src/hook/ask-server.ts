@@ -1,6 +1,6 @@
 import type { WaitingNotice } from '../contract/agent/agent-call.ts';
-import type { AgentClient } from '../judge/hook/message.ts';
-import { formatVariables, VARIABLES_HEADER } from '../judge/hook/moves.ts';
+import type { AgentClient } from '../coding-judge/hook/message.ts';
+import { formatVariables, VARIABLES_HEADER } from '../coding-judge/hook/moves.ts';
 import { isAnswering, postToServer, wakeServer, type HookServer } from './hook-server.ts';
 
 const FIRST_LOOK_MS = 300;

@@ -1,10 +1,11 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../files/replace-file.ts';
-import type { HookRules } from '../judge/hook/faults.ts';
-import { findFolderOfGoneRules } from '../judge/hook/kept-rules.ts';
+import type { HookRules } from '../coding-judge/hook/faults.ts';
+import { findFolderOfGoneRules } from '../coding-judge/hook/kept-rules.ts';
 import { findRulesFile } from '../judge/project.ts';
-import { DEFAULT_RULES, hasExpressions, type RuleSet } from '../judge/rule-set.ts';
+import type { RuleSet } from '../judge/loaded-rules.ts';
+import { DEFAULT_RULES, hasExpressions } from '../coding-judge/rule-set.ts';
 
 /** Name of the file with the cached rules, in the folder of the hooks. */
 export const RULES_CACHE = 'rules.json';

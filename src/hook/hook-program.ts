@@ -6,16 +6,16 @@ import { placeCall } from '../config/session-project.ts';
 import { getUserHookFile } from '../files/client-places.ts';
 import { getHomeFolder } from '../files/home.ts';
 import { readRegularFile } from '../files/read-file.ts';
-import { CHECK_ANSWER, isCheckCall } from '../judge/hook/check.ts';
-import { containsMandateHook } from '../judge/hook/folder.ts';
+import { CHECK_ANSWER, isCheckCall } from '../coding-judge/hook/check.ts';
+import { containsMandateHook } from '../coding-judge/hook/folder.ts';
 import {
   formatRefusalAnswer,
   NO_OBJECTION,
   readHookMessage,
   type HookCall,
   type HookEvent,
-} from '../judge/hook/message.ts';
-import { markTurnEnd } from '../judge/session/turn-log.ts';
+} from '../coding-judge/hook/message.ts';
+import { markTurnEnd } from '../coding-judge/session/turn-log.ts';
 import { answerEventHere } from './judge-here.ts';
 import { answerLocalCall, answerLocalEvent } from './program/answer-locally.ts';
 import { readInvocation, type HookInvocation } from './program/invocation.ts';

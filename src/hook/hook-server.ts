@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isProcessAlive } from '../dev/is-alive.ts';
 import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
-import { HOOK_FOLDER } from '../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../coding-judge/hook/folder.ts';
 
 export { HOOK_FOLDER };
 

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import type { Authorship } from '../judge/context.ts';
-import { explainDenial, type RuleDecision } from '../judge/hook/decide.ts';
-import { explainFaults } from '../judge/hook/faults.ts';
-import { decideJointly, type FurtherRules, type JointDecision } from '../judge/hook/further-rules.ts';
+import { explainDenial, type RuleDecision } from '../coding-judge/hook/decide.ts';
+import { explainFaults } from '../coding-judge/hook/faults.ts';
+import { decideJointly, type FurtherRules, type JointDecision } from '../coding-judge/hook/further-rules.ts';
 import {
   canModelReceiveContext,
   formatKeepWorkingAnswer,
@@ -10,18 +10,18 @@ import {
   NO_OBJECTION,
   type HookCall,
   type HookEvent,
-} from '../judge/hook/message.ts';
-import { addMoves } from '../judge/hook/moves.ts';
-import { logCall, logWait } from '../judge/session/log-call.ts';
-import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../judge/local-context.ts';
+} from '../coding-judge/hook/message.ts';
+import { addMoves } from '../coding-judge/hook/moves.ts';
+import { logCall, logWait } from '../coding-judge/session/log-call.ts';
+import { createLocalContext, findProjectFolder, MAX_GIT_MS, runGit } from '../coding-judge/local-context.ts';
 import {
   explainAllFaults,
   NO_RULES,
   surveyCall,
   type ProjectRules,
   type ProjectSource,
-} from '../judge/projects/other-projects.ts';
-import type { RuleSet } from '../judge/rule-set.ts';
+} from '../coding-judge/projects/other-projects.ts';
+import type { RuleSet } from '../judge/loaded-rules.ts';
 import { loadOtherRules, loadRulesThroughCache } from './cached-rules.ts';
 import { takeUntold } from './told-faults.ts';
 

@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { toRecordedCall, toSessionId, type CallCause } from '../agent-runtime/calls/describe-call.ts';
-import type { HookCall, HookEvent } from '../judge/hook/message.ts';
+import type { HookCall, HookEvent } from '../coding-judge/hook/message.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
 import { importInBackground } from './start-in-background.ts';
 

@@ -1,7 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
-import { HOOK_FOLDER } from '../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../coding-judge/hook/folder.ts';
 
 /** Has the process ID of a server that a hook has started, until something else uses that server. */
 const FILE = 'on-demand';

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AgentClient, HookCall } from '../judge/hook/message.ts';
-import { isKnownTool } from '../judge/tools.ts';
+import type { AgentClient, HookCall } from '../coding-judge/hook/message.ts';
+import { isKnownTool } from '../judge/tool-names.ts';
 
 /** Has a folder for each client, with an empty file for each tool. */
 const FOLDER = 'unknown-tools';

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findHookedProject, hasProjectHook } from '../config/hooked-projects.ts';
-import { isCheckCall } from '../judge/hook/check.ts';
-import type { HookCall, HookEvent } from '../judge/hook/message.ts';
-import { createLocalContext } from '../judge/local-context.ts';
-import { surveyCall } from '../judge/projects/other-projects.ts';
+import { isCheckCall } from '../coding-judge/hook/check.ts';
+import type { HookCall, HookEvent } from '../coding-judge/hook/message.ts';
+import { createLocalContext } from '../coding-judge/local-context.ts';
+import { surveyCall } from '../coding-judge/projects/other-projects.ts';
 
 /** The folder, within that of the hooks, with a file for each session that has acted in a hooked project from outside. */
 export const VISITORS_FOLDER = 'visitors';

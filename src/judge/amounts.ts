@@ -2,7 +2,7 @@ import type { JsonObject } from '../contract/json.ts';
 import type { RequestRow } from '../contract/request-table.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ShowField } from './rule-line.ts';
-import type { RuleSet } from './rule-set.ts';
+import type { RuleSet } from './loaded-rules.ts';
 import { findCurrency, formatField, hasOtherCurrency } from './show.ts';
 import { findShow, listToolLines } from './tool-rules.ts';
 

@@ -1,6 +1,6 @@
 import { digestBudgetKey, overlapsBudget, readBudgetSubject, toBudgetKey } from './budget-name.ts';
 import { describeLine, NOT_LOADED, type Budget, type Evaluate, type RuleLine } from './rule-line.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { ClientToolCall } from './tool-names.ts';
 
 /** The limit of a budget. Amounts are whole millionths, so that sums are exact. */
 export interface BudgetLimit {

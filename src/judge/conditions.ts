@@ -2,7 +2,7 @@ import type { Json, JsonObject } from '../contract/json.ts';
 import { evaluateExpression, readsVariable } from '../policy/run/condition.ts';
 import { impliesCondition } from './compare-conditions.ts';
 import { type Evaluate, UNKNOWN_BRANCH, mentionsBranch, type RuleLine } from './rule-line.ts';
-import type { RuleSet } from './rule-set.ts';
+import type { RuleSet } from './loaded-rules.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
 export const evaluateCondition: Evaluate = (expression, input, context = {}, now = Date.now(), branch?: string) => {

@@ -4,7 +4,7 @@ import { toPlainPattern } from './permission.ts';
 import { restrictsCommand } from './restriction.ts';
 import { listFileGlobs, namesFileOrFolder, namesTool, type RuleLine } from './rule-line.ts';
 import type { Permission, RuleName } from './rules.ts';
-import { isShellTool } from './tools.ts';
+import { isShellTool } from './tool-names.ts';
 
 /** Returns whether the text of two CEL conditions proves that `needed` holds whenever `given` does. */
 export type Implies = (given: string, needed: string) => boolean;

@@ -2,7 +2,7 @@ import { UNORDERED } from '../policy/run/unordered.ts';
 import type { Implies } from './cover.ts';
 import { applyCondition, NOT_LOADED, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { RuleMatch } from './rules.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { ClientToolCall } from './tool-names.ts';
 
 /** The lines of a rules file, with what it takes to apply them. */
 export interface LineSet {

@@ -2,7 +2,7 @@ import { exceedsGlobLimits } from '../values/glob.ts';
 import { matchesName, matchesTool, matchesToolAsWritten, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
 import type { LineTerms } from './terms.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { ClientToolCall } from './tool-names.ts';
 
 /** How much a line allows within a sliding window. */
 export interface Budget {

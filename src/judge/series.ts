@@ -1,8 +1,8 @@
 import { digestOf } from '../contract/canonical.ts';
 import { listBudgets, toBudgetPart } from './budget.ts';
 import { namesTool } from './rule-line.ts';
-import type { RuleSet } from './rule-set.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { RuleSet } from './loaded-rules.ts';
+import type { ClientToolCall } from './tool-names.ts';
 
 // A series is the calls of one tool for one customer, or else in one session. A request lists the others of its series.
 

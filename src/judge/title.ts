@@ -7,7 +7,7 @@ import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
 import type { RuleLine, ShowField } from './rule-line.ts';
 import { findCurrency, formatField, readPath, type CallValues } from './show.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { ClientToolCall } from './tool-names.ts';
 
 const MAX_TITLE = 120;
 

@@ -11,13 +11,13 @@ import {
   type RuleLine,
   type ShowField,
 } from './rule-line.ts';
-import type { LoadedRules, RuleSet } from './rule-set.ts';
+import type { LoadedRules, RuleSet } from './loaded-rules.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
 import { listFactsInFields } from './show.ts';
 import { combineTerms, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { ClientToolCall } from './tool-names.ts';
 import { citeLines, weighLines, type Weighing } from './weigh.ts';
 
 /** What the rules say about a call of a framework's tool or of an MCP server. */

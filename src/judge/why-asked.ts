@@ -6,10 +6,10 @@ import { describeBudgetInWords, formatRuleValue, nameRuleValue, type ValueFormat
 import { describeBudget, OVER_BUDGET } from './budget.ts';
 import { listLimits, meetsLimit, negateLimit, type Limit, type Comparator } from './limits.ts';
 import { explainLine, type RuleLine } from './rule-line.ts';
-import type { RuleSet } from './rule-set.ts';
+import type { RuleSet } from './loaded-rules.ts';
 import { readPath, writePath } from './show.ts';
 import { listToolLines, NO_LINE, weighTool } from './tool-rules.ts';
-import type { ClientToolCall } from './tools.ts';
+import type { ClientToolCall } from './tool-names.ts';
 
 /** A call that has become a request. */
 export interface AskingCall extends ValueFormats {

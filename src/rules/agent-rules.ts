@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
 import { loadRulesText, RULES_FILE } from './file.ts';
 import { ALL_AGENTS, type RuleSource } from '../contract/rules.ts';
-import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../coding-judge/rule-set.ts';
 import { chooseSource, findAppliedSource, findSource, FALLBACK_SOURCE, SETTING_SOURCE } from '../policy/rule-source.ts';
 import { isSameSource, type SourceChange } from '../store/agent/rules.ts';
 import type { Store } from '../store/open.ts';

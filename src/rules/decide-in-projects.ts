@@ -1,10 +1,15 @@
 import { join } from 'node:path';
 import type { Context } from '../judge/context.ts';
-import type { HookRules } from '../judge/hook/faults.ts';
-import { HOOK_FOLDER } from '../judge/hook/folder.ts';
-import { decideJointly, type JointDecision } from '../judge/hook/further-rules.ts';
-import { NO_RULES, surveyCall, type ProjectRules, type ProjectSource } from '../judge/projects/other-projects.ts';
-import type { ClientToolCall } from '../judge/tools.ts';
+import type { HookRules } from '../coding-judge/hook/faults.ts';
+import { HOOK_FOLDER } from '../coding-judge/hook/folder.ts';
+import { decideJointly, type JointDecision } from '../coding-judge/hook/further-rules.ts';
+import {
+  NO_RULES,
+  surveyCall,
+  type ProjectRules,
+  type ProjectSource,
+} from '../coding-judge/projects/other-projects.ts';
+import type { ClientToolCall } from '../judge/tool-names.ts';
 import { loadHookRules } from './hook-rules.ts';
 
 export interface ProjectsDecision extends JointDecision<ProjectRules> {

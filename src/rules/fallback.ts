@@ -2,7 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ALL_AGENTS } from '../contract/rules.ts';
 import { readOptionalText } from '../files/read-file.ts';
-import { HOOK_FOLDER } from '../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../coding-judge/hook/folder.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import { findSource, FALLBACK_SOURCE } from '../policy/rule-source.ts';
 import type { Store } from '../store/open.ts';

@@ -3,12 +3,13 @@ import { dirname, join } from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import { withConditions } from '../judge/conditions.ts';
-import type { HookRules } from '../judge/hook/faults.ts';
-import { HOOK_FOLDER } from '../judge/hook/folder.ts';
-import { findFolderOfGoneRules, getKeptPath, hasKeptRules } from '../judge/hook/kept-rules.ts';
-import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER, restrictsQuietTools } from '../judge/hook/quiet-tools.ts';
+import type { HookRules } from '../coding-judge/hook/faults.ts';
+import { HOOK_FOLDER } from '../coding-judge/hook/folder.ts';
+import { findFolderOfGoneRules, getKeptPath, hasKeptRules } from '../coding-judge/hook/kept-rules.ts';
+import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER, restrictsQuietTools } from '../coding-judge/hook/quiet-tools.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
-import { hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../judge/loaded-rules.ts';
+import { hasExpressions } from '../coding-judge/rule-set.ts';
 import { isWritten } from '../judge/special-case.ts';
 import { findRulesFile, isEmptyRulesFile, loadRulesFile, loadRulesText, RULES_FILE } from './file.ts';
 

@@ -2,7 +2,7 @@ import type { InboxItem } from '../contract/approval/request.ts';
 import { findFormats } from '../judge/display/formats.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ShowField } from '../judge/rule-line.ts';
-import type { RuleSet } from '../judge/rule-set.ts';
+import type { RuleSet } from '../judge/loaded-rules.ts';
 import { listToolLines } from '../judge/tool-rules.ts';
 import { explainAsking } from '../judge/why-asked.ts';
 import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';

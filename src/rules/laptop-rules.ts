@@ -1,7 +1,7 @@
 import { LaptopLine, type LaptopRules } from '../contract/agent/team-copy.ts';
 import { readsBranch, evaluateCondition } from '../judge/conditions.ts';
 import { isAboutOwnAgent, type RuleLine } from '../judge/rule-line.ts';
-import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../judge/loaded-rules.ts';
 
 const GUARDRAILS: RuleLine = { verdict: 'deny', kind: 'rule', text: 'change-guardrails' };
 

@@ -1,14 +1,14 @@
 import { splitNames } from '../contract/tool-name.ts';
 import { readsBranch } from '../judge/conditions.ts';
-import { isMcpTool } from '../judge/mcp.ts';
-import { isKnownTool } from '../judge/tools.ts';
+import { isMcpTool } from '../coding-judge/mcp.ts';
+import { isKnownTool } from '../judge/tool-names.ts';
 import { isRecord } from '../values/own-value.ts';
 import { findClosestName } from '../values/closest-name.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../values/glob.ts';
 import { listBudgetExpressions } from '../judge/budget.ts';
 import { explainDeadLine } from '../judge/dead-line.ts';
-import { explainIdleException } from '../judge/overlap.ts';
+import { explainIdleException } from './lint/overlap.ts';
 import { findPermissionKind } from '../judge/permission.ts';
 import type { FactPath, RuleLine } from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';

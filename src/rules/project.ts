@@ -1,5 +1,5 @@
 import { findRulesFile } from '../judge/project.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/loaded-rules.ts';
 import type { Store } from '../store/open.ts';
 import { createSource } from './source-file.ts';
 

@@ -1,11 +1,11 @@
 import { listBudgetExpressions, OVER_BUDGET } from '../judge/budget.ts';
 import { evaluateCondition } from '../judge/conditions.ts';
-import type { LineNote } from '../judge/explain.ts';
+import type { LineNote } from '../coding-judge/explain.ts';
 import { findMissingFact, type RuleLine, UNKNOWN_BRANCH } from '../judge/rule-line.ts';
-import type { RuleSet } from '../judge/rule-set.ts';
+import type { RuleSet } from '../judge/loaded-rules.ts';
 import type { Permission } from '../judge/rules.ts';
 import { listApproverSets, toApprovers, type LineTerms } from '../judge/terms.ts';
-import type { ClientToolCall } from '../judge/tools.ts';
+import type { ClientToolCall } from '../judge/tool-names.ts';
 import { approversText } from '../policy/approval/approval-rules.ts';
 import { countText } from '../policy/review/phrases.ts';
 import { listPaths } from '../policy/run/condition.ts';

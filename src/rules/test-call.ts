@@ -1,14 +1,15 @@
 import { posix } from 'node:path';
 import type { Context } from '../judge/context.ts';
-import { createExampleContext } from '../judge/corpus.ts';
-import { explainCall, explainTool, type LineNote } from '../judge/explain.ts';
+import { createExampleContext } from '../coding-judge/corpus.ts';
+import { explainCall, explainTool, type LineNote } from '../coding-judge/explain.ts';
 import { listFetchable } from '../judge/facts/source.ts';
-import { decideCall } from '../judge/hook/decide.ts';
+import { decideCall } from '../coding-judge/hook/decide.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
-import { judgeInTime, weighParts, type RuleSet } from '../judge/rule-set.ts';
-import { judgeServerCall } from '../judge/server-call.ts';
+import type { RuleSet } from '../judge/loaded-rules.ts';
+import { judgeInTime, weighParts } from '../coding-judge/rule-set.ts';
+import { judgeServerCall } from '../coding-judge/server-call.ts';
 import { judgeTool, listToolLines, weighTool, type ToolJudgement } from '../judge/tool-rules.ts';
-import { isClientTool, type ClientToolCall } from '../judge/tools.ts';
+import { isClientTool, type ClientToolCall } from '../judge/tool-names.ts';
 import type { RuleTest } from './tests.ts';
 
 /** What the rules say about the call of a test. */

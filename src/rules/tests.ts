@@ -2,7 +2,7 @@ import { isRecord } from '../values/own-value.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { Permission } from '../judge/rules.ts';
-import { isClientTool } from '../judge/tools.ts';
+import { isClientTool } from '../judge/tool-names.ts';
 import { describeUnknownWord, LineFault, parseNames, type Fields } from './fields.ts';
 
 /** One entry of `tests`: a call, and the verdict that the author of the file expects for it. */

@@ -7,7 +7,7 @@ import { rulesJsonSchema } from '../../scripts/rules-schema.ts';
 import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.ts';
 import { readRulesSchema } from '../../src/cli/rules/schema-file.ts';
 import { parseYaml } from '../../src/files/yaml.ts';
-import { lintRules } from '../../src/judge/lint.ts';
+import { lintRules } from '../../src/rules/lint/lint.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { runRuleTests } from '../../src/rules/run-tests.ts';
 import { createFirstFile } from '../../src/server/overview/allow-line.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadRulesThroughCache, RULES_CACHE } from '../../src/hook/cached-rules.ts';
 import { until } from '../support/until.ts';
-import { createFolder } from '../judge/project.ts';
+import { createFolder } from '../coding-judge/project.ts';
 
 it('uses only the entries that the same build has parsed', async () => {
   const project = createFolder({ 'mandate.rules.yaml': 'deny: [make parsed]' });

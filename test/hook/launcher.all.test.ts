@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { compareVersions } from '../../src/hook/launcher/record.ts';
-import { CHECK_ANSWER, CHECK_COMMAND } from '../../src/judge/hook/check.ts';
+import { CHECK_ANSWER, CHECK_COMMAND } from '../../src/coding-judge/hook/check.ts';
 import { BANK } from '../mcp/support/mcp-world.ts';
 import { built } from '../cli/support/built.ts';
 import { HookHome } from './hook-home.ts';

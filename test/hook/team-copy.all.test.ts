@@ -9,7 +9,7 @@ import { countLateDenials } from '../../src/hook/team/backlog.ts';
 import { updateCopy } from '../../src/hook/team/exchange.ts';
 import { answerTeamCall } from '../../src/hook/team/hook.ts';
 import { formatTeamFile } from '../../src/hook/team/server.ts';
-import { DATABASE_COPY_FILE } from '../../src/judge/hook/database-copy.ts';
+import { DATABASE_COPY_FILE } from '../../src/coding-judge/hook/database-copy.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';

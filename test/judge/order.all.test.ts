@@ -2,9 +2,10 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { STRICTNESS } from '../../src/judge/cover.ts';
-import { judgeCall, type RuleSet } from '../../src/judge/rule-set.ts';
+import type { RuleSet } from '../../src/judge/loaded-rules.ts';
+import { judgeCall } from '../../src/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
-import type { ClientToolCall } from '../../src/judge/tools.ts';
+import type { ClientToolCall } from '../../src/judge/tool-names.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 const load = (text: string): RuleSet => parseCodingAgentRules('rules.yaml', text);

@@ -2,8 +2,8 @@ import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { listWrappedFiles, saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
-import { createLocalContext } from '../../src/judge/local-context.ts';
-import { judgeCall } from '../../src/judge/rule-set.ts';
+import { createLocalContext } from '../../src/coding-judge/local-context.ts';
+import { judgeCall } from '../../src/coding-judge/rule-set.ts';
 import { runHosted } from '../cli/support/hosts.ts';
 import { BANK, McpWorld, type Project } from './support/mcp-world.ts';
 

@@ -5,12 +5,12 @@ import { loadRulesThroughCache } from '../../src/hook/cached-rules.ts';
 import { listGone } from '../../src/cli/agent/check/gone.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import { omitPersonalFiles } from '../../src/git/personal-files.ts';
-import { getKeptPath } from '../../src/judge/hook/kept-rules.ts';
-import { createLocalContext } from '../../src/judge/local-context.ts';
-import { judgeCall } from '../../src/judge/rule-set.ts';
+import { getKeptPath } from '../../src/coding-judge/hook/kept-rules.ts';
+import { createLocalContext } from '../../src/coding-judge/local-context.ts';
+import { judgeCall } from '../../src/coding-judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { loadHookRules } from '../../src/rules/hook-rules.ts';
-import { createFolder, createRepository, git, writeFiles } from '../judge/project.ts';
+import { createFolder, createRepository, git, writeFiles } from '../coding-judge/project.ts';
 
 const FILE = 'mandate.rules.yaml';
 const LINES = `mode: shadow

@@ -3,7 +3,7 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { toValidTitle, truncate } from '../../contract/text.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { formatField } from '../../judge/show.ts';
 import { renderTitle } from '../../judge/title.ts';
 import { findShow } from '../../judge/tool-rules.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isSameFile } from '../../files/same-file.ts';
-import { containsMandateHook, PERSONAL_HOOK, TEAM_HOOK, USER_HOOK } from '../../judge/hook/folder.ts';
+import { containsMandateHook, PERSONAL_HOOK, TEAM_HOOK, USER_HOOK } from '../../coding-judge/hook/folder.ts';
 import {
   createClaudeUserCommand,
   createHookCommand,

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isSameFile } from '../../files/same-file.ts';
-import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { containsMandateHook } from '../../coding-judge/hook/folder.ts';
 import { createProjectHookCommand, yieldToHookIn, type HookKind } from '../shared/hook-command.ts';
 import {
   createJsonFile,

@@ -5,7 +5,7 @@ import type Libsql from 'libsql';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { locate } from '../../files/client-places.ts';
-import { readHookCall } from '../../judge/hook/message.ts';
+import { readHookCall } from '../../coding-judge/hook/message.ts';
 import type { PastCall, ReadSessions } from '../shared/sessions.ts';
 
 const CALLS = `

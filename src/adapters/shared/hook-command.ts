@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { AgentClient } from '../../contract/coding-clients.ts';
-import { HOOK_FOLDER, PROJECT_MARK, USER_HOOK } from '../../judge/hook/folder.ts';
-import { formatRefusalAnswer } from '../../judge/hook/message.ts';
+import { HOOK_FOLDER, PROJECT_MARK, USER_HOOK } from '../../coding-judge/hook/folder.ts';
+import { formatRefusalAnswer } from '../../coding-judge/hook/message.ts';
 import { quoteForShell } from '../../values/plain-text.ts';
 
 const NOT_SET_UP =

@@ -9,7 +9,7 @@ import {
   type Node,
   type ParseError,
 } from 'jsonc-parser';
-import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { containsMandateHook } from '../../coding-judge/hook/folder.ts';
 
 const LIST_OF_STRINGS = /^[ \t]*".*": \[\r?\n(?:[ \t]*".*",?\r?\n)+[ \t]*\],?/gm;
 const PRETTIER_WIDTH = 80;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { asText } from '../../values/own-value.ts';
 import type { Env } from '../../files/client-places.ts';
 import { readLines } from '../../files/read-file.ts';
-import type { ClientToolCall } from '../../judge/tools.ts';
+import type { ClientToolCall } from '../../judge/tool-names.ts';
 
 /** A call in the record of a session. */
 export interface PastCall extends ClientToolCall {

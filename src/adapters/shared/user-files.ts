@@ -4,7 +4,7 @@ import { constants, existsSync } from 'node:fs';
 import { parse } from 'jsonc-parser';
 import { followLinks } from '../../files/inside.ts';
 import { readOptionalText } from '../../files/read-file.ts';
-import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { containsMandateHook } from '../../coding-judge/hook/folder.ts';
 import type { ClientTurn } from './task.ts';
 
 /** Returns the settings in a JSON file that may have comments, or an empty object. */

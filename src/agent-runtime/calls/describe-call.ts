@@ -1,7 +1,8 @@
 import { truncate } from '../../values/truncate.ts';
-import type { HookCall, HookSession } from '../../judge/hook/message.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
-import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
+import type { HookCall, HookSession } from '../../coding-judge/hook/message.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { isShellTool } from '../../judge/tool-names.ts';
+import { INCIDENTAL_FIELDS } from '../../coding-judge/tools.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';

@@ -1,7 +1,7 @@
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
 
 /** What a task needs from the gate of tool calls, which is a layer above the activities. */
 export interface TaskGate {

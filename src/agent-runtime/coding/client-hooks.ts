@@ -9,7 +9,7 @@ import { isFile } from '../../files/is-file.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { nameSome } from '../../values/plain-text.ts';
 import { askGit, splitEntries } from '../../git/git.ts';
-import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { containsMandateHook } from '../../coding-judge/hook/folder.ts';
 import { SCRIPT_FILE } from '../sandbox-lists.ts';
 import { isSource, listNamedPaths, type UserCheckout } from './checkout.ts';
 

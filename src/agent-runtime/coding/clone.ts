@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs';
 import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../contract/agent/agent.ts';
 import { toValidTitle } from '../../contract/text.ts';
-import { findProjectFolder } from '../../judge/local-context.ts';
+import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { getWorkspacePath } from '../agent-user.ts';
 import { getBaseFolder } from '../../files/base-folder.ts';

@@ -5,7 +5,7 @@ import { getHomeFolder } from '../../files/home.ts';
 import { nameSome } from '../../values/plain-text.ts';
 import { askGit, splitEntries } from '../../git/git.ts';
 import { inGitFolder } from '../../git/repository.ts';
-import { findProjectFolder } from '../../judge/local-context.ts';
+import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import type { CheckPlace } from '../checks.ts';
 import { isSandboxed } from '../sandbox.ts';

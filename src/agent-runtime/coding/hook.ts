@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import path from 'node:path';
 import { HOOK_SECONDS } from '../../adapters/shared/task.ts';
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
-import { formatRefusalAnswer, NO_OBJECTION } from '../../judge/hook/message.ts';
+import { formatRefusalAnswer, NO_OBJECTION } from '../../coding-judge/hook/message.ts';
 import { createSocketFolder } from '../../lib/socket-folder.ts';
 import { quoteForShell } from '../../values/plain-text.ts';
 import { resolveExisting } from '../sandbox-settings.ts';

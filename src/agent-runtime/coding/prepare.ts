@@ -1,7 +1,7 @@
 import type { AgentRunInput, CheckResult } from '../../contract/agent/agent.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { nameFallback } from '../../judge/hook/faults.ts';
-import { findProjectFolder } from '../../judge/local-context.ts';
+import { nameFallback } from '../../coding-judge/hook/faults.ts';
+import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import type { CodingState } from '../../policy/agent/record.ts';
 import { storeProjectRules } from '../../rules/project.ts';
 import { GitError, rememberAnswers } from '../../git/git.ts';

@@ -1,5 +1,5 @@
 import type { ToolCall } from '../../contract/call/call.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
 import { citeFacts, combineRulings, isUnrestricted, toRuling, type Ruling } from '../ruling.ts';

@@ -4,7 +4,7 @@ import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/age
 import type { CallAnswer } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { deriveCallId } from '../../policy/call/call-request.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import type { Store } from '../../store/open.ts';

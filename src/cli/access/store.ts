@@ -9,8 +9,8 @@ import {
 } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findDevServer, hasTemporalDatabase } from '../../dev/environment.ts';
-import { DATABASE_COPY_FILE } from '../../judge/hook/database-copy.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
+import { DATABASE_COPY_FILE } from '../../coding-judge/hook/database-copy.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import type { Store } from '../../store/open.ts';
 import { hasLocalCalls, importLocalCalls } from '../agent/import-calls.ts';
 import { requireDirectDatabaseAccess } from './api.ts';

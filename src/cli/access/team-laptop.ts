@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import { findTeamServer } from '../../hook/team/server.ts';
 import { CommandError, usageError } from '../errors.ts';
 

@@ -4,11 +4,11 @@ import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { getHomeFolder } from '../../files/home.ts';
-import { CHECK_ANSWER, CHECK_COMMAND } from '../../judge/hook/check.ts';
-import { nameFallback, type HookRules } from '../../judge/hook/faults.ts';
-import type { AgentClient } from '../../judge/hook/message.ts';
-import { findProjectFolder } from '../../judge/local-context.ts';
-import { describeRulesOff } from '../../judge/rule-set.ts';
+import { CHECK_ANSWER, CHECK_COMMAND } from '../../coding-judge/hook/check.ts';
+import { nameFallback, type HookRules } from '../../coding-judge/hook/faults.ts';
+import type { AgentClient } from '../../coding-judge/hook/message.ts';
+import { findProjectFolder } from '../../coding-judge/local-context.ts';
+import { describeRulesOff } from '../../coding-judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import {
   failureWithFix,

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import type { AllowedCalls, CodingAgentSessions } from '../../store/agent/agent-sessions.ts';
 import { BACKLOG_FILE, type LocalCall } from '../../hook/local-calls.ts';
 import { hasOpenQuestions, settleQuestions } from '../../hook/terminal/open-questions.ts';

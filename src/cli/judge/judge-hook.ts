@@ -1,10 +1,10 @@
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toBudgetFields } from '../../judge/budget.ts';
-import { explainCall, formatLineNotes } from '../../judge/explain.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
-import { nameFallback } from '../../judge/hook/faults.ts';
-import { describeRulesOff, judgeInTime } from '../../judge/rule-set.ts';
-import type { ClientToolCall } from '../../judge/tools.ts';
+import { explainCall, formatLineNotes } from '../../coding-judge/explain.ts';
+import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
+import { nameFallback } from '../../coding-judge/hook/faults.ts';
+import { describeRulesOff, judgeInTime } from '../../coding-judge/rule-set.ts';
+import type { ClientToolCall } from '../../judge/tool-names.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { listSources } from '../../rules/decide-in-projects.ts';
 import { RULES_FILE } from '../../rules/file.ts';

@@ -1,7 +1,8 @@
 import type { Context } from '../../judge/context.ts';
 import { citeLine } from '../../judge/rule-line.ts';
-import { weighParts, type RuleSet } from '../../judge/rule-set.ts';
-import type { ClientToolCall } from '../../judge/tools.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
+import { weighParts } from '../../coding-judge/rule-set.ts';
+import type { ClientToolCall } from '../../judge/tool-names.ts';
 import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 
 // A shorter lead-in, such as `sudo` or `DB=prod`, helps to understand the command.

@@ -5,7 +5,7 @@ import { prepareDataFolder } from '../../config/data-folder.ts';
 import { readKnownServer } from '../../config/mcp/files.ts';
 import { followWrappedFiles, listLookalikes, moveWrappedFile } from '../../config/mcp/moved.ts';
 import { identifyServer, listWrappedFiles, type WrappedFile, type WrappedServer } from '../../config/mcp/wrapped.ts';
-import { explainGoneFile } from '../../judge/hook/faults.ts';
+import { explainGoneFile } from '../../coding-judge/hook/faults.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';

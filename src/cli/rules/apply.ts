@@ -13,7 +13,8 @@ import { ALL_AGENTS, MAX_RULES_BYTES, type PastToolCall } from '../../contract/r
 import { errorMessage } from '../../contract/text.ts';
 import { readUserFile, RefusedFile } from '../../files/read-file.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import { DEFAULT_RULES, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { chooseSource, describeSource, findSource } from '../../policy/rule-source.ts';
 import { describeFailures, runRuleTests } from '../../rules/run-tests.ts';

@@ -1,5 +1,5 @@
 import type { BudgetUses } from '../../judge/budget.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { isWritten } from '../../judge/special-case.ts';
 import { satisfies, type LineTerms } from '../../judge/terms.ts';

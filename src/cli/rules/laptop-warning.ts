@@ -1,5 +1,5 @@
-import { judgeExampleCalls } from '../../judge/corpus.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import { judgeExampleCalls } from '../../coding-judge/corpus.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 
 const ORDINARY_CALL = { tool: 'Bash', input: { command: 'ls' } };
 

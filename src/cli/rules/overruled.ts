@@ -2,7 +2,7 @@ import type { PastAnswer, PastToolCall } from '../../contract/rules.ts';
 import { truncate } from '../../values/truncate.ts';
 import type { BudgetUses } from '../../judge/budget.ts';
 import type { Permission } from '../../judge/rules.ts';
-import { isShellTool } from '../../judge/tools.ts';
+import { isShellTool } from '../../judge/tool-names.ts';
 import { summarizeCall, summarizeValues } from '../../kinds/tool-call.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';

@@ -3,7 +3,7 @@ import type { Config } from '../../config/config.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { PastToolCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';

@@ -10,7 +10,7 @@ import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { INVITATION } from '../../contract/approval/principal.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findEnvironment, type TemporalEnvironment } from '../../dev/environment.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import type { AgentRules } from '../../rules/agent-rules.ts';
 import { isInvitationAlive } from '../../policy/approval/default-approvers.ts';

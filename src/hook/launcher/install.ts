@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path';
 import { CODE_FOLDER, IS_SOURCE } from '../../code-folder.ts';
 import { replaceFile } from '../../files/replace-file.ts';
-import { QUIET_RULES_FOLDER } from '../../judge/hook/quiet-tools.ts';
+import { QUIET_RULES_FOLDER } from '../../coding-judge/hook/quiet-tools.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
 import { createHookScript } from '../script/hook-script.ts';

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { findDataFolder } from '../../config/data-folder.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import { isSameBuild, readInstalledMandate } from './find-mandate.ts';
 import { compareVersions, JUDGE_COPY, readLauncherRecord, stampFile } from './record.ts';
 import { PROGRAM } from './this-mandate.ts';

@@ -1,10 +1,10 @@
 import { toSessionId, type CallCause } from '../../agent-runtime/calls/describe-call.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
 import { placeCall } from '../../config/session-project.ts';
-import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
-import { findCopiedStop, readDatabaseCopy } from '../../judge/hook/database-copy.ts';
-import { formatRefusalAnswer, NO_OBJECTION, type HookCall, type HookEvent } from '../../judge/hook/message.ts';
-import { isMcpTool } from '../../judge/mcp.ts';
+import { CHECK_ANSWER, isCheckCall } from '../../coding-judge/hook/check.ts';
+import { findCopiedStop, readDatabaseCopy } from '../../coding-judge/hook/database-copy.ts';
+import { formatRefusalAnswer, NO_OBJECTION, type HookCall, type HookEvent } from '../../coding-judge/hook/message.ts';
+import { isMcpTool } from '../../coding-judge/mcp.ts';
 import { answerEventHere, judgeHere } from '../judge-here.ts';
 import { isBacklogFull, saveLocalCall, saveSessionEnd } from '../local-calls.ts';
 import { readServerSettings, restrictsTool } from '../server-settings.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { CallCause } from '../../agent-runtime/calls/describe-call.ts';
-import { formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
+import { formatRefusalAnswer, type HookCall } from '../../coding-judge/hook/message.ts';
 import { saveLocalCall } from '../local-calls.ts';
 import { findFailedStart, findStartingServerPid, getBackgroundLogPath } from '../start-in-background.ts';
 import type { HookInvocation } from './invocation.ts';

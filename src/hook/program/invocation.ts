@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CLIENT_IDS, CODING_CLIENTS, type AgentClient } from '../../contract/coding-clients.ts';
-import { USER_HOOK } from '../../judge/hook/folder.ts';
+import { USER_HOOK } from '../../coding-judge/hook/folder.ts';
 
 /** What the hook's program has been started with. */
 export interface HookInvocation {

@@ -1,6 +1,6 @@
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
-import { NO_OBJECTION } from '../../judge/hook/message.ts';
+import { NO_OBJECTION } from '../../coding-judge/hook/message.ts';
 import { showDesktopNotice } from '../desktop-notice.ts';
 import type { HookInvocation } from './invocation.ts';
 

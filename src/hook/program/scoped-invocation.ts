@@ -1,6 +1,6 @@
 import { readCallDetails } from '../../adapters/claude/question.ts';
-import { readQuestionPlace } from '../../judge/hook/ask-in.ts';
-import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
+import { readQuestionPlace } from '../../coding-judge/hook/ask-in.ts';
+import type { HookCall, HookEvent } from '../../coding-judge/hook/message.ts';
 import type { Terminal } from '../terminal/ask.ts';
 import type { HookInvocation } from './invocation.ts';
 

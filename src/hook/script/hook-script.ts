@@ -6,8 +6,8 @@ import {
   type AgentClient,
   type CodingClient,
 } from '../../contract/coding-clients.ts';
-import { QUIET_TOOLS } from '../../judge/hook/quiet-tools.ts';
-import { TEAM_KEY_FILE } from '../../judge/secrets.ts';
+import { QUIET_TOOLS } from '../../coding-judge/hook/quiet-tools.ts';
+import { TEAM_KEY_FILE } from '../../coding-judge/secrets.ts';
 import { quoteForShell } from '../../values/plain-text.ts';
 import { QUIET_MARK, QUIET_VARIABLE, TEAM_FOLDER, UPDATE_MARK } from '../team/folder.ts';
 import { LAUNCHER } from '../launcher/record.ts';

@@ -1,5 +1,5 @@
-import { HOOKED_PROJECTS_FILE, PROJECTS_FILE } from '../../judge/hook/initialized.ts';
-import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER } from '../../judge/hook/quiet-tools.ts';
+import { HOOKED_PROJECTS_FILE, PROJECTS_FILE } from '../../coding-judge/hook/initialized.ts';
+import { QUIET_RULES_FOLDER, READ_MARKS_FOLDER } from '../../coding-judge/hook/quiet-tools.ts';
 import { RULES_FILE } from '../../judge/project.ts';
 
 /** The functions with which the hook's script finds the files that a tool names. */

@@ -1,5 +1,5 @@
-import { SESSION_FIELDS, TURN_FIELDS } from '../../judge/hook/message.ts';
-import { END_SUFFIX, LOG_SUFFIX, TURNS_FOLDER } from '../../judge/session/turn-log.ts';
+import { SESSION_FIELDS, TURN_FIELDS } from '../../coding-judge/hook/message.ts';
+import { END_SUFFIX, LOG_SUFFIX, TURNS_FOLDER } from '../../coding-judge/session/turn-log.ts';
 
 /** The part of the hook's script that does what `markTurnEnd` does, without starting a process. */
 export const MARK_TURN_END = `# Sets "value" to the text of the first of these fields that the message has.

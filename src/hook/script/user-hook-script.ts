@@ -1,6 +1,12 @@
-import { CHECK_COMMAND } from '../../judge/hook/check.ts';
-import { PERSONAL_HOOK, PROJECT_HOOK_PATTERN, PROJECT_MARK, TEAM_HOOK, USER_HOOK } from '../../judge/hook/folder.ts';
-import { HOOKED_PROJECTS_FILE } from '../../judge/hook/initialized.ts';
+import { CHECK_COMMAND } from '../../coding-judge/hook/check.ts';
+import {
+  PERSONAL_HOOK,
+  PROJECT_HOOK_PATTERN,
+  PROJECT_MARK,
+  TEAM_HOOK,
+  USER_HOOK,
+} from '../../coding-judge/hook/folder.ts';
+import { HOOKED_PROJECTS_FILE } from '../../coding-judge/hook/initialized.ts';
 import { VISITORS_FOLDER } from '../user-hook.ts';
 
 /**

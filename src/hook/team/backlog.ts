@@ -4,7 +4,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../values/truncate.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { BACKLOG_FILE, saveLocalCall } from '../local-calls.ts';
 import { changeTeamFolder, TEAM_FOLDER } from './folder.ts';
 

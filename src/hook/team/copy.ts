@@ -11,10 +11,11 @@ import {
   readDatabaseCopy,
   type CopiedStop,
   type DatabaseCopy,
-} from '../../judge/hook/database-copy.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
-import { QUIET_TOOLS, restrictsQuietTools } from '../../judge/hook/quiet-tools.ts';
-import { DEFAULT_RULES, type RuleSet } from '../../judge/rule-set.ts';
+} from '../../coding-judge/hook/database-copy.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
+import { QUIET_TOOLS, restrictsQuietTools } from '../../coding-judge/hook/quiet-tools.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { BACKLOG_FILE } from '../local-calls.ts';
 import { changeTeamFolder, QUIET_MARK, TEAM_FOLDER } from './folder.ts';
 import { findTeamServer, type TeamFailure, type TeamServer } from './server.ts';

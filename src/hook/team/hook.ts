@@ -1,15 +1,15 @@
 import { createCallTitle, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
-import { findCopiedStop, readDatabaseCopy } from '../../judge/hook/database-copy.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
+import { findCopiedStop, readDatabaseCopy } from '../../coding-judge/hook/database-copy.ts';
+import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
 import {
   formatRefusalAnswer,
   NO_OBJECTION,
   type AgentClient,
   type HookCall,
   type HookEvent,
-} from '../../judge/hook/message.ts';
+} from '../../coding-judge/hook/message.ts';
 import { saveLocalCall } from '../local-calls.ts';
 import { saveLateDenial } from './backlog.ts';
 import { findTeamStop, readTeamCopy, type CopyInUse, type TeamCopy } from './copy.ts';

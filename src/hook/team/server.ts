@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { ApiError } from '../../contract/api.ts';
-import { TEAM_KEY_FILE } from '../../judge/secrets.ts';
+import { TEAM_KEY_FILE } from '../../coding-judge/secrets.ts';
 import { loadClient, openTunnel, ProxyFailure } from './tunnel.ts';
 
 /** The server that the hooks of this machine ask, and their key. */

@@ -1,7 +1,7 @@
 import { formatQuestionAnswer, type CallDetails } from '../../adapters/claude/question.ts';
 import { toRecordedCall } from '../../agent-runtime/calls/describe-call.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
+import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { CHANGE_THE_RULE } from '../../judge/rule-line.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';

@@ -1,10 +1,10 @@
 import { findAnsweringHook } from '../../adapters/claude/answering-hooks.ts';
 import { selectInputCoveredByApproval, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { readDatabaseCopy } from '../../judge/hook/database-copy.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
-import { toQuestionKey } from '../../judge/hook/question-key.ts';
+import { readDatabaseCopy } from '../../coding-judge/hook/database-copy.ts';
+import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
+import { toQuestionKey } from '../../coding-judge/hook/question-key.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 import { readServerSettings, restrictsTool } from '../server-settings.ts';
 

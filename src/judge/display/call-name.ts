@@ -5,7 +5,7 @@ import type { CallToShow } from '../../policy/call/call-to-show.ts';
 import { addGapWarning, removeGapWarning } from '../../policy/dispatch/gap.ts';
 import { labelTool, toLabel } from '../../values/label.ts';
 import type { RuleLine } from '../rule-line.ts';
-import type { RuleSet } from '../rule-set.ts';
+import type { RuleSet } from '../loaded-rules.ts';
 import { renderTitle } from '../title.ts';
 import { listToolLines } from '../tool-rules.ts';
 import type { DisplayField } from './formats.ts';

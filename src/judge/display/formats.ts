@@ -3,10 +3,10 @@ import { withConditions } from '../conditions.ts';
 import { listLimits } from '../limits.ts';
 import { bindConditions } from '../matching.ts';
 import type { RuleLine, ShowField } from '../rule-line.ts';
-import type { RuleSet } from '../rule-set.ts';
+import type { RuleSet } from '../loaded-rules.ts';
 import { readPath, hasOtherCurrency, type CallValues, writePath } from '../show.ts';
 import { findShow, listToolLines } from '../tool-rules.ts';
-import type { ClientToolCall } from '../tools.ts';
+import type { ClientToolCall } from '../tool-names.ts';
 
 export interface DisplayField extends ShowField {
   /** Set if it comes from another rule. It then formats a fact, but doesn't select it for display. */

@@ -2,7 +2,7 @@ import type { ShownArgument, ShownCall } from '../../contract/call/shown-call.ts
 import type { JsonObject } from '../../contract/json.ts';
 import type { CallToShow } from '../../policy/call/call-to-show.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
-import type { RuleSet } from '../rule-set.ts';
+import type { RuleSet } from '../loaded-rules.ts';
 import { findAmountRow, nameShownCall } from './call-name.ts';
 import { findFormats } from './formats.ts';
 import { listArgumentRows, shortenValue, toValueText, type ShownValue } from './shown-values.ts';

@@ -1,7 +1,7 @@
 import { listPaths } from '../../policy/run/condition.ts';
 import { listBudgetExpressions } from '../budget.ts';
 import type { RuleLine } from '../rule-line.ts';
-import type { LoadedRules } from '../rule-set.ts';
+import type { LoadedRules } from '../loaded-rules.ts';
 import { listFactsInFields } from '../show.ts';
 import { listToolLines } from '../tool-rules.ts';
 import type { Need } from './keep.ts';

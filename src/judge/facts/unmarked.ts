@@ -1,6 +1,6 @@
 import { listToolGlobs, toServerName } from '../../contract/tool-name.ts';
 import type { RuleLine } from '../rule-line.ts';
-import type { LoadedRules } from '../rule-set.ts';
+import type { LoadedRules } from '../loaded-rules.ts';
 import { judgeTool, listToolLines } from '../tool-rules.ts';
 
 /**

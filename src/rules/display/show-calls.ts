@@ -3,7 +3,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { showCall, type Audience } from '../../judge/display/show-call.ts';
 import { RULES_FILE } from '../../judge/project.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { listToolLines } from '../../judge/tool-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCallToShow, type CallToShow } from '../../policy/call/call-to-show.ts';

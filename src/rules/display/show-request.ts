@@ -4,7 +4,7 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { rewordReason, rewordWarning } from '../../judge/display/reword.ts';
 import { showCall, type Audience } from '../../judge/display/show-call.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';

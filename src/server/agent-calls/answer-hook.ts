@@ -8,9 +8,9 @@ import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import { placeCall } from '../../config/session-project.ts';
 import { truncate } from '../../contract/text.ts';
-import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
-import { explainDenial } from '../../judge/hook/decide.ts';
-import { explainFaults } from '../../judge/hook/faults.ts';
+import { CHECK_ANSWER, isCheckCall } from '../../coding-judge/hook/check.ts';
+import { explainDenial } from '../../coding-judge/hook/decide.ts';
+import { explainFaults } from '../../coding-judge/hook/faults.ts';
 import {
   canModelReceiveContext,
   NO_OBJECTION,
@@ -18,10 +18,10 @@ import {
   formatRefusalAnswer,
   type HookCall,
   type HookEvent,
-} from '../../judge/hook/message.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
-import { markTurnEnd } from '../../judge/session/turn-log.ts';
-import { findProjectFolder } from '../../judge/local-context.ts';
+} from '../../coding-judge/hook/message.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { markTurnEnd } from '../../coding-judge/session/turn-log.ts';
+import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import type { Store } from '../../store/open.ts';
 import type { createAllowedCallCounter } from './allowed-calls.ts';
 import { answerAskingCall, type AskingOptions } from './asking-call.ts';

@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import { askAboutCall, type AskingDeps } from '../../calls/hook/ask-people.ts';
 import { createCallTitle } from '../../agent-runtime/calls/describe-call.ts';
-import { APPROVAL_ANSWER, NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
-import { findProjectFolder } from '../../judge/local-context.ts';
+import { APPROVAL_ANSWER, NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../coding-judge/hook/message.ts';
+import { findProjectFolder } from '../../coding-judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { listDefaultApprovers, type DefaultApprovers } from '../../policy/approval/default-approvers.ts';
 import { escapeControls } from '../../values/plain-text.ts';

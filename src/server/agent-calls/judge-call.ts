@@ -7,14 +7,15 @@ import { decideInProjects, listSources, type ProjectsDecision } from '../../rule
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
 import type { AskGit } from '../../judge/context.ts';
-import { explainFaults, type HookRules } from '../../judge/hook/faults.ts';
-import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
-import { addMoves } from '../../judge/hook/moves.ts';
-import { logCall, logWait, STARTS_NOW } from '../../judge/session/log-call.ts';
-import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
-import { explainAllFaults, type ProjectSource } from '../../judge/projects/other-projects.ts';
-import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
+import { explainFaults, type HookRules } from '../../coding-judge/hook/faults.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import type { HookCall } from '../../coding-judge/hook/message.ts';
+import { addMoves } from '../../coding-judge/hook/moves.ts';
+import { logCall, logWait, STARTS_NOW } from '../../coding-judge/session/log-call.ts';
+import { createLocalContext, MAX_GIT_MS } from '../../coding-judge/local-context.ts';
+import { explainAllFaults, type ProjectSource } from '../../coding-judge/projects/other-projects.ts';
+import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
+import { readsTime } from '../../coding-judge/rule-set.ts';
 import type { AgentCallSettings } from '../routes.ts';
 
 // The limit that Node sets for the hook's own calls of git.

@@ -1,7 +1,8 @@
 import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { CopyUpdate } from '../../contract/agent/team-copy.ts';
 import { LateDenial, type HookAnswer, type HookMessage } from '../../contract/agent/team-hook.ts';
-import { DEFAULT_RULES, type LoadedRules } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { toLaptopRules } from '../../rules/laptop-rules.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';

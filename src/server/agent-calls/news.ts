@@ -9,7 +9,7 @@ import {
   NO_OBJECTION,
   type HookCall,
   type HookEvent,
-} from '../../judge/hook/message.ts';
+} from '../../coding-judge/hook/message.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { ApprovalResult } from '../../contract/approval/request.ts';

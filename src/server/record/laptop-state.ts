@@ -1,4 +1,4 @@
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { createAgentRules } from '../../rules/agent-rules.ts';
 import type { ListedLaptop } from '../../store/agent/laptops.ts';
 import type { Store } from '../../store/open.ts';

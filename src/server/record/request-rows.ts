@@ -1,6 +1,6 @@
 import type { RequestRow } from '../../contract/request-table.ts';
 import { findAmounts, type RowAmounts } from '../../judge/amounts.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { getArguments, getTool, isCall, type CallDraft } from '../../policy/call/call-request.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';

@@ -7,7 +7,7 @@ import { listBudgets, toLimit } from '../../judge/budget.ts';
 import { findFormats } from '../../judge/display/formats.ts';
 import type { Audience } from '../../judge/display/show-call.ts';
 import type { Budget, RuleLine, ShowField } from '../../judge/rule-line.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { isValuePath, readPath, type CallValues } from '../../judge/show.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCallToShow } from '../../policy/call/call-to-show.ts';

@@ -4,7 +4,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RequestRow } from '../../contract/request-table.ts';
 import type { Audience } from '../../judge/display/show-call.ts';
 import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
-import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import type { Store } from '../../store/open.ts';
 import type { LineCount } from '../../store/overview/rule-figures.ts';

@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
-import { DEFAULT_RULES, type LoadedRules } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
 import { chooseSource, describeSource, shortenVersion } from '../../policy/rule-source.ts';
 import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { createSource, readSourceFile } from '../../rules/source-file.ts';

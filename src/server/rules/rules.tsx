@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
-import { describeMeaning, listBypasses } from '../../judge/line-conflicts.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import { describeMeaning, listBypasses } from '../../rules/lint/line-conflicts.ts';
+import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { BackLink, Frame, type Viewer, isOnlyApprover } from '../frame/frame.tsx';

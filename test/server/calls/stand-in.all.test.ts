@@ -12,7 +12,7 @@ import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
 import { createCalls } from '../../../src/calls/gate.ts';
 import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import type { LoadedRules } from '../../../src/judge/rule-set.ts';
+import type { LoadedRules } from '../../../src/judge/loaded-rules.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
 import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';

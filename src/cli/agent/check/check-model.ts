@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { MODEL } from '../../../adapters/shared/check.ts';
-import { CHECK_ANSWER, CHECK_COMMAND } from '../../../judge/hook/check.ts';
+import { CHECK_ANSWER, CHECK_COMMAND } from '../../../coding-judge/hook/check.ts';
 
 /** A model on loopback that makes one harmless call. */
 export interface CheckModel {

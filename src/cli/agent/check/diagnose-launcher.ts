@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { HOOK_FOLDER } from '../../../judge/hook/folder.ts';
+import { HOOK_FOLDER } from '../../../coding-judge/hook/folder.ts';
 import { warningWithFix, type Diagnosis } from '../../setup/diagnosis.ts';
 import { readInstalledMandate } from '../../../hook/launcher/find-mandate.ts';
 import { readLauncherRecord } from '../../../hook/launcher/record.ts';

@@ -2,7 +2,7 @@ import { join, relative } from 'node:path';
 import { followWrappedFiles } from '../../../config/mcp/moved.ts';
 import type { WrappedFile } from '../../../config/mcp/wrapped.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
-import { explainGoneFile } from '../../../judge/hook/faults.ts';
+import { explainGoneFile } from '../../../coding-judge/hook/faults.ts';
 import { findProjectFolder, readRepository } from '../../../judge/project.ts';
 import { loadHookRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_FORMATS, isUngoverned } from '../../mcp/clients.ts';

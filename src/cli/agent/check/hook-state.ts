@@ -6,8 +6,9 @@ import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.t
 import { errorMessage } from '../../../contract/text.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
 import { isReadOnly } from '../../../files/read-only.ts';
-import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../judge/hook/folder.ts';
-import { DEFAULT_RULES, type RuleSet } from '../../../judge/rule-set.ts';
+import { containsMandateHook, HOOK_FOLDER, PERSONAL_HOOK, PROJECT_MARK } from '../../../coding-judge/hook/folder.ts';
+import type { RuleSet } from '../../../judge/loaded-rules.ts';
+import { DEFAULT_RULES } from '../../../coding-judge/rule-set.ts';
 import {
   hasSharedHook,
   hasTeamHook,

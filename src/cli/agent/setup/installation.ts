@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Addition } from '../../../adapters/shared/json-hooks.ts';
-import { listHookedProjects, PROJECTS_FILE } from '../../../judge/hook/initialized.ts';
+import { listHookedProjects, PROJECTS_FILE } from '../../../coding-judge/hook/initialized.ts';
 import { RULES_FILE } from '../../../rules/file.ts';
 import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
 import { readSettings } from './client-settings.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ASK_IN_FILE, readQuestionPlace, type QuestionPlace } from '../../../judge/hook/ask-in.ts';
-import type { RuleSet } from '../../../judge/rule-set.ts';
+import { ASK_IN_FILE, readQuestionPlace, type QuestionPlace } from '../../../coding-judge/hook/ask-in.ts';
+import type { RuleSet } from '../../../judge/loaded-rules.ts';
 import { escapeControls } from '../../../values/plain-text.ts';
 import { findTeamServer } from '../../../hook/team/server.ts';
 import { findInboxCause } from '../../../hook/terminal/inbox-cause.ts';

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Config } from '../../../config/config.ts';
 import { isSecureUrl } from '../../../config/page.ts';
-import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
+import { TEAM_KEY_FILE } from '../../../coding-judge/secrets.ts';
 import { describeLine } from '../../../judge/rule-line.ts';
 import { isWritten } from '../../../judge/special-case.ts';
 import { escapeControls } from '../../../values/plain-text.ts';

@@ -1,11 +1,11 @@
 import { accessSync, constants, existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { runGit } from '../../../judge/local-context.ts';
+import { runGit } from '../../../coding-judge/local-context.ts';
 import { isEmptyRulesFile, loadRulesFile, RULES_FILE } from '../../../rules/file.ts';
 import { forgetRules } from '../../../rules/hook-rules.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { containsMandateHook, PROJECT_MARK } from '../../../judge/hook/folder.ts';
+import { containsMandateHook, PROJECT_MARK } from '../../../coding-judge/hook/folder.ts';
 import { escapeControls } from '../../../values/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';

@@ -1,0 +1,51 @@
+import { expect, it } from 'vitest';
+import { listStoredOutputs } from '../../src/cli/commands.ts';
+import { judgeExampleCalls } from '../../src/coding-judge/corpus.ts';
+import { HARMLESS_COMMANDS } from '../../src/coding-judge/detect/mandate.ts';
+import { DEFAULT_RULES } from '../../src/coding-judge/rule-set.ts';
+
+function findRule(command: string): string | undefined {
+  return judgeExampleCalls([{ tool: 'Bash', input: { command } }], DEFAULT_RULES)[0]?.rule;
+}
+
+it('allows exactly the harmless commands of the real command tree', async () => {
+  const paths = Object.keys(await listStoredOutputs()).flatMap((key) => /^(.+) --help$/.exec(key)?.[1] ?? []);
+  const leaves = paths.filter((path) => !paths.some((other) => other.startsWith(`${path} `)));
+
+  expect(leaves.filter((path) => findRule(`mandate ${path}`) === '').toSorted()).toEqual(HARMLESS_COMMANDS);
+});
+
+it.each([
+  'mandate',
+  'mandate --version',
+  'mandate people',
+  'mandate limits --json',
+  'mandate approve --help',
+  'mandate help revoke',
+  'mandate --all --help',
+  'mandate standing --all',
+  'mandate new playground --template tools',
+])('allows %s', (command) => expect(findRule(command)).toBe(''));
+
+it.each([
+  'mandate limits resume',
+  'mandate limits --json resume',
+  'npx mandate dev --stop',
+  'mandate dev --listen',
+  'mandate open',
+  'mandate uninstall',
+  'mandate people invite eve',
+  'mandate mcp login crm',
+  'mandate do "fix the cart"',
+  'mandate schedule nightly.yaml --cron @daily',
+  'mandate restored --accept',
+  'mandate restored --reason checked --close-gap',
+  'mandate new shop --template playground',
+  'mandate new --template=playground shop',
+  'mandate new shop $OPTIONS',
+  'mandate standing --json grant',
+  'mandate reject 1 --reason --help',
+  'mandate "$COMMAND"',
+  'mandate command-of-the-future',
+  'node node_modules/mandate/bin/mandate.js resume',
+])('denies %s', (command) => expect(findRule(command)).toBe('change-guardrails'));
