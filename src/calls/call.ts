@@ -6,6 +6,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { joinWarnings } from '../policy/approval/warnings.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { listApproverSets, type LineApprovers, type LineTerms } from '../judge/terms.ts';
 import { uniteSets } from '../policy/approval/sets.ts';
@@ -182,15 +183,17 @@ function describeGist({ given, sessionId }: Call): Pick<CallState, 'remarks' | '
 /** Returns what an action stores of a call and its ruling. */
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
-  const { concern, rules, followsApplied, hookTerms, doneAt, offersSession } = ruling;
+  const { concerns, note, rules, followsApplied, hookTerms, doneAt, offersSession } = ruling;
   const rulesVersions =
     ruling.sources && Object.fromEntries(ruling.sources.map((each) => [each.folder, each.loaded.version ?? '']));
   const serverTool = rules === undefined ? undefined : ruling.serverTool;
-  const judged = { concern, rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
-  const { repeatConcern, earlier, warning, shownFacts } = ruling;
-  const compared = omitUndefined({ ...describeGist(call), repeatConcern, earlier, warning, shownFacts });
+  const warned = { concerns, note, concern: joinWarnings(concerns ?? []) };
+  const judged = { rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
+  const { earlier, warning, shownFacts } = ruling;
+  const compared = omitUndefined({ ...describeGist(call), earlier, warning, shownFacts });
   const ruled = {
     ...citeRuling(ruling),
+    ...warned,
     ...judged,
     ...compared,
     ...omitUndefined({ rulesVersions, isVisitor: ruling.isVisitor }),

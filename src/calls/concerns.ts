@@ -1,4 +1,5 @@
 import type { FactChange } from '../contract/approval/request.ts';
+import type { Warning } from '../contract/warning.ts';
 import { digestGist, findComparedRemarks, hasOnlyRemarks } from '../policy/call/remarks.ts';
 import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasStarted } from '../policy/call/call-status.ts';
@@ -23,21 +24,35 @@ export async function addConcerns(
 ): Promise<Ruling> {
   const { watched } = situation;
   const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
-  const repeat = await findPossibleRepeat(call, input, situation.action?.state, deps);
+  const { duplicates, ...repeat } = await findPossibleRepeat(call, input, situation.action?.state, deps);
   const changed = await findChangedFacts(call, judged, situation, deps);
 
-  let first = judged.concern;
-  if (watched !== undefined) first = describeWatchedRun(watched);
-  if (doneAt !== undefined) first = `An equal call was already executed at ${doneAt}. An approval executes it again.`;
-  const concerns = [first, repeat?.repeatConcern, changed && warnOfChanges(changed.changedFacts), changed?.warning];
-  const concern = concerns.filter((each) => each !== undefined).join(' ') || undefined;
-  const ruling = { ...judged, ...repeat, ...changed, ...omitUndefined({ doneAt, concern }) };
+  const concerns = [...(judged.concerns ?? [])];
+  if (doneAt !== undefined) concerns.push(warnOfExecution(doneAt));
+  else if (watched !== undefined) concerns.push(describeWatchedRun(watched));
+  if (duplicates !== undefined) concerns.push(duplicates);
+  if (changed !== undefined) concerns.push(warnOfChanges(changed.changedFacts));
+  if (changed?.warning !== undefined) concerns.push({ code: 'advice', text: changed.warning });
+  const ruling = {
+    ...judged,
+    ...repeat,
+    ...changed,
+    ...omitUndefined({ doneAt }),
+    ...(concerns.length > 0 && { concerns }),
+  };
   if (ruling.verdict !== 'allow') return ruling;
-  if (repeat?.repeatConcern !== undefined)
-    return { ...ruling, because: 'the rules allow this call, but it may be a repeat' };
+  if (duplicates !== undefined) return { ...ruling, because: 'the rules allow this call, but it may be a repeat' };
   return changed === undefined
     ? ruling
     : { ...ruling, because: 'the rules allow this call, but its facts have changed' };
+}
+
+function warnOfExecution(at: string): Warning {
+  return {
+    code: 'already_ran',
+    text: `An equal call was already executed at ${at}. An approval executes it again.`,
+    at,
+  };
 }
 
 /** Returns when an equal call was last executed. Each action passes this on to the next one. */
@@ -57,9 +72,9 @@ async function findPossibleRepeat(
   input: JsonObject,
   own: CallRequest | undefined,
   { store }: CallDeps,
-): Promise<Pick<Ruling, 'seenGists' | 'repeatConcern' | 'earlier' | 'isOvertaken'> | undefined> {
+): Promise<Pick<Ruling, 'seenGists' | 'earlier' | 'isOvertaken'> & { readonly duplicates?: Warning }> {
   const remarks = findComparedRemarks(given);
-  if (remarks === undefined) return undefined;
+  if (remarks === undefined) return {};
   const gists = [...new Set([given.input, input].map((each) => digestGist(sessionId, given.tool, each, remarks)))];
   const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
   const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
@@ -74,7 +89,11 @@ async function findPossibleRepeat(
   if (others.length === 0) return { seenGists };
   return {
     seenGists,
-    repeatConcern: warnOfRepeat(others),
+    duplicates: {
+      code: 'possible_duplicate',
+      text: warnOfRepeat(others),
+      ids: others.map(({ requestId }) => requestId),
+    },
     earlier: summarizeEarlier(others),
     isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),
   };

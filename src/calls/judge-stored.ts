@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
+import { listConcerns } from '../policy/approval/warnings.ts';
 import { selectServerRules } from '../rules/laptop-rules.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { judgeExampleCalls } from '../coding-judge/corpus.ts';
@@ -99,7 +100,9 @@ async function findNeeded(
 
   const ruling = await judge();
   if (ruling === undefined || ruling.verdict === 'deny' || ruling.isFaulty === true) return undefined;
-  if (isUnrestricted(raiseRuling({ ...ruling, concern: stored.concern }, draft.request.action, deps.approvalRules)))
+  if (
+    isUnrestricted(raiseRuling({ ...ruling, concerns: listConcerns(stored) }, draft.request.action, deps.approvalRules))
+  )
     return undefined;
   const { approvers, quorum = 1, sets } = toPeople(ruling.terms);
   if (!isChanged && approvers !== undefined) return undefined;

@@ -1,6 +1,7 @@
 import { explainStop } from '../agent-runtime/calls/explain.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { joinWarnings } from '../policy/approval/warnings.ts';
 import { describeConflict, describeDelay, describeLeft, describeRetryDelay, NOT_DUE } from '../policy/call/answer.ts';
 import {
   deriveCallId,
@@ -230,5 +231,9 @@ function explainAsking(
   if (isAllowedByLine(request)) return ruling.verdict === 'allow' ? undefined : ruling.because;
   // The standing approval was chosen for the approvers that the call needed then. Rules and facts may have changed.
   const needsOthers = !isUnrestricted(ruling) && !asksEnough(request.draft.call.question, toQuestion(call, ruling));
-  return ruling.concern ?? obstacle?.reason ?? (needsOthers ? 'the call now needs other approvers' : undefined);
+  return (
+    joinWarnings(ruling.concerns ?? []) ??
+    obstacle?.reason ??
+    (needsOthers ? 'the call now needs other approvers' : undefined)
+  );
 }

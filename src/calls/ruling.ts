@@ -31,8 +31,8 @@ export interface Ruling extends Pick<
   | 'line'
   | 'lines'
   | 'because'
-  | 'concern'
-  | 'repeatConcern'
+  | 'concerns'
+  | 'note'
   | 'earlier'
   | 'warning'
   | 'shownFacts'
@@ -133,10 +133,14 @@ export function citeRuling({
   return { rule, line, lines, rulesVersion: source?.loaded.version, because };
 }
 
+export function hasConcerns({ concerns = [] }: Ruling): boolean {
+  return concerns.length > 0;
+}
+
 /** Makes an allowed call ask if it has a concern, or if the operator's approval rules require people. */
 export function raiseRuling(ruling: Ruling, action: Action, approvalRules: MinimumApprovalRules): Ruling {
   const { allowNone, where } = minimumRuleForCall(approvalRules, action);
-  if (ruling.verdict !== 'allow' || (allowNone && ruling.concern === undefined)) return ruling;
+  if (ruling.verdict !== 'allow' || (allowNone && !hasConcerns(ruling))) return ruling;
   const because = allowNone ? ruling.because : `an approval is required by ${where.join(' and ')}`;
   return { ...overrule(ruling, 'ask', because), isRaised: true };
 }

@@ -8,7 +8,7 @@ import { wasToldOfGap } from '../policy/dispatch/gap.ts';
 import { toQuestion, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { explainLapse } from './lapsed-approval.ts';
-import { overrule, type Ruling } from './ruling.ts';
+import { hasConcerns, overrule, type Ruling } from './ruling.ts';
 
 // How many decisions about the same call are searched.
 const MAX_DECISIONS = 200;
@@ -38,7 +38,7 @@ export async function applyToolApproval(call: Call, ruling: Ruling, deps: CallDe
   const { entrance, given, sessionId, action } = call;
   if (entrance.offersSession !== true || ruling.verdict !== 'ask' || Object.hasOwn(given.input, ALLOWED_FOR))
     return ruling;
-  if (ruling.isIrreversible === true || ruling.concern !== undefined) return ruling;
+  if (ruling.isIrreversible === true || hasConcerns(ruling)) return ruling;
   if (!minimumRuleForCall(deps.approvalRules, action).allowNone) return ruling;
   const needed = toQuestion(call, ruling);
   const approvals = (await deps.store.toolCalls.listToolApprovals(toSessionToolKey(sessionId, given.tool))).map(

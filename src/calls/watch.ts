@@ -1,5 +1,6 @@
 import type { ToolCall, WatchAnswer, WatchedCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { Warning } from '../contract/warning.ts';
 import { deriveCallId } from '../policy/call/call-request.ts';
 import type { WatchRecord } from '../store/call/watched-calls.ts';
 import { createCall, type Call, type Entrance } from './call.ts';
@@ -43,8 +44,9 @@ async function foresee(call: Call, judged: Ruling | undefined, place: Place, dep
   if (earlier !== undefined && (!repeatable || earlier.outcome === 'unknown' || earlier.callId === call.callId))
     return { would: 'repeat', rule: '', because: 'an equal call has run, so this one would not be executed' };
   if (judged === undefined) return NO_FACTS;
-  const concern = earlier !== undefined && repeatable === 'ask' ? 'An equal call has run.' : undefined;
-  const { verdict, rule, because, budget } = raiseRuling({ ...judged, concern }, call.action, deps.approvalRules);
+  const concerns: Warning[] =
+    earlier !== undefined && repeatable === 'ask' ? [{ code: 'other', text: 'An equal call has run.' }] : [];
+  const { verdict, rule, because, budget } = raiseRuling({ ...judged, concerns }, call.action, deps.approvalRules);
   if (verdict !== 'allow' || budget === undefined) return { would: verdict, rule, because };
   const charges = await budgets.toCharges(budget);
   const exceeded = await watchedCalls.findExceeded(place, charges);

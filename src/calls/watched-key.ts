@@ -1,4 +1,5 @@
 import type { CallAnswer } from '../contract/call/call.ts';
+import type { Warning } from '../contract/warning.ts';
 import type { WatchedRun } from '../store/call/watched-calls.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
@@ -19,7 +20,8 @@ export function refuseAfterWatched({ given }: Call, { outcome, time }: WatchedRu
 }
 
 /** Returns why people decide about a call that is not refused. Nobody can settle a watched call's unknown outcome. */
-export function describeWatchedRun({ outcome, time }: WatchedRun): string {
+export function describeWatchedRun({ outcome, time }: WatchedRun): Warning {
   const what = outcome === 'happened' ? 'was already executed' : 'may have taken effect';
-  return `A watched call with the same key ${what} at ${time}. An approval executes it again.`;
+  const text = `A watched call with the same key ${what} at ${time}. An approval executes it again.`;
+  return { code: outcome === 'happened' ? 'already_ran' : 'may_have_run', text, at: time };
 }

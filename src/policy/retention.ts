@@ -77,6 +77,7 @@ function emptyQuestion({
   approval,
   lastRefusal: _refusal,
   withdrawal: _withdrawal,
+  warnings: _warnings,
   ...question
 }: ApprovalQuestion): ApprovalQuestion {
   const { risk: _risk, ...about } = subject;
@@ -120,6 +121,8 @@ function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState
 /** The identity stays, so that a repeated call is still answered and not executed. */
 function emptyCall({
   concern: _concern,
+  concerns: _concerns,
+  note: _note,
   rules: _rules,
   followed: _followed,
   waiters: _waiters,

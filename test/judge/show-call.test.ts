@@ -2,8 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { findAmounts } from '../../src/judge/amounts.ts';
 import { explainEditRefusal } from '../../src/judge/display/refused-edit.ts';
-import { rewordReason, rewordWarning } from '../../src/judge/display/reword.ts';
+import { rewordReason } from '../../src/judge/display/reword.ts';
 import { showCall } from '../../src/judge/display/show-call.ts';
+import { showWarning } from '../../src/judge/display/show-warning.ts';
 import { judgeTool, refuseEdit } from '../../src/judge/tool-rules.ts';
 import { summarizeCall } from '../../src/kinds/tool-call.ts';
 import { formatCallLine, type CallToShow } from '../../src/policy/call/call-to-show.ts';
@@ -134,13 +135,15 @@ describe('stored texts', () => {
   it("in warnings get the reader's time zone", () => {
     const stored = explainGap({ from: '2021-01-12T13:30:00.000Z', until: '2021-01-12T14:00:00.000Z' });
 
-    expect(rewordWarning(stored, 'Europe/Berlin').text).toContain('12 Jan 2021, 14:30 CET to 12 Jan 2021, 15:00 CET');
+    expect(showWarning({ code: 'legacy', text: stored }, 'Europe/Berlin').text).toContain(
+      '12 Jan 2021, 14:30 CET to 12 Jan 2021, 15:00 CET',
+    );
   });
 
   it('in warnings name changed facts by their labels', () => {
     const stored = warnOfChanges([{ path: 'order.total' }, { path: 'order.status' }]);
     const paid = { label: 'Paid', format: 'money', path: 'context.order.total' } as const;
 
-    expect(rewordWarning(stored, 'UTC', [paid]).text).toMatch(/: Paid, Order status\.$/);
+    expect(showWarning(stored, 'UTC', [paid]).text).toMatch(/: Paid, Order status\.$/);
   });
 });

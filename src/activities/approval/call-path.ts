@@ -2,12 +2,15 @@ import { basename, dirname } from 'node:path';
 import { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
+import { listConcerns } from '../../policy/approval/warnings.ts';
+import { readLegacyWarnings } from '../../policy/legacy-warnings.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { tightenTerms } from '../../policy/approval/call-terms.ts';
 import type { CallDraft } from '../../policy/call/call-request.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
 import { chooseSource } from '../../policy/rule-source.ts';
+import { asText } from '../../values/own-value.ts';
 import { askAboutGap } from './gap-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
@@ -23,7 +26,7 @@ export function findCallPath(draft: CallDraft, nowMs: number, deps: RequestDeps)
 
 async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
   const { draftId, action, agent, run } = draft.request;
-  const { rule, line, rulesVersion, because, concern } = draft.call;
+  const { rule, line, rulesVersion, because, concern, note } = draft.call;
   const covered = { draftId, action, agent, run, declared: [], ready: { nonDelegable: [] } };
   const { sets, ...question } = applyApprovalRules(draft, deps);
   const needed = sets ?? listNeededSets(question);
@@ -35,15 +38,18 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
   const { data: request, error } = ApprovalRequest.safeParse(given);
   if (error !== undefined) return { kind: 'refused', reason: summarizeIssues(error, given) };
   const project = draft.call.folder === '' ? await findProject(agent, deps) : undefined;
-  const { earlierError: found, ...others } = request.context ?? {};
+  // Up to 0.5.0, the note was part of the question.
+  const { earlierError, ...others } = request.context ?? {};
+  const notes = note === undefined ? readLegacyWarnings(asText(earlierError)) : [note];
   const context = {
     ...omitUndefined({ project }),
     ...others,
     rule,
     because,
-    ...omitUndefined({ line, rulesVersion, concern, found }),
+    ...omitUndefined({ line, rulesVersion, concern, found: notes[0]?.text }),
   };
-  const asked = await prepareQuestion({ ...request, ...omitUndefined({ sets }), context }, nowMs, deps);
+  const warnings = [...listConcerns(draft.call), ...notes];
+  const asked = await prepareQuestion({ ...request, ...omitUndefined({ sets }), context }, nowMs, deps, warnings);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
 }
 

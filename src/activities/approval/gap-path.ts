@@ -13,5 +13,6 @@ export async function askAboutGap(
   if (path.kind === 'refused')
     return { ...path, reason: `${path.reason} (${describeGap(gap)}, so each action needs an approval.)` };
   if (path.kind !== 'asked') return path;
-  return { ...path, question: { ...warnApprovers(path.question, explainGap(gap)), gapUntil: gap.until } };
+  const cause = { code: 'gap', text: explainGap(gap), from: gap.from, until: gap.until } as const;
+  return { ...path, question: { ...warnApprovers(path.question, cause), gapUntil: gap.until } };
 }

@@ -2,6 +2,8 @@ import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import type { Warning } from '../../contract/warning.ts';
+import { listPlainWarnings } from '../../policy/approval/warnings.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
@@ -20,6 +22,7 @@ export async function prepareQuestion(
   request: ApprovalRequest & Pick<ApprovalTerms, 'sets'>,
   nowMs: number,
   deps: RequestDeps,
+  ownWarnings: readonly Warning[] = listPlainWarnings(request.context),
 ): Promise<QuestionResult> {
   const { title, context, priority, risk, run, stage, reminders, channels, ...terms } = request;
   const prepared = await prepareRequest(request, deps);
@@ -39,9 +42,12 @@ export async function prepareQuestion(
   const ruleFault = await explainApprovalRuleViolation(request.action, opened.state.terms, deps);
   if (ruleFault !== undefined) return { ok: false, message: ruleFault };
   const heedObjections = await readObjections(opened.state, run, deps.store);
+  const runWarning = run === undefined ? undefined : await findRunWarning(run, deps);
+  const warnings: readonly Warning[] =
+    runWarning === undefined ? ownWarnings : [...ownWarnings, { code: 'other', text: runWarning }];
   const subject = {
     title: nameCommit(title, origin?.sha ?? null),
-    context: await addRunWarning(context, run, deps),
+    context: addRunWarning(context, runWarning),
     priority,
     reminders,
     ...omitUndefined({ risk, run, stage, channels }),
@@ -49,13 +55,19 @@ export async function prepareQuestion(
   const askedAs = [request.approvers, ...request.escalation.map(({ to }) => to)];
   return {
     ok: true,
-    question: { subject, approval: heedObjections(opened.state), askedAs, remindedAtMs: nowMs, refused: 0 },
+    question: {
+      subject,
+      approval: heedObjections(opened.state),
+      askedAs,
+      remindedAtMs: nowMs,
+      refused: 0,
+      ...(warnings.length > 0 && { warnings }),
+    },
   };
 }
 
 /** Tells approvers that later actions of the run will be refused, before they spend time on it. */
-async function addRunWarning(context: JsonObject, run: string | undefined, deps: RequestDeps): Promise<JsonObject> {
-  const warning = run === undefined ? undefined : await findRunWarning(run, deps);
+function addRunWarning(context: JsonObject, warning: string | undefined): JsonObject {
   if (warning === undefined) return context;
   const { found } = context;
   return { ...context, found: typeof found === 'string' ? `${found} ${warning}` : warning };

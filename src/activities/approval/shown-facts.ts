@@ -1,5 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { findDuplicateWarning, listConcerns } from '../../policy/approval/warnings.ts';
 import { getApprovalId, isCall } from '../../policy/call/call-request.ts';
 import { warnOfRepeat } from '../../policy/call/possible-repeat.ts';
 import { listPossibleDuplicates } from '../../rules/display/duplicate-warnings.ts';
@@ -26,9 +27,10 @@ export async function readCurrentContext(
   store: Pick<Store, 'toolCalls'>,
 ): Promise<InboxItem['context']> {
   if (!isCall(state) || state.draft.status !== 'pending') return context;
-  const { concern = '', repeatConcern = '' } = state.draft.call;
+  const { concern = '' } = state.draft.call;
+  const outdated = findDuplicateWarning(listConcerns(state.draft.call))?.text ?? '';
   const others = await listPossibleDuplicates(state, store);
-  if (others.length === 0 && repeatConcern === '') return context;
+  if (others.length === 0 && outdated === '') return context;
   const shown = typeof context['concern'] === 'string' ? context['concern'] : concern;
-  return { ...context, concern: `${warnOfRepeat(others)} ${shown.replace(repeatConcern, '').trim()}`.trim() };
+  return { ...context, concern: `${warnOfRepeat(others)} ${shown.replace(outdated, '').trim()}`.trim() };
 }

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../../contract/json.ts';
 import { REQUEST_APPROVAL, type ServerTool } from '../../contract/mcp.ts';
+import type { Warning } from '../../contract/warning.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { Context } from '../../judge/context.ts';
 import { createLocalContext, findProjectFolder } from '../../coding-judge/local-context.ts';
@@ -32,7 +33,7 @@ export type GetFacts = (input: JsonObject, own: LoadedRules, applied: LoadedRule
 
 interface ServerToolOptions {
   /** Forces a question, and is shown to approvers. */
-  readonly concern?: string | undefined;
+  readonly concern?: Warning | undefined;
   readonly getFacts?: GetFacts;
 }
 
@@ -66,7 +67,12 @@ export function createServerToolEntrance(
       const ruling = isSilent ? own : combineRulings(own, applied);
       // Whichever file a request cites, its approval rests on the shown facts of both.
       const shown = [...new Set([...(own.shownFacts ?? []), ...(applied?.shownFacts ?? [])])];
-      return { ...ruling, concern, followsApplied, ...(shown.length > 0 && { shownFacts: shown }) };
+      return {
+        ...ruling,
+        concerns: concern && [concern],
+        followsApplied,
+        ...(shown.length > 0 && { shownFacts: shown }),
+      };
     },
     describe: () => ({ folder: session.folder, question: { context: { project: nameProject(session) } } }),
     isDecidedFor: () => true,

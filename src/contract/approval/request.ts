@@ -118,6 +118,8 @@ export const InboxItem = z.object({
   lastRefusal: z.string().exactOptional(),
   /** Says which agent has withdrawn the request, and why. */
   withdrawal: z.string().exactOptional(),
+  /** The kind of the first warning with which approvers were asked, such as `possible_duplicate`. */
+  warningCode: z.string().exactOptional(),
   status: ApprovalStatus,
   /**
    * The `onTimeout` option that was applied, if `status` is `expired`. With `approve`, the action was approved

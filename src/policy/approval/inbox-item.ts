@@ -43,7 +43,7 @@ export function toInboxItem(
     needs: remainingVotes(approval),
     votes: toVoteRecords(approval),
     status,
-    ...omitUndefined({ default: approval.default, lastRefusal, withdrawal }),
+    ...omitUndefined({ default: approval.default, lastRefusal, withdrawal, warningCode: question.warnings?.[0]?.code }),
     overdue: status === 'suspended',
   };
 }

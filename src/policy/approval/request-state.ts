@@ -1,5 +1,6 @@
 import type { ApprovalRequest, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApproverList, Verdict } from '../../contract/approval/terms.ts';
+import type { Warning } from '../../contract/warning.ts';
 import type { CallRecord } from '../call/logged-call.ts';
 import type { DraftState } from '../dispatch/draft-state.ts';
 import type { ApprovalState } from './state.ts';
@@ -34,6 +35,8 @@ export type Subject = Pick<
 export interface ApprovalQuestion {
   readonly subject: Subject;
   readonly approval: ApprovalState;
+  /** Read these with `listRequestWarnings`, because requests of 0.5.0 and earlier have only sentences. */
+  readonly warnings?: readonly Warning[];
   /** The approvers and each escalation level before groups were resolved. Missing in requests of earlier versions. */
   readonly askedAs?: readonly ApproverList[];
   /** The approvers who were added to Mandate after the request was made, and have joined it since. */

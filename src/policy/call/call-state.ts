@@ -3,6 +3,7 @@ import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
+import type { Warning } from '../../contract/warning.ts';
 import type { Remarks } from './remarks.ts';
 
 /** What people are asked if a call needs them. Without `approvers`, the approval rules must name some. */
@@ -89,9 +90,13 @@ interface CallJudgement {
   readonly hookTerms?: HookTerms | undefined;
   readonly because: string;
   readonly question: CallQuestion;
-  /** Why people decide even if a standing approval covers the call. */
+  /** Why people decide even if a standing approval covers the call. Read these with `listConcerns`. */
+  readonly concerns?: readonly Warning[] | undefined;
+  /** Their sentences. */
   readonly concern?: string | undefined;
-  /** The part of `concern` that names possible repeats. An open request shows their current state in its place. */
+  /** Shown if the call needs approval for another reason. */
+  readonly note?: Warning | undefined;
+  /** Up to 0.5.0, the part of `concern` that names possible duplicates. */
   readonly repeatConcern?: string | undefined;
   /** The state of the call that this one may duplicate, when people were asked. */
   readonly earlier?: EarlierCall | undefined;

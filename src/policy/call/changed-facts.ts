@@ -1,6 +1,7 @@
 import type { FactChange } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
+import type { Warning } from '../../contract/warning.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isRecord, ownValue } from '../../values/own-value.ts';
 import { truncate } from '../../contract/text.ts';
@@ -37,8 +38,9 @@ function compareValues(path: string, before: Json | undefined, after: Json | und
 }
 
 /** Names the changed facts without their values, because notifications and the ledger get this text. */
-export function warnOfChanges(changes: readonly FactChange[]): string {
-  return `These facts have changed since this call was first judged: ${listPaths(changes)}.`;
+export function warnOfChanges(changes: readonly FactChange[]): Warning {
+  const text = `These facts have changed since this call was first judged: ${listPaths(changes)}.`;
+  return { code: 'facts_changed', text, ...selectPaths(changes) };
 }
 
 /** Returns advice if a fact has changed twice in a row, as the time does, so that no approval could ever be used. */
@@ -49,7 +51,11 @@ export function adviseOnChanges(changes: readonly FactChange[], earlier: readonl
 }
 
 function listPaths(changes: readonly FactChange[]): string {
-  const named = changes.slice(0, MAX_NAMED).map(({ path }) => escapeControls(truncate(path, MAX_PATH_LENGTH)));
-  const more = changes.length > MAX_NAMED ? ` and ${changes.length - MAX_NAMED} more` : '';
-  return named.join(', ') + more;
+  const { paths, more } = selectPaths(changes);
+  return paths.join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+function selectPaths(changes: readonly FactChange[]): { readonly paths: string[]; readonly more: number } {
+  const paths = changes.slice(0, MAX_NAMED).map(({ path }) => escapeControls(truncate(path, MAX_PATH_LENGTH)));
+  return { paths, more: changes.length - paths.length };
 }

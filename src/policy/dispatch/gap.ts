@@ -1,9 +1,13 @@
 import type { Gap } from '../../contract/global-stop.ts';
 import { toValidTitle } from '../../contract/text.ts';
+import type { Warning } from '../../contract/warning.ts';
 import type { ApprovalQuestion, RequestState } from '../approval/request-state.ts';
+import { listRequestWarnings } from '../approval/warnings.ts';
+import type { DraftState } from './draft-state.ts';
 
 export const CLOSE_GAP = 'mandate restored --close-gap --reason TEXT';
 
+// Part of the stored format: verification accepts a title that differs from the ledger's only by this mark.
 const WARNING = 'May have happened: ';
 
 /** What is known of a Temporal server when a restored database is compared with it. */
@@ -38,15 +42,15 @@ export function wasToldOfGap({ question, draft }: RequestState, { until }: Gap):
 }
 
 /** Adds a warning to the title, which each channel shows, and its cause to the concerns. */
-export function warnApprovers(question: ApprovalQuestion, cause: string): ApprovalQuestion {
+export function warnApprovers(question: ApprovalQuestion, cause: Warning, draft?: DraftState): ApprovalQuestion {
   const { title, context } = question.subject;
   const { concern: other } = context;
   const subject = {
     ...question.subject,
     title: addGapWarning(title),
-    context: { ...context, concern: typeof other === 'string' ? `${cause} ${other}` : cause },
+    context: { ...context, concern: typeof other === 'string' ? `${cause.text} ${other}` : cause.text },
   };
-  return { ...question, subject };
+  return { ...question, subject, warnings: [cause, ...listRequestWarnings({ question, ...(draft && { draft }) })] };
 }
 
 export function removeGapWarning(title: string): string {

@@ -1,6 +1,7 @@
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { Audience } from '../../judge/display/show-call.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import { findDuplicateWarning, listConcerns } from '../../policy/approval/warnings.ts';
 import { digestEditedGist, getTool, type CallRequest } from '../../policy/call/call-request.ts';
 import { getCallStatus } from '../../policy/call/call-status.ts';
 import { selectNamed, selectRepeatable } from '../../policy/call/possible-repeat.ts';
@@ -17,8 +18,9 @@ export async function listDuplicateWarnings(
   audience: Audience,
 ): Promise<ShownWarning[]> {
   const isPending = state.draft.status === 'pending';
-  const others = isPending ? await listPossibleDuplicates(state, store) : await listWarnedDuplicates(state, store);
-  if (others.length === 0) return isPending && state.draft.call.repeatConcern !== undefined ? [{ text: ENDED }] : [];
+  const warnedIds = findDuplicateWarning(listConcerns(state.draft.call))?.ids ?? [];
+  const others = isPending ? await listPossibleDuplicates(state, store) : await listWarned(state, warnedIds, store);
+  if (others.length === 0) return isPending && warnedIds.length > 0 ? [{ text: ENDED }] : [];
 
   const named = selectNamed(others);
   const calls = await showStoredCalls(named, store, audience);
@@ -45,10 +47,13 @@ export async function listPossibleDuplicates(
   return others.filter((other) => other.draft.call.identity !== state.draft.call.identity);
 }
 
-async function listWarnedDuplicates(state: CallRequest, store: Pick<Store, 'toolCalls'>): Promise<CallRequest[]> {
-  const { repeatConcern } = state.draft.call;
-  if (repeatConcern === undefined) return [];
-  return (await listAlike(state, store)).filter(({ requestId }) => repeatConcern.includes(requestId));
+async function listWarned(
+  state: CallRequest,
+  ids: readonly string[],
+  store: Pick<Store, 'toolCalls'>,
+): Promise<CallRequest[]> {
+  if (ids.length === 0) return [];
+  return (await listAlike(state, store)).filter(({ requestId }) => ids.includes(requestId));
 }
 
 async function listAlike({ draft }: CallRequest, { toolCalls }: Pick<Store, 'toolCalls'>): Promise<CallRequest[]> {

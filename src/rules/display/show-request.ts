@@ -1,13 +1,15 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { ShownWarning, ShownCallRequest } from '../../contract/call/shown-call.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { rewordReason, rewordWarning } from '../../judge/display/reword.ts';
+import { rewordReason } from '../../judge/display/reword.ts';
 import { showCall, type Audience } from '../../judge/display/show-call.ts';
+import { showWarning } from '../../judge/display/show-warning.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { listPlainWarnings, listRequestWarnings } from '../../policy/approval/warnings.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { readCallToShow } from '../../policy/call/call-to-show.ts';
 import type { Store } from '../../store/open.ts';
@@ -40,14 +42,16 @@ export async function showCallRequest(
 
 /** Returns the warnings of any kind of request, apart from possible duplicates and advice for the developer. */
 export function listStoredWarnings(
-  { context: { concern, found } }: InboxItem,
-  { draft }: RequestState,
+  { context }: InboxItem,
+  state: RequestState,
   zone: string | undefined,
   show?: readonly ShowField[],
 ): ShownWarning[] {
-  const { repeatConcern = '', warning: advice = '' } = draft?.call ?? {};
-  const remaining = asText(concern)?.replace(repeatConcern, '').replace(advice, '').trim();
-  return [remaining, asText(found)].flatMap((text) => (text ? rewordWarning(text, zone, show) : []));
+  // A notification can outlive its request in a restore.
+  const warnings = state.question === undefined ? listPlainWarnings(context) : listRequestWarnings(state);
+  return warnings
+    .filter(({ code }) => code !== 'possible_duplicate' && code !== 'advice')
+    .map((warning) => showWarning(warning, zone, show));
 }
 
 /** Only one rule's reason is stored, although several can require approval. */

@@ -1,5 +1,5 @@
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import { labelWarning } from '../../judge/display/reword.ts';
+import { labelWarning } from '../../judge/display/show-warning.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -37,7 +37,7 @@ export function OpenRequestRow({ row, item, run, clock }: RowProps): Html {
       </p>
       <p class="row-notes small">
         <Origin row={row} run={run} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
-        {warning !== undefined && <ResultBadge kind="unknown">{labelWarning(warning)}</ResultBadge>}{' '}
+        {warning !== undefined && <ResultBadge kind="unknown">{labelWarning(row)}</ResultBadge>}{' '}
         {isIrreversible(row) && <span class="badge">Cannot be undone</span>}{' '}
         {onTimeout !== undefined && <span class="badge">{onTimeout}</span>} <ApprovalProgress row={row} />{' '}
         {isDueSoon(row, clock) && <Deadline {...row} clock={clock} />}

@@ -3,12 +3,14 @@ import { join } from 'node:path';
 import { getMcpPath, readJson } from '../../config/mcp/files.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { identifyCall } from '../../policy/call/call-request.ts';
+import { readLegacyWarnings } from '../../policy/legacy-warnings.ts';
 import type { McpCallRow } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { SentCalls } from './sent-calls.ts';
 
 /** A call as releases up to 0.2.0 wrote it to `mcp/calls`, with its arguments. */
-interface EarlierCall extends Omit<McpCallRow, 'identity' | 'isAnswered' | 'lastSession'> {
+interface EarlierCall extends Omit<McpCallRow, 'identity' | 'isAnswered' | 'lastSession' | 'concern'> {
+  readonly concern?: string;
   readonly tool: string;
   readonly requestId?: string;
   readonly attempt?: string;
@@ -33,7 +35,15 @@ export async function takeOverEarlierCalls(dataFolder: string, { mcpCalls }: Pic
     if (id !== undefined && !isAnswered && sentCalls.get(key) === undefined)
       sentCalls.save({ key, digest, id, holder: digestOf(call.attempt ?? call.message), sentMs: changedMs });
     const identity = identifyCall(agent, { session, tool, key, input: {} });
-    await mcpCalls.add({ ...call, identity, isAnswered, message: digestOf(call.message), lastSession: session });
+    const [concern] = readLegacyWarnings(call.concern);
+    await mcpCalls.add({
+      ...call,
+      concern,
+      identity,
+      isAnswered,
+      message: digestOf(call.message),
+      lastSession: session,
+    });
   }
   rmSync(folder, { recursive: true, force: true });
 }

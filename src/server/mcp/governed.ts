@@ -8,7 +8,7 @@ import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, offerCheck, refuse, say } from '../../mcp/results.ts';
 import { omitId } from '../../policy/call/model-messages.ts';
 import type { CallFacts, GateFields } from './call-facts.ts';
-import { quoteEarlierError } from './match-call.ts';
+import { warnOfError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';
 import { NotRead } from './reading.ts';
 import type { Exchange, McpShared } from './session.ts';
@@ -121,7 +121,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { tool, input } = call;
   const { rules } = await session.loadRules();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
-  const entrance = open.concern === undefined ? withEarlierError(call) : withConcern(call.entrance, open.concern);
+  const entrance = withEarlierCalls(call, open);
   const given = { session: open.session, tool, input, key, callId: key, attempt };
   // After a wait, the gate demands new facts, so other calls may have their turn meanwhile.
   const link = { signal, checkCaller, beforeWait: () => shared.subjects.release(attempt) };
@@ -154,28 +154,17 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   return { do: 'run', permit, edits, isReversible: reversible === true };
 }
 
-/** Makes a call ask that may be a retry, unless a second execution does no harm. */
-function withConcern(entrance: Entrance, concern: string): Entrance {
+/** Tells the gate what is known about the calls that this one may be a retry of. */
+function withEarlierCalls({ entrance, earlierError }: McpCall, { concern }: OpenCall): Entrance {
+  const note = concern === undefined && earlierError !== undefined ? warnOfError('failed', earlierError) : undefined;
   return {
     ...entrance,
     async judge(input) {
-      const ruling = await entrance.judge(input);
-      const { isIrreversible = ruling.serverTool?.isReading !== true } = ruling;
+      const ruling = { ...(await entrance.judge(input)), note };
+      const { isIrreversible = ruling.serverTool?.isReading !== true, concerns = [] } = ruling;
+      // A second execution does no harm.
       if (!isIrreversible) return ruling;
-      return { ...ruling, concern: ruling.concern === undefined ? concern : `${concern}\n${ruling.concern}` };
-    },
-  };
-}
-
-/** Shows people why the agent repeats a call, if the rules ask about it. */
-function withEarlierError({ entrance, earlierError }: McpCall): Entrance {
-  if (earlierError === undefined) return entrance;
-  return {
-    ...entrance,
-    describe() {
-      const { question, ...others } = entrance.describe();
-      const context = { ...question?.context, earlierError: quoteEarlierError(earlierError) };
-      return { ...others, question: { ...question, context } };
+      return { ...ruling, ...(concern && { concerns: [concern, ...concerns] }) };
     },
   };
 }

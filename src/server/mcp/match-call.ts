@@ -1,4 +1,5 @@
 import { truncate } from '../../contract/text.ts';
+import type { Warning } from '../../contract/warning.ts';
 import { getCallStatus, type CallStatus } from '../../policy/call/call-status.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
@@ -45,23 +46,21 @@ export function matchCall(
   if (continues !== undefined) return { continues };
 
   const last = erred.at(-1);
-  if (last !== undefined) {
-    const error = quoteEarlierError(last.action?.draft.error ?? '');
-    return { concern: `${error} It may have taken effect. An approval executes it again.`, follows: last.key };
-  }
+  if (last !== undefined) return { concern: warnOfError('erred', last.action?.draft.error ?? ''), follows: last.key };
   const missed = left.findLast((call) => hasStatus(call, 'done') && nowMs - getEndMs(call) < MISSED_MS);
   if (missed !== undefined) {
     const what = `An equal call took effect as action ${missed.action?.requestId}, and its client may not know that.`;
-    return { concern: `${what} An approval executes it again.`, follows: missed.key };
+    return { concern: { code: 'answer_lost', text: `${what} An approval executes it again.` }, follows: missed.key };
   }
   if (left.length === unanswered.length) return {};
-  return {
-    concern: 'An equal call had no answer yet, so this one may be its retry. An approval can execute it twice.',
-  };
+  const text = 'An equal call had no answer yet, so this one may be its retry. An approval can execute it twice.';
+  return { concern: { code: 'unanswered', text } };
 }
 
-export function quoteEarlierError(error: string): string {
-  return `An equal call has ended with the error "${truncate(error.replaceAll(/\s+/g, ' ').trim(), MAX_ERROR).toWellFormed()}".`;
+export function warnOfError(code: 'erred' | 'failed', reported: string): Warning {
+  const error = truncate(reported.replaceAll(/\s+/g, ' ').trim(), MAX_ERROR).toWellFormed();
+  const consequence = code === 'erred' ? ' It may have taken effect. An approval executes it again.' : '';
+  return { code, text: `An equal call has ended with the error "${error}".${consequence}`, error };
 }
 
 /** Returns whether a message is surely the retry of a call whose client has left. */

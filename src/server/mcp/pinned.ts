@@ -3,6 +3,7 @@ import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { readKnownServer, saveKnownServer } from '../../config/mcp/files.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import { truncate } from '../../contract/text.ts';
+import type { Warning } from '../../contract/warning.ts';
 import { pickDefinition } from '../../mcp/judgement.ts';
 import type { McpSession } from './session.ts';
 
@@ -19,7 +20,7 @@ export function formatDefinition(tool: Tool | undefined): string {
 }
 
 /** Returns how a tool differs from its accepted definition, or undefined if it does not. */
-export function describeNewDefinition(session: McpSession, serverId: string, tool: Tool): string | undefined {
+export function describeNewDefinition(session: McpSession, serverId: string, tool: Tool): Warning | undefined {
   const accepted = ACCEPTED.get(session) ?? new Set();
   ACCEPTED.set(session, accepted);
   if (accepted.has(JSON.stringify(tool))) return undefined;
@@ -35,7 +36,8 @@ export function describeNewDefinition(session: McpSession, serverId: string, too
     diff.length > MAX_DIFF_LENGTH
       ? `${truncate(diff, MAX_DIFF_LENGTH)}\n… (${diff.length - MAX_DIFF_LENGTH} more characters)`
       : diff;
-  return `${what}. An approval also accepts the definition.\n${shown}`;
+  const text = `${what}. An approval also accepts the definition.\n${shown}`;
+  return { code: before === '' ? 'tool_new' : 'tool_changed', text, diff: shown.trim() };
 }
 
 /** Accepts the definition of a tool in place of the earlier one. */

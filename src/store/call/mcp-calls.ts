@@ -1,5 +1,7 @@
 import { sql, type Kysely, type Selectable } from 'kysely';
+import type { Warning } from '../../contract/warning.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
+import { readLegacyWarnings } from '../../policy/legacy-warnings.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
@@ -31,7 +33,7 @@ export interface McpCallRow {
   /** The arguments as JSON, if they may have large integers. */
   readonly exactInput?: string | undefined;
   /** Why the call may be a retry, about which people then decide. */
-  readonly concern?: string | undefined;
+  readonly concern?: Warning | undefined;
   /** The key of the equal call whose result no client has received. */
   readonly follows?: string | undefined;
 }
@@ -122,6 +124,12 @@ export function createMcpCalls(database: Database) {
 
 type Query = ReturnType<typeof selectCalls>;
 
+interface Details extends Pick<McpCallRow, 'session' | 'lastSession' | 'definition' | 'exactInput' | 'follows'> {
+  readonly warning: Warning | undefined;
+  /** The warning's sentence, which is all that 0.5.0 and earlier read and write. */
+  readonly concern: string | undefined;
+}
+
 interface ActionColumns {
   readonly state: string | null;
   readonly settledAt: string | null;
@@ -142,7 +150,8 @@ function selectCalls(db: Kysely<Tables>) {
 
 function toRow(call: McpCallRow): Tables['mcp_calls'] {
   const { key: id, scope, digest, identity, message, session, lastSession, definition, exactInput } = call;
-  const details = { session, lastSession, definition, exactInput, concern: call.concern, follows: call.follows };
+  const { concern: warning, follows } = call;
+  const details: Details = { session, lastSession, definition, exactInput, follows, warning, concern: warning?.text };
   return {
     id,
     scope,
@@ -158,8 +167,10 @@ function toRow(call: McpCallRow): Tables['mcp_calls'] {
 
 function toStored(row: Selectable<Tables['mcp_calls']> & ActionColumns): StoredMcpCall {
   const { id: key, scope, digest, identity, message } = row;
+  const { warning, concern, ...details } = JSON.parse(row.details) as Details;
   return {
-    ...(JSON.parse(row.details) as Pick<McpCallRow, 'session' | 'lastSession' | 'definition'>),
+    ...details,
+    concern: warning ?? readLegacyWarnings(concern)[0],
     key,
     scope,
     digest,

@@ -45,8 +45,13 @@ export async function holdOpenWork(
       for (const { id, state: text } of page) {
         const before = JSON.parse(text) as RequestState;
         if (before.draft?.status !== 'pending' && before.draft?.status !== 'approved') continue;
-        const cause = `The backup of ${backupAt} was restored. This action may have happened after it.`;
-        const question = before.draft.status === 'pending' && before.question && warnApprovers(before.question, cause);
+        const cause = {
+          code: 'restored',
+          text: `The backup of ${backupAt} was restored. This action may have happened after it.`,
+          backupAt,
+        } as const;
+        const question =
+          before.draft.status === 'pending' && before.question && warnApprovers(before.question, cause, before.draft);
         // The version stays, because workflows recognize a database that is older than Temporal by it.
         const state = { ...before, ...(question && { question }), draft: holdDraft(before.draft, backupAt) };
         await tx

@@ -44,7 +44,7 @@ function call(session: string, name: string, input: JsonObject, options: Options
     rules,
     { server: 'bank', name, isReading: false, folder: rules.folder },
     input,
-    { concern },
+    { concern: concern === undefined ? undefined : { code: 'other', text: concern } },
   );
   const given = ToolCall.parse({ session, tool, input, key, callId: key, attempt: randomUUID(), ...more });
   return world.calls.govern('support', given, {}, entrance);

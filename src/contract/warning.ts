@@ -1,0 +1,29 @@
+/**
+ * Something that approvers should know before they decide. Programs read `text` in a request's `context.concern` or
+ * `context.found`, while screens and logic use the code and its values. Those are stored in `question.warnings`, because
+ * the context belongs to the requester, and goes into the ledger.
+ */
+export type Warning = { readonly text: string } & (
+  | PossibleDuplicates
+  | { readonly code: 'already_ran' | 'may_have_run'; readonly at: string }
+  /** An identical MCP call has run and its answer was lost, or it had no answer yet. */
+  | { readonly code: 'answer_lost' | 'unanswered' }
+  /** An identical MCP call has ended with an error. `erred` leaves its outcome open. */
+  | { readonly code: 'erred' | 'failed'; readonly error: string }
+  | { readonly code: 'facts_changed'; readonly paths: readonly string[]; readonly more: number }
+  | { readonly code: 'tool_new' | 'tool_changed'; readonly diff: string }
+  | { readonly code: 'gap'; readonly from: string; readonly until: string }
+  | { readonly code: 'restored'; readonly backupAt: string }
+  /** Meant for the developer, so approvers don't see it. */
+  | { readonly code: 'advice' }
+  /** Shown as it's written. `similar_action` is labelled as a possible duplicate. */
+  | { readonly code: 'other' | 'similar_action' }
+  /** Stored without a code, by 0.5.0 or earlier. */
+  | { readonly code: 'legacy' }
+);
+
+export interface PossibleDuplicates {
+  readonly code: 'possible_duplicate';
+  /** The actions that the call may duplicate. */
+  readonly ids: readonly string[];
+}

@@ -1,0 +1,36 @@
+import type { JsonObject } from '../../contract/json.ts';
+import type { PossibleDuplicates, Warning } from '../../contract/warning.ts';
+import { asText } from '../../values/own-value.ts';
+import type { CallState } from '../call/call-state.ts';
+import { readLegacyWarnings } from '../legacy-warnings.ts';
+import type { RequestState } from './request-state.ts';
+
+/** Returns the warnings with which approvers were asked. */
+export function listRequestWarnings({ question, draft }: Pick<RequestState, 'question' | 'draft'>): readonly Warning[] {
+  if (question === undefined) return [];
+  const { concern, found } = question.subject.context;
+  return (
+    question.warnings ?? [...readLegacyWarnings(asText(concern), draft?.call), ...readLegacyWarnings(asText(found))]
+  );
+}
+
+/** Returns the warnings that make a call need approval, whatever rule or standing approval covers it. */
+export function listConcerns(call: CallState): readonly Warning[] {
+  return call.concerns ?? readLegacyWarnings(call.concern, call);
+}
+
+export function findDuplicateWarning(warnings: readonly Warning[]): (Warning & PossibleDuplicates) | undefined {
+  return warnings.find((warning) => warning.code === 'possible_duplicate');
+}
+
+/** Returns the warnings of a request that has only sentences, such as a detector's findings. */
+export function listPlainWarnings({ concern, found }: JsonObject): Warning[] {
+  return [concern, found].flatMap((text) => (typeof text === 'string' ? { code: 'other', text } : []));
+}
+
+/** Returns the text that programs read. A diff runs to the end of it, so it comes last. */
+export function joinWarnings(warnings: readonly Warning[]): string | undefined {
+  const sentences = warnings.filter((warning) => !('diff' in warning)).map(({ text }) => text);
+  const diffs = warnings.filter((warning) => 'diff' in warning).map(({ text }) => text);
+  return [sentences.join(' '), ...diffs].filter((text) => text !== '').join('\n') || undefined;
+}
