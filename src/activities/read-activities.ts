@@ -3,6 +3,7 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import { listKindNames } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import { agentWorkflowId } from '../contract/ids.ts';
+import { findNewDuplicates } from '../rules/display/duplicate-warnings.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
 import { toInboxItem } from '../policy/approval/inbox-item.ts';
@@ -48,6 +49,7 @@ export function createReadActivities({
       const item = question && toInboxItem(state, question);
       const review = item && (await readReview(item, store));
       const facts = item && (await readShownFacts(state, store));
+      const newDuplicates = await findNewDuplicates(state, store);
       const context = item && (await readCurrentContext(item, state, store));
       const described = item && (await describeCall({ ...item, ...omitUndefined({ facts }) }, state, store));
       const unused = await store.unusedApprovals.find(state, Date.now());
@@ -55,7 +57,9 @@ export function createReadActivities({
       const outcome = draft && toDispatchOutcome(draft, question !== undefined);
       return {
         workflowId,
-        ...(item && { item: { ...item, ...described, ...omitUndefined({ undelivered, review, facts, context }) } }),
+        ...(item && {
+          item: { ...item, ...described, ...omitUndefined({ undelivered, review, facts, context, newDuplicates }) },
+        }),
         ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused, continuedAs }) } }),
       };
     },

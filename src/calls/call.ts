@@ -175,9 +175,15 @@ export function digestContext({ given: { context } }: Call): string | undefined 
   return context && digestOf(context);
 }
 
-function describeGist({ given, sessionId }: Call): Pick<CallState, 'remarks' | 'gist'> {
-  const remarks = findComparedRemarks(given);
-  return remarks === undefined ? {} : { remarks, gist: digestGist(sessionId, given.tool, given.input, remarks) };
+/** Returns how a call with these arguments is compared with reworded ones. It's empty if the call isn't compared. */
+export function describeGist(
+  { given, sessionId }: Call,
+  { retryGroup }: Ruling,
+  input = given.input,
+): Pick<CallState, 'remarks' | 'gist' | 'retryGroup'> {
+  const remarks = retryGroup === undefined ? findComparedRemarks(given) : true;
+  if (remarks === undefined) return {};
+  return { remarks, retryGroup, gist: digestGist(retryGroup ?? sessionId, given.tool, input, remarks) };
 }
 
 /** Returns what an action stores of a call and its ruling. */
@@ -190,7 +196,7 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
   const warned = { concerns, note, concern: joinWarnings(concerns ?? []) };
   const judged = { rules, serverTool, followsApplied, hookTerms, doneAt, offersSession, alias: given.alias };
   const { earlier, warning, shownFacts } = ruling;
-  const compared = omitUndefined({ ...describeGist(call), earlier, warning, shownFacts });
+  const compared = omitUndefined({ ...describeGist(call, ruling), earlier, warning, shownFacts });
   const ruled = {
     ...citeRuling(ruling),
     ...warned,

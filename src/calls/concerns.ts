@@ -1,13 +1,19 @@
 import type { FactChange } from '../contract/approval/request.ts';
 import type { Warning } from '../contract/warning.ts';
-import { digestGist, findComparedRemarks, hasOnlyRemarks } from '../policy/call/remarks.ts';
+import { isOvertaken } from '../policy/call/overtaken.ts';
+import { hasOnlyRemarks } from '../policy/call/remarks.ts';
 import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasStarted } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
-import { isOvertaken, selectRepeatable, summarizeEarlier, warnOfRepeat } from '../policy/call/possible-repeat.ts';
+import {
+  needsWarning,
+  selectRepeatable,
+  summarizeEarlier,
+  toDuplicateWarning,
+} from '../policy/call/possible-repeat.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import type { Call } from './call.ts';
+import { describeGist, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import type { Ruling } from './ruling.ts';
 import type { Judged, Known } from './situation.ts';
@@ -24,7 +30,7 @@ export async function addConcerns(
 ): Promise<Ruling> {
   const { watched } = situation;
   const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
-  const { duplicates, ...repeat } = await findPossibleRepeat(call, input, situation.action?.state, deps);
+  const { duplicates, ...repeat } = await findPossibleRepeat(call, judged, input, situation.action?.state, deps);
   const changed = await findChangedFacts(call, judged, situation, deps);
 
   const concerns = [...(judged.concerns ?? [])];
@@ -68,32 +74,33 @@ function findExecution({ action, latest, sameArguments }: Known): string | undef
 }
 
 async function findPossibleRepeat(
-  { agent, given, sessionId, identity }: Call,
+  call: Call,
+  judged: Ruling,
   input: JsonObject,
   own: CallRequest | undefined,
   { store }: CallDeps,
 ): Promise<Pick<Ruling, 'seenGists' | 'earlier' | 'isOvertaken'> & { readonly duplicates?: Warning }> {
-  const remarks = findComparedRemarks(given);
-  if (remarks === undefined) return {};
-  const gists = [...new Set([given.input, input].map((each) => digestGist(sessionId, given.tool, each, remarks)))];
+  const { agent, given, identity } = call;
+  const gists = [...new Set([given.input, input].flatMap((each) => describeGist(call, judged, each).gist ?? []))];
+  if (gists.length === 0) return {};
   const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
   const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
 
   const others = selectRepeatable(alike, Date.now()).filter((other) => {
     if (other.draft.call.identity === identity) return false;
     // An approver has changed the other call into this one, so the two are equal calls.
-    if (identifyCall(agent, { ...given, input: getArguments(other.draft) }) === identity) return false;
+    if (
+      identifyCall(agent, { session: given.session, tool: given.tool, input: getArguments(other.draft) }) === identity
+    )
+      return false;
+    if (!needsWarning(other, input, judged.concerns)) return false;
     // The first call does not become a repeat because a second one waits.
     return own === undefined || other.createdAtMs < own.createdAtMs || hasStarted(other);
   });
   if (others.length === 0) return { seenGists };
   return {
     seenGists,
-    duplicates: {
-      code: 'possible_duplicate',
-      text: warnOfRepeat(others),
-      ids: others.map(({ requestId }) => requestId),
-    },
+    duplicates: toDuplicateWarning(others),
     earlier: summarizeEarlier(others),
     isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),
   };

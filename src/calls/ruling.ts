@@ -33,6 +33,7 @@ export interface Ruling extends Pick<
   | 'because'
   | 'concerns'
   | 'note'
+  | 'retryGroup'
   | 'earlier'
   | 'warning'
   | 'shownFacts'

@@ -26,4 +26,6 @@ export interface PossibleDuplicates {
   readonly code: 'possible_duplicate';
   /** The actions that the call may duplicate. */
   readonly ids: readonly string[];
+  /** Those that were approved already, each by the ID of the action that received the approval. */
+  readonly approvedIds: readonly string[];
 }

@@ -71,7 +71,7 @@ export async function prepareDeliveryMessage(
       digest,
       tokenHash: hashReplyToken(code),
       sentAt: time,
-      ...omitUndefined({ hidden: answerable.hidden }),
+      ...omitUndefined({ hidden: answerable.hidden, duplicates: request.newDuplicates?.join(' ') }),
       ...(isMail ? {} : { channel: channel.name }),
     });
   }

@@ -5,6 +5,7 @@ import { rewordReason } from '../judge/display/reword.ts';
 import { isOpen } from '../policy/approval/request-state.ts';
 import { readCallToShow } from '../policy/call/call-to-show.ts';
 import { MESSAGE_AUDIENCE, type MessageRequest } from '../policy/notification/message-request.ts';
+import { findNewDuplicates } from '../rules/display/duplicate-warnings.ts';
 import type { DisplayStore } from '../rules/display/show-calls.ts';
 import { listStoredWarnings, showCallRequest } from '../rules/display/show-request.ts';
 import type { Store } from '../store/open.ts';
@@ -24,6 +25,7 @@ export async function wordRequest(
   const stored = await store.requests.get(requestId);
   const state = stored?.state ?? { requestId, workflowId, createdAtMs: Date.parse(createdAt) };
   const record = readCallToShow(state, item);
+  const newDuplicates = await findNewDuplicates(state, store);
   const shown = await showCallRequest(item, state, store, MESSAGE_AUDIENCE);
   if (record === undefined || shown === undefined)
     return { ...item, shownWarnings: listStoredWarnings(item, state, MESSAGE_AUDIENCE.zone) };
@@ -33,6 +35,7 @@ export async function wordRequest(
   const because = rewordReason(asText(context['because']) ?? '');
   return {
     ...item,
+    ...(newDuplicates && { newDuplicates }),
     shownWarnings: warnings.map((warning) => ({ url: page && warning.link && page + warning.link.path, ...warning })),
     shownCall: {
       ...call,

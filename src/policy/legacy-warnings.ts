@@ -8,7 +8,9 @@ export function readLegacyWarnings(
   const warnings: Warning[] = [];
   if (repeatConcern !== '') {
     const ids = [...repeatConcern.matchAll(/\(action ([\w-]+)\)/g)].map(([, id = '']) => id);
-    warnings.push({ code: 'possible_duplicate', text: repeatConcern, ids });
+    const approved = /(?<!waits for approval|was rejected) \(action ([\w-]+)\)/g;
+    const approvedIds = [...repeatConcern.matchAll(approved)].map(([, id = '']) => id);
+    warnings.push({ code: 'possible_duplicate', text: repeatConcern, ids, approvedIds });
   }
   const text = stored?.replace(repeatConcern, '').replace(advice, '').trim();
   if (text) warnings.push({ code: 'legacy', text });

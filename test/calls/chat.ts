@@ -12,7 +12,7 @@ import { ToolCall, type ToolCallInput } from '../../src/contract/call/call.ts';
 import type { LaterOutcome } from '../../src/contract/call/due.ts';
 import type { WaitingCall } from '../../src/contract/call/waiting.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
-import type { CallRequest } from '../../src/policy/call/call-request.ts';
+import { getApprovalId, type CallRequest } from '../../src/policy/call/call-request.ts';
 import { hasStarted } from '../../src/policy/call/call-status.ts';
 import type { LaterCall } from '../../src/policy/call/later-call.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
@@ -25,7 +25,7 @@ import { Withdrawer } from './withdrawer.ts';
 // A model cancels the flight of its chat in three wordings, or cancels three of its seats. The flight is a fact, which
 // can change at any time.
 export const REASONS = ['ill', 'sick', 'unwell'];
-const RULES = { allow: 'allow: [{ tool: cancel }]', ask: 'ask: [{ tool: cancel, approvers: [ana] }]' };
+const RULES = { allow: 'allow: [{ tool: cancel }]', ask: 'ask: [{ tool: cancel, approvers: [ana, ben] }]' };
 const SESSION = 's';
 
 export interface ChatSetup {
@@ -48,7 +48,7 @@ interface OpenWithdrawal {
   readonly dueIds: readonly string[];
 }
 
-/** One chat with its model, its customer, its approver and three pollers. It checks each claim and each outcome. */
+/** One chat with its model, its customer, two approvers and three pollers. It checks each claim and each outcome. */
 export class Chat {
   flight = 'A';
   readonly agent = `agent-${randomUUID()}`;
@@ -64,8 +64,10 @@ export class Chat {
   private readonly due: DueCalls;
   private readonly attempts: Attempts;
   private readonly holders = new Map<string, Caller>();
-  /** For each approval: the flight that the request showed, and the actions that had started. */
-  private readonly approvals = new Map<string, { flight: unknown; started: string[] }>();
+  /** For each approval: its approver, the flight that the request showed, and the actions that had started. */
+  private readonly approvals = new Map<string, { by: string; flight: unknown; started: string[] }>();
+  /** For each request: the approvals that its approver could know of from reading it. */
+  private readonly known = new Map<string, string[]>();
   /** For each wording: the last ID that the model was told to wait for. */
   private readonly toldIds = new Map<number, string>();
   /** The end of the delay of each action that has failed temporarily. */
@@ -145,21 +147,26 @@ export class Chat {
     this.delays.clear();
   }
 
-  /** Decides one of the open requests. Returns false if none is open. */
-  async decide(index: number, verdict: 'approve' | 'reject'): Promise<boolean> {
+  /**
+   * Decides one of the open requests. Returns false if none is open. Ana reads the request just before she decides,
+   * while Ben answers the message that he got when it was opened.
+   */
+  async decide(index: number, verdict: 'approve' | 'reject', by: 'ana' | 'ben' = 'ana'): Promise<boolean> {
     const { store, client } = this.deps;
-    const identities = REASONS.map((_, each) => this.send({ input: this.toInput(each) }).call.identity);
-    const actions = await Promise.all(identities.map((identity) => store.toolCalls.listEqual(identity, '')));
-    const open = actions.flat().flatMap(({ state }) => (state.draft.status === 'pending' ? [state] : []));
+    const open = (await this.listActions()).filter(({ draft }) => draft.status === 'pending');
     const request = open[index % open.length];
     if (request === undefined) return false;
     const id = request.requestId;
     await startWorkflow(client, request);
     await until('the question', async () => (await this.read(id)).question);
     const facts = await store.callLog.getFacts(id);
-    this.approvals.set(id, { flight: facts?.context['flight'], started: await this.listStarted() });
+    this.approvals.set(id, { by, flight: facts?.context['flight'], started: await this.listStarted() });
     if ((await store.callLog.listFactChanges(id)).length > 0) this.seen.add('changed facts');
-    await castVote(createMandate(client), id, { by: 'ana', verdict, reason: 'Checked' });
+    const mandate = createMandate(client);
+    const despite = by === 'ana' ? (await mandate.request(id)).newDuplicates : undefined;
+    if (by === 'ana') this.known.set(id, await this.listApproved());
+    if (despite !== undefined) this.seen.add('warning that came later');
+    await castVote(mandate, id, { by, verdict, reason: 'Checked', ...(despite && { despite }) });
     await until('the decision', async () => (await this.read(id)).draft.status !== 'pending');
     return true;
   }
@@ -210,7 +217,10 @@ export class Chat {
     const base = { session: SESSION, tool: 'cancel', later: true, context: { flight: this.flight } };
     const given = ToolCall.parse({ ...base, attempt: randomUUID(), ...call });
     const entrance = createFrameworkEntrance(given, async () => loadRulesText('rules.yaml', RULES[this.setup.verdict]));
-    return new Caller(createCall({ agent: this.agent, given, entrance, connection: {} }, [{ id: 'ana' }]), this.deps);
+    return new Caller(
+      createCall({ agent: this.agent, given, entrance, connection: {} }, [{ id: 'ana' }, { id: 'ben' }]),
+      this.deps,
+    );
   }
 
   private async lease(index: number, dueId: string): Promise<void> {
@@ -260,6 +270,7 @@ export class Chat {
 
   private async advance(caller: Caller): Promise<void> {
     await caller.advance();
+    if (this.setup.isReworded) await this.noteNewRequests();
     if (caller.answer !== 'run') return;
     const started = await this.listStarted();
     const { input, context, dueId } = caller.call.given;
@@ -271,6 +282,12 @@ export class Chat {
 
     if (this.holders.has(caller.id) || started.some(isEqualCall)) this.faults.push('double');
     if (repeated.some((id) => approval?.started.includes(id) !== true)) this.faults.push('unasked repeat');
+    for (const id of repeated) {
+      const otherId = getApprovalId(await this.read(id));
+      const approvedBoth = this.approvals.get(otherId)?.by === approval?.by;
+      const wasWarned = this.known.get(question?.approvedIn ?? caller.id)?.includes(otherId) === true;
+      if (!approvedBoth && !wasWarned) this.faults.push('unwarned repeat');
+    }
     if (needsApproval && approval?.flight !== context?.['flight']) this.faults.push('unseen facts');
     if (Date.now() < (this.delays.get(draft.call.replaces ?? '') ?? 0)) this.faults.push('attempt during the delay');
     this.holders.set(caller.id, caller);
@@ -286,6 +303,24 @@ export class Chat {
     if (this.attempts.addReport(caller.id, report, retryAt)) this.seen.add('last attempt');
     if (retryAt !== undefined) this.delays.set(caller.id, Date.parse(retryAt));
     return retryAt !== undefined;
+  }
+
+  private async noteNewRequests(): Promise<void> {
+    for (const { requestId, draft } of await this.listActions())
+      if (draft.status === 'pending' && !this.known.has(requestId))
+        this.known.set(requestId, await this.listApproved());
+  }
+
+  private async listApproved(): Promise<string[]> {
+    const actions = await this.listActions();
+    return actions.filter(({ draft }) => draft.status !== 'pending').map(getApprovalId);
+  }
+
+  /** Returns the latest action of each wording. */
+  private async listActions(): Promise<CallRequest[]> {
+    const identities = REASONS.map((_, each) => this.send({ input: this.toInput(each) }).call.identity);
+    const actions = await Promise.all(identities.map((identity) => this.deps.store.toolCalls.listEqual(identity, '')));
+    return actions.flat().map(({ state }) => state);
   }
 
   private listDue(): Promise<LaterCall[]> {

@@ -55,6 +55,7 @@ const EVENTS = {
   'give back': (chat, index) => pollUntil(chat, index, () => false, 'unstarted'),
   'pass delays': (chat) => chat.passDelays(),
   approve: (chat, index) => chat.decide(index, 'approve'),
+  'approve by email': (chat, index) => chat.decide(index, 'approve', 'ben'),
   reject: (chat, index) => chat.decide(index, 'reject'),
   kill: (chat, index) => chat.loseLease(index, true),
   stall: (chat, index) => chat.loseLease(index, false),
@@ -105,9 +106,9 @@ async function play(chat: Chat, events: readonly ChatEvent[]): Promise<void> {
 
 const aVerdict = fc.constantFrom('allow', 'ask');
 
-it('no sequence of rewordings, changed facts and killed pollers runs a call unasked, or loses its end', async () => {
+it('no sequence of rewordings, approvers, changed facts and killed pollers runs a call unasked, or loses its end', async () => {
   const seen = new Set<string>();
-  const steps = { call: 4, 'models step': 4, poll: 5, 'pollers step': 11, approve: 6 };
+  const steps = { call: 4, 'models step': 4, poll: 5, 'pollers step': 11, approve: 3, 'approve by email': 3 };
   const mishaps = { kill: 1, stall: 1, 'change facts': 2, fail: 1, reject: 1 };
   const retries = { 'fail temporarily': 1, 'call fails temporarily': 1, 'pass delays': 2, 'withdraw one': 1 };
   const events = fc.array(anEvent({ ...steps, ...mishaps, ...retries }), { minLength: 40, maxLength: 50 });
@@ -124,10 +125,23 @@ it('no sequence of rewordings, changed facts and killed pollers runs a call unas
     'plan',
     'kill',
   );
-  const examples: [ChatSetup['verdict'], ChatEvent[]][] = [['ask', [...changesFacts, ...toEvents(1, 'call')]]];
-  await fc.assert(property, { examples, numRuns: 9, endOnFailure: true });
+  const bothWait = [...toEvents(0, 'call'), ...toEvents(1, 'call')];
+  const examples: [ChatSetup['verdict'], ChatEvent[]][] = [
+    ['ask', [...changesFacts, ...toEvents(1, 'call')]],
+    ['ask', [...bothWait, ...toEvents(1, 'approve', 'call'), ...toEvents(0, 'approve by email', 'call')]],
+    ['ask', [...bothWait, ...toEvents(0, 'approve', 'call'), ...toEvents(1, 'approve by email', 'call')]],
+    ['ask', [...bothWait, ...toEvents(1, 'approve by email', 'call'), ...toEvents(0, 'approve', 'call')]],
+  ];
+  await fc.assert(property, { examples, numRuns: examples.length + 8, endOnFailure: true });
   expect([...seen]).toEqual(
-    expect.arrayContaining(['claim by a poller', 'repeat', 'changed facts', 'kill', 'delivery']),
+    expect.arrayContaining([
+      'claim by a poller',
+      'repeat',
+      'warning that came later',
+      'changed facts',
+      'kill',
+      'delivery',
+    ]),
   );
 });
 

@@ -33,6 +33,8 @@ export interface Action {
   warning?: string | undefined;
   /** When the test has approved it, on the clock of `tick`. */
   approvedAt?: number | undefined;
+  /** The possible duplicates that were approved already when its request was opened. */
+  warnedOf?: readonly ToolCall[] | undefined;
   claimedAt?: number;
   /** Since when a call has waited for the decision, by `readClock`. */
   awaitedSince?: number | undefined;

@@ -9,7 +9,6 @@ import {
   isUnclaimed,
   listEqual,
   listExecutions,
-  mayHaveRun,
   tick,
   type Action,
 } from './actions.ts';
@@ -26,7 +25,7 @@ import {
 } from './answers.ts';
 import { awaitsTurn } from './due.ts';
 import { listChangedFacts } from './facts.ts';
-import { listReworded, summarizeEarlier } from './remarks.ts';
+import { listReworded, overtakes, summarizeEarlier } from './remarks.ts';
 import { findKeyReservation, isRetryDelayed } from './retry.ts';
 import type { State } from './state.ts';
 import type { Ruling } from './verdicts.ts';
@@ -72,7 +71,7 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   const needsPerson = ruling.verdict === 'ask' || isRepeat || hasChanged || watched !== undefined;
   const earlier = summarizeEarlier(reworded);
   if (call.attempt !== undefined && !(hasChanged && action.status === 'waiting')) action.context = call.context;
-  if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, earlier);
+  if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, reworded);
   if (action.status === 'waiting') return describeReview(action, call, earlier);
   if (awaitsTurn(state, action, call)) return describeTurn(action, call);
   return call.attempt === undefined ? describeAction(action, call) : claim(action, call, ruling);
@@ -80,10 +79,7 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
 
 /** Returns the action, or a new one if the approver has not seen what the call would do now. */
 function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruling): Action {
-  const { approvedAt = Infinity } = action;
-  const isOvertaken = listReworded(state.actions, call, action).some(
-    (other) => mayHaveRun(other) && (other.claimedAt ?? 0) > approvedAt,
-  );
+  const isOvertaken = listReworded(state.actions, call, action).some((other) => overtakes(other, action));
   // A poll may repeat old facts, and another session has other facts.
   const isFresh = call.attempt !== undefined && action.call.session === call.session;
   const isCompared = action.status === 'waiting' ? isFresh : action.approvedAt !== undefined;
@@ -98,7 +94,7 @@ function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruli
   renewed.edits = action.edits;
   renewed.changedFacts = changedFacts;
   renewed.warning = adviseOnFacts(changedFacts, action.changedFacts);
-  state.ask(renewed, ruling, summarizeEarlier(listReworded(state.actions, call, renewed)));
+  state.ask(renewed, ruling, listReworded(state.actions, call, renewed));
   return renewed;
 }
 
@@ -169,6 +165,7 @@ function createAction(state: State, call: ToolCall, before: Action | undefined):
   const { session } = before.approvedAt === undefined ? call : before.call;
   const action = state.replace(before, { ...call, session });
   action.approvedAt = before.approvedAt;
+  action.warnedOf = before.warnedOf;
   action.context = before.context;
   return action;
 }

@@ -74,6 +74,16 @@ export function listReworded(actions: readonly Action[], call: ToolCall, own: Ac
   });
 }
 
+/** Returns whether a possible duplicate has started, and the approver of `own` may not have known that. */
+export function overtakes(other: Action, own: Action): boolean {
+  if (own.approvedAt === undefined || !mayHaveRun(other)) return false;
+  if ((other.claimedAt ?? 0) > own.approvedAt) return true;
+  if (own.warnedOf?.some((call) => isEqualCall(call, other.call)) === true) return false;
+  // The test is the only approver. The later request has warned it, unless it took an edit to make the two alike.
+  const [ownGist, otherGist] = [own, other].map(({ call }) => listGists(call, call.input)[0]);
+  return other.approvedAt === undefined || ownGist !== otherGist;
+}
+
 /** Returns the state that matters most to the user, among those of the calls that a model may have duplicated. */
 export function summarizeEarlier(others: readonly Action[]): EarlierCall | undefined {
   const states = others.map((other) => (mayHaveRun(other) || other.status === 'rejected' ? other.status : 'open'));

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import { getMoment, toRecord, type Action, type EarlierCall, type Moment } from './actions.ts';
+import { getMoment, toRecord, type Action, type Moment } from './actions.ts';
+import { summarizeEarlier } from './remarks.ts';
 import type { RecordedCall, RecordedStatus } from './types.ts';
 import { findRuling, type Choice, type Ruling } from './verdicts.ts';
 
@@ -108,11 +109,14 @@ export class State {
   }
 
   /** Opens the request of an action. The test decides only after the call has its answer, as a person would. */
-  ask(action: Action, { show }: Ruling, earlier: EarlierCall | undefined): void {
+  ask(action: Action, { show }: Ruling, reworded: readonly Action[]): void {
     if (action.status === 'waiting') return;
     action.status = 'waiting';
     action.show = show;
-    action.earlier = earlier;
+    action.earlier = summarizeEarlier(reworded);
+    action.warnedOf = reworded
+      .filter(({ status }) => status !== 'waiting' && status !== 'rejected')
+      .map(({ call }) => call);
     const { onRequest } = this;
     Promise.resolve()
       .then(() => onRequest?.(toRecord(action)))

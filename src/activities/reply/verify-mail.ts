@@ -3,6 +3,7 @@ import type { AuthorVerification, VerifyInput } from '../../contract/approval/pr
 import { canonicalize } from '../../contract/canonical.ts';
 import { SLACK_MS } from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 
 /**
  * Returns who answered a message, from a proof of the form `mail.<decisionId>`. The proof only names a stored
@@ -12,7 +13,7 @@ export async function verifyAuthorOfMessageReply(
   { requestId, createdAt, decision }: VerifyInput,
   store: Pick<Store, 'mails' | 'principals'>,
 ): Promise<AuthorVerification> {
-  const { proof = '', verdict, reason, by, edits, group } = decision;
+  const { proof = '', verdict, reason, by, edits, group, despite } = decision;
   const decisionId = proof.startsWith(MAIL_PROOF_PREFIX) ? proof.slice(MAIL_PROOF_PREFIX.length) : '';
   // The id is untrusted, and databases reject some characters.
   const found = DECISION_ID.test(decisionId) ? await store.mails.getDecision(decisionId) : undefined;
@@ -27,7 +28,8 @@ export async function verifyAuthorOfMessageReply(
     (by === undefined || by === found.principal) &&
     (decision.decisionId === undefined || decision.decisionId === decisionId) &&
     canonicalize(found.edits ?? null) === canonicalize(edits ?? null) &&
-    group === undefined;
+    group === undefined &&
+    despite === undefined;
   if (!isSame) {
     const message = `The decision on request ${requestId} differs from the approver's reply that it refers to, so it does not count. Decide with: mandate approve ${requestId}`;
     return createRefusal('NotAnApprover', message);
@@ -57,6 +59,7 @@ export async function verifyAuthorOfMessageReply(
         : { kind: 'channel', channel, account: message?.address ?? '', messageId },
     decisionId,
     digest: found.digest,
+    ...omitUndefined({ despite: message?.duplicates?.split(' ') }),
     attestedAt: found.receivedAt,
   };
 }

@@ -29,6 +29,7 @@ interface DecideOptions {
   readonly digest?: string;
   readonly group?: string;
   readonly edit?: readonly string[];
+  readonly despite?: string;
   readonly session?: boolean;
   readonly as?: string;
   readonly json?: boolean;
@@ -45,6 +46,10 @@ export function addApproveCommand(program: Command): void {
     .option(
       '--session',
       'also approve the same hook call, or the same MCP tool, for the rest of the session (default: once)',
+    )
+    .option(
+      '--despite <ids>',
+      'confirm that you know of these possible duplicates, from: mandate inbox ID (default: none)',
     )
     .option('--reason <text>', 'show this reason to others, and record it in the ledger (default: none)')
     .addHelpText(
@@ -108,7 +113,10 @@ async function runDecision(
       const given = parseEditOptions(options.edit, item?.action.payload);
       const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
       const digest = options.digest ?? (item && requireSingleDigest(item));
-      const decision = { verdict, ...omitUndefined({ reason, digest, group, edits }) };
+      const decision = {
+        verdict,
+        ...omitUndefined({ reason, digest, group, edits, despite: options.despite?.split(',') }),
+      };
       const before = !json && item && given ? await takeSnapshot(mandate, item) : undefined;
       const decided = await mandate.decide(requestId, decider.attribute(requestId, decision));
       const edited = item && edits && isDecisionStored(decided) ? previewEdit(item.action, edits) : undefined;

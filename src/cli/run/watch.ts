@@ -335,12 +335,12 @@ export class Watcher {
 
   private async submitDecision(
     mandate: Mandate,
-    { requestId, digest }: InboxItem,
+    { requestId, digest, newDuplicates: despite }: InboxItem,
     decision: Pick<DecisionRequest, 'verdict' | 'reason' | 'edits'>,
   ): Promise<DecisionOutcome['outcome'] | undefined> {
     const { decider, screen, printEventIfJson } = this.options;
     if (decider === undefined) return undefined;
-    const signed = decider.attribute(requestId, { ...decision, digest });
+    const signed = decider.attribute(requestId, { ...decision, digest, ...(despite && { despite }) });
     const answer = await mandate.decide(requestId, signed);
     printEventIfJson({ type: 'decision', requestId, ...answer });
     // The event of an accepted decision follows.

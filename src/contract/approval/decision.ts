@@ -3,7 +3,7 @@ import { Digest } from '../canonical.ts';
 import { summarizeIssues } from '../issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { Text } from '../text.ts';
-import { Edits, Verdict } from './terms.ts';
+import { Despite, Edits, Verdict } from './terms.ts';
 import { omitNullFields } from '../../values/omit-null-fields.ts';
 import { explainExtraArguments } from '../message-arguments.ts';
 
@@ -32,6 +32,7 @@ const FIELDS = {
   ).exactOptional(),
   group: Id.exactOptional(),
   edits: Edits.exactOptional(),
+  despite: Despite.exactOptional(),
   /** Proves that the decision is from `by`. */
   proof: LongText.exactOptional(),
 };

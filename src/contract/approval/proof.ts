@@ -30,6 +30,8 @@ export type AuthorVerification = (
       readonly decisionId?: string;
       /** The digest that the person saw, if the channel knows it more reliably than the message. */
       readonly digest?: string;
+      /** The possible duplicates that the person was warned of, if the channel knows them. */
+      readonly despite?: string[];
       /** When a trusted gateway received the decision. */
       readonly attestedAt?: string;
     }
@@ -65,4 +67,5 @@ export interface ProvenDecision {
   readonly reason?: string;
   readonly group?: string;
   readonly edits?: Edits;
+  readonly despite?: string[];
 }

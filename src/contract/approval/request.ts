@@ -120,6 +120,11 @@ export const InboxItem = z.object({
   withdrawal: z.string().exactOptional(),
   /** The kind of the first warning with which approvers were asked, such as `possible_duplicate`. */
   warningCode: z.string().exactOptional(),
+  /**
+   * The possible duplicates of an open call that were approved after its approvers were asked. Once you have shown the
+   * warning, pass them in the decision's `despite`. Otherwise the call needs approval again.
+   */
+  newDuplicates: z.array(z.string()).exactOptional(),
   status: ApprovalStatus,
   /**
    * The `onTimeout` option that was applied, if `status` is `expired`. With `approve`, the action was approved

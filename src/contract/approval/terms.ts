@@ -165,6 +165,9 @@ const DigestSeen = z.custom<Digest>(
     'unless the action was never edited; show the current version and its digest with: mandate inbox REQUEST',
 );
 
+/** The request's `newDuplicates` that the approver has been warned of. */
+export const Despite = z.array(Name);
+
 /** One person's verified decision. It applies only to the digest that the person saw. */
 export const Decision = z
   .strictObject({
@@ -175,6 +178,7 @@ export const Decision = z
     digest: DigestSeen,
     group: Name.exactOptional(),
     edits: Edits.exactOptional(),
+    despite: Despite.exactOptional(),
   })
   .superRefine((decision, context) => {
     if (decision.verdict !== 'reject') return;

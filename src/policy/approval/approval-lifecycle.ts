@@ -162,11 +162,15 @@ export class ApprovalLifecycle {
     }
     const before = this.approval;
     const { proof: _proof, by: _said, ...said } = wire;
-    const { by, decisionId = said.decisionId, digest = said.digest, attestedAt } = verified;
+    const { by, decisionId = said.decisionId, digest = said.digest, despite = said.despite, attestedAt } = verified;
     // The sender of a signal gets no answer, so she would not learn that a reason is missing.
     const lacksReason = isSignal && said.verdict === 'reject' && !/\S/.test(said.reason ?? '');
     const reason = lacksReason ? NO_REASON : said.reason;
-    const message = completeDecision(before, { ...said, by, ...omitUndefined({ decisionId, digest, reason }) });
+    const message = completeDecision(before, {
+      ...said,
+      by,
+      ...omitUndefined({ decisionId, digest, reason, despite }),
+    });
     const attestedAtMs = Math.min(attestedAt === undefined ? atMs : Date.parse(attestedAt), atMs);
     let admitted: EditAdmission | undefined;
     const { state, answer } = applyDecision(before, message, Math.max(atMs, before.clockMs), {

@@ -175,9 +175,9 @@ export function applyEditsToPayload(action: Action, edits: Edits): Action {
 
 /** Counts a vote, and ends the request if the vote decides it. */
 function applyVote(state: ApprovalState, decision: Decision, group: string | undefined): ApprovalState {
-  const { by, decisionId, verdict, reason } = decision;
+  const { by, decisionId, verdict, reason, despite } = decision;
   const atMs = state.clockMs;
-  const vote: Vote = { by, decisionId, ...omitUndefined({ reason, group }), atMs };
+  const vote: Vote = { by, decisionId, ...omitUndefined({ reason, group, despite }), atMs };
   const accepted = [...state.accepted, { decision, atMs }];
   if (verdict === 'approve') {
     const approved = { ...state, accepted, approvals: [...state.approvals, vote] };

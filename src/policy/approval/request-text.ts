@@ -45,6 +45,7 @@ export function requestText(
     .join(', ');
   return formatRows([
     ...(call === undefined ? actionRequestRows(item, placeInRun) : codingAgentCallRequestRows(item, call, shown)),
+    ['to approve', item.newDuplicates && `mandate approve ${item.requestId} --despite ${item.newDuplicates.join(',')}`],
     ['digest', item.digest],
     ['risk', escapeOptional(item.risk)],
     ['reversible', reversibleText(item)],

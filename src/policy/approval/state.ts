@@ -37,6 +37,8 @@ export interface Vote {
   readonly reason?: string;
   /** The group that the vote counts for. */
   readonly group?: string;
+  /** The possible duplicates that the approver knew of, besides those in the request's own warning. */
+  readonly despite?: readonly string[];
   readonly atMs: number;
 }
 

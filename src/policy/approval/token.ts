@@ -69,9 +69,9 @@ export type Proven = ProvenAccess | ProvenDecision | ProvenRequest | ProvenOrder
 
 /** Returns the part of a received decision that its proof covers, or undefined if a required field is missing. */
 export function toSignableDecision(requestId: string, wire: IncomingDecision): ProvenDecision | undefined {
-  const { verdict, decisionId, digest, reason, group, edits } = wire;
+  const { verdict, decisionId, digest, reason, group, edits, despite } = wire;
   if (decisionId === undefined || digest === undefined) return undefined;
-  return { requestId, decisionId, verdict, digest, ...omitUndefined({ reason, group, edits }) };
+  return { requestId, decisionId, verdict, digest, ...omitUndefined({ reason, group, edits, despite }) };
 }
 
 /** Returns why the time of a proof does not fit the request and the arrival, or undefined. */

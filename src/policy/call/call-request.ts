@@ -80,9 +80,9 @@ export function digestAsRequested({ request, call }: CallDraft, input: JsonObjec
 
 /** Returns the gist of the arguments as approvers have changed them, if reworded calls are compared. */
 export function digestEditedGist(draft: CallDraft): string | undefined {
-  const { remarks, sessionId } = draft.call;
+  const { remarks, sessionId, retryGroup } = draft.call;
   if (remarks === undefined || findEdits(draft) === undefined) return undefined;
-  return digestGist(sessionId, getTool(draft), getArguments(draft), remarks);
+  return digestGist(retryGroup ?? sessionId, getTool(draft), getArguments(draft), remarks);
 }
 
 /** Returns whether approvers have allowed the tool of an action for the rest of its session. */

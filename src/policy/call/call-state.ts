@@ -56,6 +56,11 @@ interface CallOrigin {
   /** Set if reworded calls are compared: the tool's remarks, and the digest of the requested call without them. */
   readonly remarks?: Remarks | undefined;
   readonly gist?: string | undefined;
+  /**
+   * Set if the entrance knows which calls may be retries of each other. Reworded calls are then compared within that
+   * group instead of the session, whatever their keys.
+   */
+  readonly retryGroup?: string | undefined;
   /** The action that has ended before it could run, and whose calls with `later` now wait for this one. */
   readonly replaces?: string | undefined;
   /** How often the call has failed temporarily, in this action and in those that it replaces. */

@@ -1,8 +1,11 @@
+import { digestOf } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
+import type { Warning } from '../../contract/warning.ts';
 import { escapeControls, toEscapedJson } from '../../values/plain-text.ts';
 import { isErased } from '../retention.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
-import { getArguments, type CallRequest } from './call-request.ts';
+import { getApprovalId, getArguments, type CallRequest } from './call-request.ts';
 import type { EarlierCall } from './call-state.ts';
 import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 
@@ -11,6 +14,7 @@ import { getCallStatus, hasStarted, keepsApproval } from './call-status.ts';
 
 const MAX_NAMED = 3;
 const MAX_ARGUMENTS_LENGTH = 300;
+const RETRY_WARNINGS: readonly Warning['code'][] = ['answer_lost', 'unanswered', 'erred'];
 
 /** Returns those of the actions with one gist that another call can repeat. */
 export function selectRepeatable(alike: readonly CallRequest[], nowMs: number): CallRequest[] {
@@ -26,12 +30,30 @@ function canBeRepeated(other: CallRequest, nowMs: number): boolean {
   return status !== 'failed' && status !== 'lapsed' && status !== 'withdrawn';
 }
 
-/** Returns whether one of the others has started since people approved an action, so that they could not know it. */
-export function isOvertaken({ question }: CallRequest, others: readonly CallRequest[]): boolean {
-  if (question === undefined) return false;
-  const { approvals, endedAtMs = Infinity } = question.approval;
-  const firstVoteMs = Math.min(endedAtMs, ...approvals.map(({ atMs }) => atMs));
-  return others.some((other) => hasStarted(other) && (other.draft.begunAtMs ?? 0) >= firstVoteMs);
+/**
+ * Identical calls only meet here if they came over MCP, where each has its own key. The later one already has a warning
+ * from its entrance, and the earlier one needs none until the later one starts.
+ */
+export function needsWarning(other: CallRequest, input: JsonObject, concerns: readonly Warning[] = []): boolean {
+  if (!isIdenticalRetry(other, input)) return true;
+  return hasStarted(other) && !concerns.some(({ code }) => RETRY_WARNINGS.includes(code));
+}
+
+export function isIdenticalRetry({ draft }: CallRequest, input: JsonObject): boolean {
+  return draft.call.retryGroup !== undefined && digestOf(draft.request.action.payload) === digestOf(input);
+}
+
+export function isApproved(other: CallRequest): boolean {
+  return !['pending', 'rejected'].includes(getCallStatus(other));
+}
+
+export function toDuplicateWarning(others: readonly CallRequest[]): Warning {
+  return {
+    code: 'possible_duplicate',
+    text: warnOfRepeat(others),
+    ids: others.map(({ requestId }) => requestId),
+    approvedIds: others.filter(isApproved).map(getApprovalId),
+  };
 }
 
 /** Returns the warning that is stored and sent to programs. People read `listDuplicateWarnings` instead. */

@@ -68,9 +68,9 @@ export function findComparedRemarks({ key, repeatable, remarks, later }: ToolCal
   return remarks === true || remarks.length > 0 ? remarks : undefined;
 }
 
-/** Returns the digest that calls share if they differ only in remarks. */
-export function digestGist(sessionId: string, tool: string, input: JsonObject, remarks: Remarks): string {
-  return digestOf([sessionId, tool, splitRemarks(input, remarks).others]);
+/** Returns the digest that calls in one scope, such as a session, share if they differ only in remarks. */
+export function digestGist(scope: string, tool: string, input: JsonObject, remarks: Remarks): string {
+  return digestOf([scope, tool, splitRemarks(input, remarks).others]);
 }
 
 /** Returns advice for the developer if a call has remarks, and the program has not said what a rewording means. */

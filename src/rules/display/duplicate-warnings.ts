@@ -1,10 +1,19 @@
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { Audience } from '../../judge/display/show-call.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findDuplicateWarning, listConcerns } from '../../policy/approval/warnings.ts';
-import { digestEditedGist, getTool, type CallRequest } from '../../policy/call/call-request.ts';
+import {
+  digestEditedGist,
+  getApprovalId,
+  getArguments,
+  getTool,
+  isCall,
+  type CallRequest,
+} from '../../policy/call/call-request.ts';
 import { getCallStatus } from '../../policy/call/call-status.ts';
-import { selectNamed, selectRepeatable } from '../../policy/call/possible-repeat.ts';
+import { wasAskedAbout } from '../../policy/call/overtaken.ts';
+import { isApproved, needsWarning, selectNamed, selectRepeatable } from '../../policy/call/possible-repeat.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { Store } from '../../store/open.ts';
 import { formatDateValue } from '../../values/date-text.ts';
@@ -29,8 +38,7 @@ export async function listDuplicateWarnings(
     const name = calls.get(other.requestId)?.name ?? '';
     const [status, consequence] = describeOther(other, effect, audience);
     const text = `Possible duplicate of “${name}”, which ${status}.${isPending ? ` ${consequence}` : ''}`;
-    const isApproved = !['pending', 'rejected'].includes(getCallStatus(other));
-    return { text, link: { name, path: findCallPage(other), isApproved } };
+    return { text, link: { name, path: findCallPage(other), isApproved: isApproved(other) } };
   });
   const more = others.length - named.length;
   return more === 0 ? warnings : [...warnings, { text: `This session has ${countText(more, 'more similar call')}.` }];
@@ -43,8 +51,21 @@ export async function listPossibleDuplicates(
   state: CallRequest,
   store: Pick<Store, 'toolCalls'>,
 ): Promise<CallRequest[]> {
-  const others = selectRepeatable(await listAlike(state, store), Date.now());
-  return others.filter((other) => other.draft.call.identity !== state.draft.call.identity);
+  const { identity, concerns } = state.draft.call;
+  return selectRepeatable(await listAlike(state, store), Date.now())
+    .filter((other) => other.draft.call.identity !== identity)
+    .filter((other) => needsWarning(other, getArguments(state.draft), concerns));
+}
+
+/** Returns a request's `newDuplicates`. Read them before the warnings, so that they include nothing that isn't shown. */
+export async function findNewDuplicates(
+  state: RequestState,
+  store: Pick<Store, 'toolCalls'>,
+): Promise<string[] | undefined> {
+  if (!isCall(state) || state.draft.status !== 'pending') return undefined;
+  const approved = (await listPossibleDuplicates(state, store)).filter(isApproved);
+  const ids = approved.filter((other) => !wasAskedAbout(state, other)).map(getApprovalId);
+  return ids.length === 0 ? undefined : ids.toSorted();
 }
 
 async function listWarned(

@@ -5,7 +5,7 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import { readEditRefusal } from '../../judge/display/refused-edit.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { isCall } from '../../policy/call/call-request.ts';
-import { listDuplicateWarnings } from '../../rules/display/duplicate-warnings.ts';
+import { findNewDuplicates, listDuplicateWarnings } from '../../rules/display/duplicate-warnings.ts';
 import { toAudience } from '../frame/clock.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { Fold } from '../frame/fold.tsx';
@@ -97,6 +97,8 @@ async function decide(submission: Submission): Promise<Response> {
   if (isFormError(decision)) return showProblem(submission, decision, 400);
   if (isResentAcceptedForm(form, decision, found.state)) return redirectAfterDecision(submission, undefined);
 
+  // An approval is only sent if its form has warned of these.
+  const despite = decision.verdict === 'approve' ? await findNewDuplicates(found.state, options.store) : undefined;
   if (decision.verdict === 'approve') {
     const patches = await readPatches(found.item.action, options.artifacts);
     if (findPatchProblem(patches) !== undefined)
@@ -120,7 +122,12 @@ async function decide(submission: Submission): Promise<Response> {
     answer,
     problem = '',
     detail,
-  } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, options.mandate);
+  } = await sendDecisionAsTokenOwner(
+    context.get('session').token,
+    id,
+    { ...decision, ...(despite && { despite }) },
+    options.mandate,
+  );
   if (answer?.outcome !== 'accepted') {
     const refusal = answer?.outcome === 'Invalid' ? readEditRefusal(answer.message ?? '') : undefined;
     if (refusal !== undefined) return showProblem(submission, placeEditRefusal(refusal, typed), 409);

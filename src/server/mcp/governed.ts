@@ -114,7 +114,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { session, agent, attempt, signal, checkCaller } = exchange;
   const { shared } = session;
   const { calls, openCalls, running } = shared;
-  const { key, digest, sent } = open;
+  const { key, digest, gist, sent } = open;
   const holder = digestOf(attempt);
   if (sent !== undefined && sent.holder !== holder && !running.has(sent.holder))
     await calls.markAbandoned(agent, sent, 'Mandate was interrupted during the call.');
@@ -136,7 +136,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   if (answer.status !== 'run') return toReply(answer, call, open, exchange);
   const { id, edits, reversible } = answer;
   const permit = { agent, key, id, attempt };
-  const note = { key, digest, id, holder, sentMs: Date.now() };
+  const note = { key, digest, gist, id, holder, sentMs: Date.now() };
   if (open.isLost) {
     const error = 'This call was sent before, but the record of it is lost.';
     await recordRun({ outcome: 'unknown', error, permit, isDelivered: false }, shared);
@@ -150,12 +150,12 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   }
   openCalls.sent.save(note);
   running.add(holder);
-  if (open.follows !== undefined) openCalls.markAnswered({ key: open.follows, digest });
+  if (open.follows !== undefined) openCalls.markAnswered({ key: open.follows, digest, gist });
   return { do: 'run', permit, edits, isReversible: reversible === true };
 }
 
 /** Tells the gate what is known about the calls that this one may be a retry of. */
-function withEarlierCalls({ entrance, earlierError }: McpCall, { concern }: OpenCall): Entrance {
+function withEarlierCalls({ entrance, earlierError }: McpCall, { key, concern, retryGroup = key }: OpenCall): Entrance {
   const note = concern === undefined && earlierError !== undefined ? warnOfError('failed', earlierError) : undefined;
   return {
     ...entrance,
@@ -164,7 +164,7 @@ function withEarlierCalls({ entrance, earlierError }: McpCall, { concern }: Open
       const { isIrreversible = ruling.serverTool?.isReading !== true, concerns = [] } = ruling;
       // A second execution does no harm.
       if (!isIrreversible) return ruling;
-      return { ...ruling, ...(concern && { concerns: [concern, ...concerns] }) };
+      return { ...ruling, retryGroup, ...(concern && { concerns: [concern, ...concerns] }) };
     },
   };
 }

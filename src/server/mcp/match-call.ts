@@ -1,6 +1,8 @@
 import { truncate } from '../../contract/text.ts';
 import type { Warning } from '../../contract/warning.ts';
-import { getCallStatus, type CallStatus } from '../../policy/call/call-status.ts';
+import { getArguments, getTool } from '../../policy/call/call-request.ts';
+import { getCallStatus, hasCallEnded, isReplaceable, type CallStatus } from '../../policy/call/call-status.ts';
+import { digestGist } from '../../policy/call/remarks.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 
@@ -57,6 +59,26 @@ export function matchCall(
   return { concern: { code: 'unanswered', text } };
 }
 
+/** Returns the group of the latest call that a new one may be a reworded retry of. The gate compares calls within it. */
+export function findRetryGroup(
+  { scope, gist }: Pick<McpCallRow, 'scope' | 'gist'>,
+  unfinished: readonly (StoredMcpCall & Pick<EqualCall, 'isAwaited'>)[],
+  nowMs: number,
+): string | undefined {
+  const repeated = unfinished.findLast((call) => {
+    const { action } = call;
+    // The gate is about to create its action.
+    if (action === undefined) return call.isAwaited;
+    const editedGist = digestGist(scope, getTool(action.draft), getArguments(action.draft), true);
+    if (call.gist !== gist && editedGist !== gist) return false;
+    if (call.isAwaited || !hasCallEnded(action)) return true;
+    const mayRunAgain = isReplaceable(action, nowMs);
+    const isDecided = hasStatus(call, 'done') || hasStatus(call, 'rejected');
+    return mayRunAgain || (isDecided && nowMs - getEndMs(call) < MISSED_MS);
+  });
+  return repeated?.retryGroup ?? repeated?.key;
+}
+
 export function warnOfError(code: 'erred' | 'failed', reported: string): Warning {
   const error = truncate(reported.replaceAll(/\s+/g, ' ').trim(), MAX_ERROR).toWellFormed();
   const consequence = code === 'erred' ? ' It may have taken effect. An approval executes it again.' : '';
@@ -72,10 +94,10 @@ function isContinued(call: EqualCall, session: string, nowMs: number): boolean {
   return call.isSent && ageMs < (call.lastSession === session ? MISSED_MS : RETRY_MS);
 }
 
-function hasStatus({ action }: EqualCall, status: CallStatus): boolean {
+function hasStatus({ action }: StoredMcpCall, status: CallStatus): boolean {
   return action !== undefined && getCallStatus(action) === status;
 }
 
-function getEndMs({ changedMs, settledMs = 0 }: EqualCall): number {
+function getEndMs({ changedMs, settledMs = 0 }: StoredMcpCall): number {
   return Math.max(changedMs, settledMs);
 }

@@ -1,15 +1,23 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { digestOf, sha256Hex } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import type { Warning } from '../../contract/warning.ts';
 import { identifyCall, type CallRequest } from '../../policy/call/call-request.ts';
+import { hasCallEnded, hasStarted } from '../../policy/call/call-status.ts';
+import { digestGist } from '../../policy/call/remarks.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { takeOverEarlierCalls } from './earlier-calls.ts';
-import { matchCall, MISSED_MS, type EqualCall } from './match-call.ts';
+import { findRetryGroup, matchCall, MISSED_MS, type EqualCall } from './match-call.ts';
 import { SentCalls, type SentCall } from './sent-calls.ts';
 
 // An answered call is kept in case its answer was lost in a restart.
 const ANSWERED_MS = 15 * 60_000;
+
+const LOST_REWORDING: Warning = {
+  code: 'similar_action',
+  text: 'A call that differs only in its wording was sent earlier, but Mandate has lost its record. If you approve, both may be carried out.',
+};
 
 /** A message of a client that calls a tool. */
 export interface CallMessage extends Pick<McpCallRow, 'scope' | 'session' | 'definition' | 'exactInput'> {
@@ -37,8 +45,8 @@ export class OpenCalls {
   readonly sent: SentCalls;
   private readonly store: Store;
   private readonly dataFolder: string;
-  private readonly awaited = new Map<string, Pick<CallMessage, 'attempt' | 'signal'> & { digest: string }>();
-  /** The last work on each group of equal calls. */
+  private readonly awaited = new Map<string, Pick<CallMessage, 'attempt' | 'signal'> & { turn: string }>();
+  /** The last work on each group of calls that differ only in remarks. */
   private readonly turns = new Map<string, Promise<unknown>>();
   private tidied: { readonly atMs: number; readonly done: Promise<void> } | undefined;
 
@@ -54,37 +62,33 @@ export class OpenCalls {
     const { mcpCalls } = this.store;
     const named = given.key === undefined ? undefined : await mcpCalls.get(given.key);
     const digest = named?.digest ?? digestOf([given.scope, given.tool, given.input]);
-    return this.inTurn(digest, async () => {
-      const created = createRow(given, digest);
-      const stored = named && (await mcpCalls.get(named.key));
-      const mayBeRetried = ({ key, isAwaited }: EqualCall): boolean =>
-        !isAwaited || given.rounds?.includes(key) !== true;
-      const match = stored
-        ? { continues: stored }
-        : matchCall(created, (await this.listEqual(given, created)).filter(mayBeRetried), Date.now());
-      const found: StoredMcpCall = 'continues' in match ? match.continues : { ...created, ...match };
+    const created = createRow(given, digest);
+    const turn = getTurn(named ?? created);
+    return this.inTurn(turn, async () => {
+      const found = (named && (await mcpCalls.get(named.key))) ?? (await this.findCall(given, created));
       const { message, lastSession, changedMs } = created;
       // People may have lifted a rejection.
       const isAnswered = found.isAnswered && found.rejectedIn === undefined;
-      const call = { ...found, message, lastSession, changedMs, isAnswered, rejectedIn: undefined };
+      const gist = (named ?? created).gist;
+      const call = { ...found, gist, message, lastSession, changedMs, isAnswered, rejectedIn: undefined };
       await mcpCalls.save(call);
       const sent = this.sent.get(call.key);
       const isLost = await this.isLost(sent);
-      this.awaited.set(call.key, { attempt: given.attempt, signal: given.signal, digest });
+      this.awaited.set(call.key, { attempt: given.attempt, signal: given.signal, turn });
       return { ...call, sent, isLost };
     });
   }
 
   release(key: string, attempt: string): void {
-    const digest = this.awaited.get(key)?.digest;
-    if (digest === undefined) return;
+    const turn = this.awaited.get(key)?.turn;
+    if (turn === undefined) return;
     // An equal message that arrived before the answer must still see that this client waits.
-    void this.inTurn(digest, async () => this.awaited.get(key)?.attempt === attempt && this.awaited.delete(key));
+    void this.inTurn(turn, async () => this.awaited.get(key)?.attempt === attempt && this.awaited.delete(key));
   }
 
   /** Saves the mark only after the answer is sent: a crash in between then repeats an answer, never a call. */
-  markAnswered(call: Pick<McpCallRow, 'key' | 'digest'>, rejectedIn?: string): void {
-    void this.inTurn(call.digest, async () => {
+  markAnswered(call: Pick<McpCallRow, 'key' | 'digest' | 'gist'>, rejectedIn?: string): void {
+    void this.inTurn(getTurn(call), async () => {
       await nextTurn();
       await this.store.mcpCalls.markAnswered(call.key, rejectedIn);
       this.sent.remove(call);
@@ -109,9 +113,44 @@ export class OpenCalls {
     return done;
   }
 
-  private async listEqual(given: CallMessage, created: McpCallRow): Promise<EqualCall[]> {
+  /** Returns the equal call that a message continues, or else `created` with the calls that it may be a retry of. */
+  private async findCall(given: CallMessage, created: McpCallRow): Promise<StoredMcpCall> {
+    const mayBeRetried = ({ key }: McpCallRow): boolean => !this.isAwaited(key) || given.rounds?.includes(key) !== true;
+    const notes = this.sent.list();
+    const equal = await this.listEqual(
+      given,
+      created,
+      notes.filter(({ digest }) => digest === created.digest),
+    );
+    const match = matchCall(created, equal.filter(mayBeRetried), Date.now());
+    const continued = 'continues' in match ? match.continues : undefined;
+    // A call that has ended without an effect starts anew, and a rewording may have run since.
+    const { action } = continued ?? {};
+    if (continued !== undefined && action !== undefined && (hasStarted(action) || !hasCallEnded(action)))
+      return continued;
+
+    const unfinished = (await this.store.mcpCalls.listUnfinished(created))
+      .filter((call) => call.key !== continued?.key && mayBeRetried(call))
+      .map((call) => ({ ...call, isAwaited: this.isAwaited(call.key) }));
+    const call: StoredMcpCall = continued ?? { ...created, ...match };
+    const retryGroup = findRetryGroup(created, unfinished, Date.now()) ?? call.retryGroup;
+    const reworded = notes.filter(({ gist, digest }) => gist === created.gist && digest !== created.digest);
+    return { ...call, retryGroup, concern: call.concern ?? (await this.warnOfLost(reworded)) };
+  }
+
+  /** The gate can't compare a call with one that a restored database has forgotten. */
+  private async warnOfLost(notes: readonly SentCall[]): Promise<Warning | undefined> {
+    for (const sent of notes)
+      if ((await this.isLost(sent)) || (await this.store.mcpCalls.get(sent.key)) === undefined) return LOST_REWORDING;
+    return undefined;
+  }
+
+  private isAwaited(key: string): boolean {
+    return this.awaited.get(key)?.signal.aborted === false;
+  }
+
+  private async listEqual(given: CallMessage, created: McpCallRow, notes: readonly SentCall[]): Promise<EqualCall[]> {
     const { mcpCalls } = this.store;
-    const notes = this.sent.list(created.digest);
     const calls = new Map((await mcpCalls.listEqual(created)).map((call) => [call.key, call]));
     for (const { key, sentMs } of notes.filter((note) => !calls.has(note.key))) {
       // A restored database lacks the row. Temporal may have brought the action back.
@@ -122,7 +161,7 @@ export class OpenCalls {
     for (const call of calls.values()) {
       const sent = notes.find(({ key }) => key === call.key);
       const isLost = await this.isLost(sent);
-      const isAwaited = this.awaited.get(call.key)?.signal.aborted === false;
+      const isAwaited = this.isAwaited(call.key);
       const noted = { isSent: sent !== undefined, hasErred: sent?.hasErred === true, isLost };
       equal.push({ ...call, isAnswered: call.isAnswered && !isLost, isAwaited, ...noted });
     }
@@ -135,12 +174,12 @@ export class OpenCalls {
     return draft?.begunAtMs === undefined || (draft.status === 'executing' && draft.call.holder !== sent.holder);
   }
 
-  /** Runs the work on equal calls one after the other, so that each sees what the one before has written. */
-  private inTurn<Result>(digest: string, work: () => Promise<Result>): Promise<Result> {
-    const result = (this.turns.get(digest) ?? Promise.resolve()).then(work);
-    const end = (): unknown => this.turns.get(digest) === turn && this.turns.delete(digest);
+  /** Runs the work on similar calls one after the other, so that each sees what the one before has written. */
+  private inTurn<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
+    const result = (this.turns.get(name) ?? Promise.resolve()).then(work);
+    const end = (): unknown => this.turns.get(name) === turn && this.turns.delete(name);
     const turn = result.then(end, end);
-    this.turns.set(digest, turn);
+    this.turns.set(name, turn);
     return result;
   }
 
@@ -157,6 +196,10 @@ export class OpenCalls {
   }
 }
 
+function getTurn({ gist, digest }: Pick<McpCallRow, 'gist' | 'digest'>): string {
+  return gist ?? digest;
+}
+
 function createRow(
   given: CallMessage,
   digest: string,
@@ -167,6 +210,7 @@ function createRow(
     key,
     scope,
     digest,
+    gist: digestGist(scope, tool, input, true),
     identity: identifyCall(agent, { session, tool, input, key }),
     message: digestOf(attempt),
     isAnswered: false,

@@ -8,6 +8,8 @@ export interface SentCall {
   readonly key: string;
   /** Equal calls share it. */
   readonly digest: string;
+  /** Calls that differ only in remarks share it. Missing in notes of 0.5.0 and earlier. */
+  readonly gist?: string | undefined;
   /** The action that was permitted. */
   readonly id: string;
   /** The digest of the attempt that has received the permit. */
@@ -25,9 +27,8 @@ export class SentCalls {
     this.folder = getMcpPath(dataFolder, 'sent');
   }
 
-  /** Returns the notes of equal calls, or all. */
-  list(digest?: string): SentCall[] {
-    return this.read((name) => digest === undefined || name.startsWith(toPrefix(digest)));
+  list(): SentCall[] {
+    return this.read(() => true);
   }
 
   get(key: string): SentCall | undefined {

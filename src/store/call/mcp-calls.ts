@@ -16,6 +16,10 @@ export interface McpCallRow {
   readonly scope: string;
   /** Equal calls share it. */
   readonly digest: string;
+  /** Calls that differ only in remarks share it. Missing in calls of 0.5.0 and earlier. */
+  readonly gist?: string | undefined;
+  /** The key of the first call that this one may be a retry of, reworded or not. */
+  readonly retryGroup?: string | undefined;
   /** Its actions share it. */
   readonly identity: string;
   /** The digest of the attempt that asked for it last. */
@@ -71,6 +75,17 @@ export function createMcpCalls(database: Database) {
           .where((eb) => eb.or([eb('answered', '=', 0), eb('message', '=', message), eb('rejectedIn', '=', session)])),
       ),
 
+    /** Returns the calls that a message may be a reworded retry of, oldest first. An edited one can have any gist. */
+    listUnfinished: ({ scope, gist = '', session }: Pick<McpCallRow, 'scope' | 'gist' | 'session'>) =>
+      list((query) =>
+        query
+          .where('scope', '=', scope)
+          // A literal condition, because databases don't use a partial index for parameters.
+          .where(sql<boolean>`(answered = 0 or rejected_in is not null)`)
+          .where((eb) => eb.or([eb('answered', '=', 0), eb('rejectedIn', '=', session)]))
+          .where((eb) => eb.or([eb('mcp_calls.gist', '=', gist), eb('editedGist', 'is not', null)])),
+      ),
+
     listUnanswered: (scope: string) => list((query) => query.where('scope', '=', scope).where('answered', '=', 0)),
 
     /** Returns the call to which an action belongs, also if that is not its latest one. */
@@ -124,10 +139,12 @@ export function createMcpCalls(database: Database) {
 
 type Query = ReturnType<typeof selectCalls>;
 
-interface Details extends Pick<McpCallRow, 'session' | 'lastSession' | 'definition' | 'exactInput' | 'follows'> {
-  readonly warning: Warning | undefined;
-  /** The warning's sentence, which is all that 0.5.0 and earlier read and write. */
-  readonly concern: string | undefined;
+interface Details extends Pick<
+  McpCallRow,
+  'session' | 'lastSession' | 'definition' | 'exactInput' | 'follows' | 'retryGroup'
+> {
+  /** Only a sentence in calls of 0.5.0 and earlier. */
+  readonly concern: Warning | string | undefined;
 }
 
 interface ActionColumns {
@@ -150,14 +167,15 @@ function selectCalls(db: Kysely<Tables>) {
 
 function toRow(call: McpCallRow): Tables['mcp_calls'] {
   const { key: id, scope, digest, identity, message, session, lastSession, definition, exactInput } = call;
-  const { concern: warning, follows } = call;
-  const details: Details = { session, lastSession, definition, exactInput, follows, warning, concern: warning?.text };
+  const { concern, follows, retryGroup } = call;
+  const details: Details = { session, lastSession, definition, exactInput, concern, follows, retryGroup };
   return {
     id,
     scope,
     digest,
     identity,
     message,
+    gist: call.gist ?? null,
     answered: call.isAnswered ? 1 : 0,
     rejectedIn: call.rejectedIn ?? null,
     changedAt: new Date(call.changedMs).toISOString(),
@@ -167,10 +185,11 @@ function toRow(call: McpCallRow): Tables['mcp_calls'] {
 
 function toStored(row: Selectable<Tables['mcp_calls']> & ActionColumns): StoredMcpCall {
   const { id: key, scope, digest, identity, message } = row;
-  const { warning, concern, ...details } = JSON.parse(row.details) as Details;
+  const { concern, ...details } = JSON.parse(row.details) as Details;
   return {
     ...details,
-    concern: warning ?? readLegacyWarnings(concern)[0],
+    concern: typeof concern === 'string' ? readLegacyWarnings(concern)[0] : concern,
+    gist: row.gist ?? undefined,
     key,
     scope,
     digest,

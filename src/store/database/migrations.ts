@@ -45,6 +45,7 @@ import { sessionOrder } from './migrations/0053-session-order.ts';
 import { entryIdOrder } from './migrations/0054-entry-id-order.ts';
 import { allowedRequests } from './migrations/0055-allowed-requests.ts';
 import { duplicateCalls } from './migrations/0056-duplicate-calls.ts';
+import { rewordedDuplicates } from './migrations/0057-reworded-duplicates.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -109,4 +110,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0054_entry_id_order': { ...entryIdOrder, worksFrom: '0053_session_order' },
   '0055_allowed_requests': { ...allowedRequests, worksFrom: '0053_session_order' },
   '0056_duplicate_calls': { ...duplicateCalls, worksFrom: '0053_session_order' },
+  // Older programs could run a possible duplicate without a warning, and wouldn't erase the values beside a sentence.
+  '0057_reworded_duplicates': rewordedDuplicates,
 };

@@ -353,6 +353,8 @@ export const TABLES = {
     channel: asNullable(text),
     /** The part of the request that the message does not show; null if it shows all. Its code then only rejects. */
     hidden: asNullable(text),
+    /** The request's `newDuplicates` when the message was written, separated by spaces. */
+    duplicates: asNullable(text),
   },
 
   /** Addresses that people linked to a channel, such as a phone. */
@@ -472,6 +474,7 @@ export const TABLES = {
     changedAt: text,
     /** What is not searched, as JSON. It has the arguments if they have large integers. */
     details: text,
+    gist: asNullable(text),
   },
 
   /** Each judged call of a framework or an MCP client, also a denied or a watched one. */

@@ -5,10 +5,11 @@ import type { Tables } from '../database/tables.ts';
 
 /** A message to one person, with the use of its code. */
 export type FoundMail = Tables['mails'];
-export type SentMail = Omit<Tables['mails'], 'usedAt' | 'usedBy' | 'channel' | 'hidden'> & {
+export type SentMail = Omit<Tables['mails'], 'usedAt' | 'usedBy' | 'channel' | 'hidden' | 'duplicates'> & {
   /** Missing for mail. */
   readonly channel?: string;
   readonly hidden?: string;
+  readonly duplicates?: string;
 };
 
 /** A decision in the answer to a message. */

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { sql } from 'kysely';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { getStoreLocation } from '../../../src/config/config.ts';
 import { getMcpPath, saveJson } from '../../../src/config/mcp/files.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
@@ -13,6 +13,7 @@ import { castVote } from '../../support/cast-vote.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { findFiles } from '../../support/erasure.ts';
 import { McpCalls } from '../../support/mcp-calls.ts';
+import { until } from '../../support/until.ts';
 
 const RULES = 'approvers: [ana]\nallow: [{ tool: bank/pay }, { tool: bank/note, irreversible: false }]';
 const HAPPENED: RunOutcome = { outcome: 'happened', result: { content: [] } };
@@ -100,6 +101,97 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
 
     expect(read(await mcp.ask('pay', input))).toContain('the record of it is lost');
     expect(read(await start().ask('pay', input))).toContain('Outcome unknown');
+  });
+
+  describe('with a reworded reason', () => {
+    const FAILED = { outcome: 'failed', error: 'declined' } as const;
+
+    function word(): Record<'bare' | 'wet' | 'damaged', JsonObject> {
+      const bare = { to: randomUUID(), amount: 40 };
+      return { bare, wet: { ...bare, reason: 'wet box' }, damaged: { ...bare, reason: 'damaged items' } };
+    }
+
+    /** Returns the request for which a call waits. */
+    async function findRequest(step: RelayStep) {
+      expect(read(step)).toContain('Waiting');
+      return until('the request', async () =>
+        (await world.client.inbox()).find(({ requestId }) => read(step).includes(requestId)),
+      );
+    }
+
+    it.each<[string, RunOutcome | undefined, boolean]>([
+      ['has timed out', TIMED_OUT, true],
+      ['has ended with an unclear error', { ...TIMED_OUT, hasEnded: true }, true],
+      ['has succeeded, but its answer was lost', HAPPENED, false],
+      ['is still running', undefined, false],
+    ])('needs approval in any session if the first call %s', async (_, outcome, isDelivered) => {
+      const [mcp, { bare, wet, damaged }] = [start(), word()];
+      const first = await mcp.ask('pay', wet);
+      if (outcome !== undefined) await mcp.end(first, outcome, isDelivered);
+
+      const { requestId, warningCode } = await findRequest(await mcp.ask('pay', damaged, { id: 'two' }));
+      expect(warningCode).toBe('possible_duplicate');
+      expect(read(await mcp.ask('pay', bare))).toContain('Waiting');
+      await castVote(world.client, requestId, { by: 'ana', verdict: 'approve' });
+      expect(read(await mcp.ask('pay', damaged, { id: 'two' }))).toBe('run');
+    });
+
+    it('runs if the first call was answered, can be undone, or had another amount', async () => {
+      const [mcp, { wet, damaged }] = [start(), word()];
+      await mcp.end(await mcp.ask('pay', wet), HAPPENED);
+      await mcp.end(await mcp.ask('pay', { ...wet, amount: 41 }), TIMED_OUT);
+      await mcp.end(await mcp.ask('note', wet), TIMED_OUT);
+
+      expect([await mcp.ask('pay', damaged), await mcp.ask('note', damaged)].map(read)).toEqual(['run', 'run']);
+    });
+
+    it('runs after a failure, and then holds back a retry of the failed call', async () => {
+      const [mcp, { wet, damaged }] = [start(), word()];
+      await mcp.end(await mcp.ask('pay', wet), FAILED, false);
+      await mcp.end(await mcp.ask('pay', damaged), TIMED_OUT);
+
+      expect(read(await mcp.ask('pay', wet))).toContain('Waiting');
+    });
+
+    it('runs only one of two calls that arrive together', async () => {
+      const [mcp, { wet, damaged }] = [start(), word()];
+      const steps = await Promise.all([mcp.ask('pay', wet), mcp.ask('pay', damaged)]);
+
+      expect(steps.filter((step) => step.do === 'run')).toHaveLength(1);
+    });
+
+    it('needs approval if only the data folder knows of the first call', async () => {
+      const [mcp, { wet, damaged }] = [start(), word()];
+      const id = await mcp.end(await mcp.ask('pay', wet), TIMED_OUT);
+      const database = await openDatabase(getStoreLocation(world.mandate.config));
+      await database.write((tx) =>
+        sql`delete from mcp_calls where identity = (select identity from tool_calls where id = ${id})`.execute(tx),
+      );
+      await database.close();
+
+      expect(await findRequest(await start().ask('pay', damaged))).toMatchObject({ warningCode: 'similar_action' });
+    });
+
+    it.each(['damaged', 'wet'] as const)(
+      "asks again if a colleague's approval has paid the copy that says %s",
+      async (wording) => {
+        const [mcp, words] = [new McpCalls(world, 'ask: [{ tool: bank/pay, approvers: [ana, ben] }]'), word()];
+        const steps = await Promise.all([mcp.ask('pay', words.wet), mcp.ask('pay', words[wording])]);
+        const [first, copy] = [await findRequest(steps[0]), await findRequest(steps[1])];
+        await castVote(world.client, copy.requestId, { by: 'ben', verdict: 'approve' });
+        const retries = await Promise.all([mcp.ask('pay', words.wet), mcp.ask('pay', words[wording])]);
+        await mcp.end(
+          retries.find((step) => step.do === 'run')!,
+          HAPPENED,
+        );
+        await castVote(world.client, first.requestId, { by: 'ana', verdict: 'approve' });
+
+        const renewed = await findRequest(await mcp.ask('pay', words.wet));
+        expect(renewed.warning).toContain(copy.requestId);
+        await castVote(world.client, renewed.requestId, { by: 'ana', verdict: 'approve' });
+        expect(read(await mcp.ask('pay', words.wet))).toBe('run');
+      },
+    );
   });
 
   it('takes over the open calls of 0.2.0, and deletes their files', async () => {

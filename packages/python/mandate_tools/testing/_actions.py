@@ -87,6 +87,8 @@ class Action:
     """For the developer."""
     approved_at: int | None = None
     """When the test has approved it, on the clock of `tick`."""
+    warned_of: Sequence[ToolCall] = ()
+    """The possible duplicates that were approved already when its request was opened."""
     claimed_at: int = 0
     awaited_since: float | None = None
     holder: str | None = None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import math
 import time
 
 from ._actions import Action, Fields, ToolCall, find_changes, is_same, list_equal, list_executions, tick
@@ -21,7 +20,7 @@ from ._answers import (
 )
 from ._due import awaits_turn
 from ._facts import list_changed_facts
-from ._remarks import list_reworded, summarize_earlier
+from ._remarks import list_reworded, overtakes, summarize_earlier
 from ._retry import find_key_reservation, is_retry_delayed
 from ._state import State
 from ._types import Verdict
@@ -69,7 +68,7 @@ def pass_gate(
     if call.attempt is not None and not (has_changed and action.status == "waiting"):
         action.context = call.context
     if needs_person and action.approved_at is None:
-        state.ask(action, verdict, earlier)
+        state.ask(action, verdict, reworded)
     if action.status == "waiting":
         return describe_review(action, call, earlier)
     if awaits_turn(state, action, call):
@@ -79,9 +78,7 @@ def pass_gate(
 
 def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdict) -> Action:
     """Returns the action, or a new one if the approver has not seen what the call would do now."""
-    approved_at = action.approved_at or math.inf
-    reworded = list_reworded(state.actions, call, action)
-    is_overtaken = any(other.may_have_run and other.claimed_at > approved_at for other in reworded)
+    is_overtaken = any(overtakes(other, action) for other in list_reworded(state.actions, call, action))
     # A poll may repeat old facts, and another session has other facts.
     is_fresh = call.attempt is not None and action.call.session == call.session
     is_compared = is_fresh if action.status == "waiting" else action.approved_at is not None
@@ -97,7 +94,7 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
     renewed.edits = action.edits
     renewed.changed_facts = changed_facts
     renewed.warning = advise_on_facts(changed_facts, action.changed_facts)
-    state.ask(renewed, verdict, summarize_earlier(list_reworded(state.actions, call, renewed)))
+    state.ask(renewed, verdict, list_reworded(state.actions, call, renewed))
     return renewed
 
 
@@ -180,6 +177,7 @@ def _create_action(state: State, call: ToolCall, before: Action | None) -> Actio
     requester = call if before.approved_at is None else before.call
     action = state.replace(before, dataclasses.replace(call, session=requester.session))
     action.approved_at = before.approved_at
+    action.warned_of = before.warned_of
     action.context = before.context
     return action
 

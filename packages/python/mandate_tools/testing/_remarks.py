@@ -65,6 +65,19 @@ def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Ac
     return [other for other in actions if is_reworded(other)] if gists else []
 
 
+def overtakes(other: Action, own: Action) -> bool:
+    """Returns whether a possible duplicate has started, and the approver of `own` may not have known that."""
+    if own.approved_at is None or not other.may_have_run:
+        return False
+    if other.claimed_at > own.approved_at:
+        return True
+    if any(call.equals(other.call) for call in own.warned_of):
+        return False
+    # The test is the only approver. The later request has warned it, unless it took an edit to make the two alike.
+    was_alike = _list_gists(own.call, own.call.input) == _list_gists(other.call, other.call.input)
+    return other.approved_at is None or not was_alike
+
+
 def summarize_earlier(others: list[Action]) -> str | None:
     """Returns the state that matters most to the user, among those of the calls that a model may have duplicated."""
     states = [other.status if other.may_have_run or other.status == "rejected" else "open" for other in others]

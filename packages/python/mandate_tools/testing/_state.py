@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any, Optional, Union
 
 from ._actions import Action, Fields, Moment, ToolCall
+from ._remarks import summarize_earlier
 from ._types import JudgedCall, Permission, RecordedCall, RecordedStatus, Verdict
 
 Choice = Callable[[JudgedCall], Optional[Union[Permission, Verdict]]]
@@ -124,11 +125,12 @@ class State:
             raise TypeError(f'The verdict for {call.tool} is {chosen!r}. Return "allow", "ask", "deny" or None.')
         return Verdict("ask")
 
-    def ask(self, action: Action, verdict: Verdict, earlier: str | None) -> None:
+    def ask(self, action: Action, verdict: Verdict, reworded: list[Action]) -> None:
         if action.status != "waiting":
             action.status = "waiting"
             action.show = verdict.show
-            action.earlier = earlier
+            action.earlier = summarize_earlier(reworded)
+            action.warned_of = [other.call for other in reworded if other.status not in ("waiting", "rejected")]
             self._opened.append(action)
 
     def announce_requests(self) -> None:
