@@ -1,4 +1,4 @@
-// Runs the tests that CI adds to `npm test`. Stops at the first real failure, and names the flaky and costly files.
+// Runs the tests that CI adds to `npm test`. Names the failed, flaky and costly files.
 import { readFileSync } from 'node:fs';
 import { execa } from 'execa';
 import pLimit from 'p-limit';
@@ -7,14 +7,15 @@ import { SlowestFiles } from '../../test/support/slowest-files.ts';
 import { mayRepeat } from './may-repeat.ts';
 
 const MODE = 'ci';
-const SHOWN_CAUSE = 2_000;
+const SHOWN_FILES = 10;
+const SHOWN_CAUSE = 1_000;
 
 // Vitest and its set-ups change the variables of this process.
 const env = { ...process.env };
 const oneAtATime = pLimit(1);
 const repetitions: Promise<void>[] = [];
 const flaky = new Set<TestModule>();
-let failure: TestModule | undefined;
+const failures: TestModule[] = [];
 
 const reporters = ['default', new SlowestFiles(), { onTestModuleEnd }];
 const vitest = await createVitest('test', { mode: MODE, watch: false, reporters });
@@ -33,16 +34,13 @@ function onTestModuleEnd(file: TestModule): void {
 }
 
 async function handleFailure(file: TestModule): Promise<void> {
-  if (failure !== undefined) return;
   const name = file.relativeModuleId;
   const source = readFileSync(file.moduleId, 'utf8');
   const failedTitles = [...file.children.allTests('failed')].map(({ fullName }) => fullName);
-  if (mayRepeat({ name, source, failedTitles }) && (await passesAgain(file))) {
-    flaky.add(file);
-    return;
-  }
-  failure = file;
-  await vitest.cancelCurrentRun('test-failure');
+  // Once the run has failed, a repetition would only delay its end.
+  const isFlaky = failures.length === 0 && mayRepeat({ name, source, failedTitles }) && (await passesAgain(file));
+  if (isFlaky) flaky.add(file);
+  else failures.push(file);
 }
 
 /** Repeats a file with new processes and servers, because the failure may have left something behind. */
@@ -56,10 +54,11 @@ async function passesAgain({ moduleId, relativeModuleId }: TestModule): Promise<
 
 function printSummary(): void {
   for (const file of flaky) console.log(`FLAKY: ${file.relativeModuleId} failed, and passed when it was repeated.`);
-  if (failure === undefined) return;
-  console.log(`FAILED: ${failure.relativeModuleId}. The remaining tests were cancelled.`);
   // A service may keep only the end of a long log.
-  console.log(describeCause(failure).slice(0, SHOWN_CAUSE));
+  for (const file of failures.slice(0, SHOWN_FILES))
+    console.log(`FAILED: ${file.relativeModuleId}\n${describeCause(file).slice(0, SHOWN_CAUSE)}`);
+  if (failures.length > SHOWN_FILES)
+    console.log(`These are the first ${SHOWN_FILES} of ${failures.length} failed files.`);
 }
 
 function describeCause(file: TestModule): string {

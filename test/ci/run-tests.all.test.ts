@@ -1,4 +1,4 @@
-import { existsSync, symlinkSync } from 'node:fs';
+import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -14,7 +14,7 @@ const FAILS_ONCE = `it('fails once', () => {
 /** Runs CI's tests in a project that has these files. */
 async function runTests(tests: Record<string, string>) {
   const files = Object.entries(tests).map(([name, code]) => [`${name}.test.mjs`, `import fs from 'node:fs';\n${code}`]);
-  const config = 'export default { cacheDir: ".cache", test: { globals: true, maxWorkers: 1 } };';
+  const config = 'export default { cacheDir: ".cache", test: { globals: true, maxWorkers: 1, isolate: false } };';
   const cwd = createFolder({ ...Object.fromEntries(files), 'vitest.config.mjs': config });
   symlinkSync(new URL('../../node_modules', import.meta.url), join(cwd, 'node_modules'));
   const program = await bundleProgram(new URL('../../scripts/ci/run-tests.ts', import.meta.url));
@@ -39,13 +39,14 @@ it.each([
   expect(await runTests({ page })).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(cause) });
 });
 
-it('stops after the first failure of the soak', async () => {
-  // Vitest starts the larger file first.
-  const { exitCode, stdout, cwd } = await runTests({
-    soak: FAILS_ONCE,
-    later: "it('runs', () => fs.writeFileSync('later', ''));",
-  });
+it('goes on after a failure of the soak, repeats nothing, and lists ten files', async () => {
+  const others = Array.from({ length: 10 }, (_, index) => [`page${index}`, "it('fails', () => expect(1).toBe(2));"]);
+  // Vitest starts the largest file first.
+  const { exitCode, stdout } = await runTests({ soak: FAILS_ONCE, ...Object.fromEntries(others) });
 
-  expect(stdout).toMatch(/FAILED: soak\.test\.mjs.*\nfails once\nexpected false to be true/);
-  expect([exitCode, existsSync(join(cwd, 'later'))]).toEqual([1, false]);
+  expect(stdout).toMatch(/FAILED: soak\.test\.mjs\nfails once\nexpected false to be true/);
+  expect(stdout.match(/^FAILED: /gm)).toHaveLength(10);
+  expect(stdout).toContain('10 of 11');
+  expect(stdout).not.toContain('Repeating');
+  expect(exitCode).toBe(1);
 });
