@@ -1,5 +1,5 @@
 import type { Answer } from './answer.ts';
-import { AccessError, invalid, TooOldError } from './errors.ts';
+import { AccessError, invalid, SettingError, TooOldError } from './errors.ts';
 import { toJson } from './json.ts';
 import { CORRECT_OR_TELL } from './messages.ts';
 import { findMissingFeature, findMissingRoute, inferWaitsFor, isAboutRemarks } from './older-servers.ts';
@@ -121,9 +121,8 @@ export function readAccess(options: GovernOptions): Access {
   const env = typeof process === 'undefined' ? {} : process.env;
   const url = (options.url ?? env['MANDATE_URL'] ?? '').trim().replace(/\/+$/, '');
   const agentKey = (options.agentKey ?? env['MANDATE_AGENT_KEY'] ?? '').trim();
-  const advice = 'Tell the user to set it to the value from: mandate keys create NAME';
-  if (!/^https?:/i.test(url) || !URL.canParse(url)) throw invalid(`MANDATE_URL is not an HTTP address. ${advice}`);
-  if (!/^[!-~]+$/.test(agentKey)) throw invalid(`MANDATE_AGENT_KEY is not a key. ${advice}`);
+  if (!/^https?:/i.test(url) || !URL.canParse(url)) throw new SettingError('MANDATE_URL is not an HTTP address.');
+  if (!/^[!-~]+$/.test(agentKey)) throw new SettingError('MANDATE_AGENT_KEY is not a key.');
   return { url, agentKey };
 }
 
@@ -131,12 +130,12 @@ function readAnswer(code: number, body: unknown, path: string): Fields {
   if (code === 200 && isAnswer(body)) return body;
   const error = field(body, 'error');
   const reason = field(error, 'message');
-  const foreign = `the answer (HTTP ${code}) is not Mandate's. Tell the user to check MANDATE_URL.`;
-  if (typeof reason !== 'string') throw new AccessError(foreign);
+  const foreign = new AccessError(`the answer (HTTP ${code}) is not Mandate's.`, 'Tell the user to check MANDATE_URL.');
+  if (typeof reason !== 'string') throw foreign;
   if (code === 401 || code === 403) throw new AccessError(reason);
   const missing = code === 404 ? findMissingRoute(path) : findMissingFeature(error);
   if (missing !== undefined) throw new TooOldError(missing);
-  throw code === 404 ? new AccessError(foreign) : invalid(reason, CORRECT_OR_TELL);
+  throw code === 404 ? foreign : invalid(reason, CORRECT_OR_TELL);
 }
 
 function isAnswer(body: unknown): body is Fields {

@@ -66,8 +66,20 @@ export function classifyFailure({ nothingHappened }: GovernOptions, error: unkno
 
 /** The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call. */
 export class AccessError extends CallError {
-  constructor(reason: string) {
-    super('invalid', notDone(reason, reason.includes('Tell the user') ? undefined : TELL_NOT_NOW));
+  constructor(reason: string, advice = TELL_NOT_NOW) {
+    super('invalid', notDone(reason, advice));
+  }
+}
+
+/** The address or the agent key is missing or malformed. */
+export class SettingError extends CallError {
+  /** The cause and the remedy, for the developer. */
+  readonly advice: string;
+
+  constructor(problem: string) {
+    const value = 'the value from: mandate keys create NAME';
+    super('invalid', notDone(problem, `Tell the user to set it to ${value}.`));
+    this.advice = `${problem} Set it to ${value}.`;
   }
 }
 

@@ -7,7 +7,7 @@ import contextlib
 import inspect
 import json
 from collections.abc import Awaitable, Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._action_id import running_action
 from ._answers import DoneAnswer, RunAnswer
@@ -25,7 +25,6 @@ from ._tool_errors import report_tool_error
 from ._warnings import warn_once
 
 _CALL_AGAIN = "Make the same call again."
-_CALL_WITH_EDITS = "Make the call again with these arguments"
 
 
 def run_once(options: Options, call: Call, execute: Callable[[Arguments], Any]) -> CallResult:
@@ -72,9 +71,15 @@ async def run_once_async(options: Options, call: Call, execute: Callable[[Argume
     return execution.conclude()
 
 
-def _explain_bad_edit(edits: Arguments, error: Exception) -> str:
+class _BadEdit(NamedTuple):
+    reason: str
+    for_model: str
+
+
+def _explain_bad_edit(edits: Arguments, error: Exception) -> _BadEdit:
     changes = json.dumps(edits, ensure_ascii=False)
-    return f"an approver's changes {changes} are invalid: {to_text(error).removesuffix('.')}."
+    reason = f"an approver's changes {changes} are invalid: {to_text(error).removesuffix('.')}."
+    return _BadEdit(reason, describe_failure(reason, TELL_NOT_DONE))
 
 
 class _Execution:
@@ -134,10 +139,9 @@ class _Execution:
         message = NOT_DONE + obstacle if obstacle.endswith(_CALL_AGAIN) else describe_failure(obstacle, TELL_NOT_DONE)
         raise CallError("failed", message, self.action_id)
 
-    def _refuse_edit(self, reason: str) -> None:
-        self._report(outcome="failed", error=reason)
-        message = NOT_DONE + reason if _CALL_WITH_EDITS in reason else describe_failure(reason, TELL_NOT_DONE)
-        raise CallError("failed", message, self.action_id)
+    def _refuse_edit(self, edit: _BadEdit) -> None:
+        self._report(outcome="failed", error=edit.reason)
+        raise CallError("failed", edit.for_model, self.action_id)
 
     async def validate_edit(self) -> None:
         validate = self.attempt.call.validate_edit
@@ -186,7 +190,7 @@ class _Execution:
                 await in_thread(self._withdraw)
             raise
 
-    def _edit(self, edits: Arguments | None) -> str | None:
+    def _edit(self, edits: Arguments | None) -> _BadEdit | None:
         """Applies the approvers' edits, or returns why the tool must not get them."""
         if not edits:
             return None
@@ -200,8 +204,9 @@ class _Execution:
         with contextlib.suppress(Exception):
             if self.attempt.find_key(self.arguments) == self.attempt.body.get("key"):
                 return None
-        advice = f"{_CALL_WITH_EDITS}: {changes}."
-        return f"an approver changed an argument on which the key depends. {advice}"
+        advice = f"Make the call again with these arguments: {changes}."
+        reason = f"an approver changed an argument on which the key depends. {advice}"
+        return _BadEdit(reason, NOT_DONE + reason)
 
     def _find_obstacle(self, answer: RunAnswer) -> str | None:
         """Returns why a permitted call must not start."""

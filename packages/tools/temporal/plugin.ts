@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ActivityInterceptorsFactory, BundleOptions, Worker, WorkerOptions } from '@temporalio/worker';
 import { post, readAccess } from '../connection.ts';
-import { AccessError } from '../errors.ts';
+import { AccessError, SettingError } from '../errors.ts';
 import { requireValidOptions, type GovernOptions } from '../options.ts';
 import { explain, OutageError } from '../outage.ts';
 import { flushReports } from '../reports.ts';
@@ -111,7 +111,7 @@ function requireAccess({ url, agentKey }: PluginOptions<never>): void {
   try {
     readAccess({ url, agentKey });
   } catch (cause) {
-    const reason = explain(cause).replace('Tell the user to set', 'Set');
+    const reason = cause instanceof SettingError ? cause.advice : explain(cause);
     throw new TypeError(`MandatePlugin: ${reason}`, { cause });
   }
 }
