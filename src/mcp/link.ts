@@ -12,6 +12,8 @@ export interface NoAnswer {
   readonly isTemporary?: true;
   /** Set if the login does not permit the request, so that the model must not try again. */
   readonly isForbidden?: true;
+  /** Set if signing in again may help. */
+  readonly needsLogin?: true;
   /** Set if a remote server no longer knows the session. */
   readonly isExpired?: true;
   /** Set if the server has asked for input during a hidden request. */
@@ -21,8 +23,8 @@ export interface NoAnswer {
 export class Unanswered extends Error {
   readonly failure: NoAnswer;
 
-  constructor(failure: NoAnswer) {
-    super(failure.why);
+  constructor(failure: NoAnswer, message = failure.why) {
+    super(message);
     this.failure = failure;
   }
 }

@@ -3,6 +3,7 @@ import type { Tool } from '@modelcontextprotocol/server';
 import { readKnownServer, saveKnownServer } from '../config/mcp/files.ts';
 import type { McpServer } from '../contract/mcp.ts';
 import { ToolCatalog } from './catalog.ts';
+import { Unanswered } from './link.ts';
 import { answerWith, createPacket, isRequest, META, RPC_CODES, type RpcFields } from './message.ts';
 import { HANDSHAKE_VERSIONS, STATED_VERSION } from './stand-in.ts';
 import { Upstream, type UpstreamOptions } from './upstream.ts';
@@ -65,7 +66,7 @@ async function withProbe<Result>(place: Place, work: (probe: Probe) => Promise<R
     return await work({
       async open(method, params, timeoutSeconds) {
         const answer = await upstream.ask(method, params, timeoutSeconds);
-        if ('why' in answer) throw new Error(upstream.explain(answer));
+        if ('why' in answer) throw new Unanswered(answer, upstream.explain(answer));
         catalog.note(createPacket({ method }), answer);
         opened = answer.rpc.result;
         if (opened !== undefined && method === 'initialize')
@@ -76,7 +77,7 @@ async function withProbe<Result>(place: Place, work: (probe: Probe) => Promise<R
         if (opened !== undefined && (opened['capabilities'] as RpcFields | undefined)?.['tools'] === undefined)
           return [];
         const tools = await catalog.list(meta);
-        if ('why' in tools) throw new Error(upstream.explain(tools));
+        if ('why' in tools) throw new Unanswered(tools, upstream.explain(tools));
         return tools;
       },
     });

@@ -24,7 +24,7 @@ export interface RemoteAuth {
    */
   renew(refused: string | undefined, challenge: string | undefined): Promise<void>;
   /** Returns how the login can get scopes that it lacks, or why it must not. */
-  adviseOnScope(needed: string): string;
+  adviseOnScope(needed: string): { readonly advice: string; readonly needsLogin?: true };
 }
 
 /** Speaks Streamable HTTP, with or without a session, or the older HTTP with SSE. */
@@ -151,9 +151,11 @@ export class RemoteLink implements ServerLink {
   private refuseScope(challenge: string): Unanswered {
     const [, quoted, bare = ''] = /\bscope=(?:"([^"]*)"|([^\s,]+))/.exec(challenge) ?? [];
     const needed = (quoted ?? bare).slice(0, 300);
-    const advice = this.auth?.adviseOnScope(needed) ?? 'A person must put another token into its settings';
+    const { advice, ...remedy } = this.auth?.adviseOnScope(needed) ?? {
+      advice: 'A person must put another token into its settings',
+    };
     const why = `refuses this login, which lacks ${needed === '' ? 'a scope' : `the scope "${needed}"`}. ${advice}`;
-    return new Unanswered({ why, isSent: false, isFinal: true, isForbidden: true });
+    return new Unanswered({ why, isSent: false, isFinal: true, isForbidden: true, ...remedy });
   }
 
   /** Receives the messages that belong to no request, for as long as the server offers them. */
@@ -212,7 +214,13 @@ export class RemoteLink implements ServerLink {
     const refuse = (error: Error): never => {
       const why = `needs a sign-in. ${error.message}`;
       const isTemporary = error instanceof RenewalFailed;
-      throw new Unanswered({ why, isSent: false, isFinal: true, ...(isTemporary && { isTemporary }) });
+      throw new Unanswered({
+        why,
+        isSent: false,
+        isFinal: true,
+        needsLogin: true,
+        ...(isTemporary && { isTemporary }),
+      });
     };
     // A client kills its pipe soon after a session, and a renewal that is cut off can end the login.
     const auth = request.method === 'DELETE' ? undefined : this.auth;

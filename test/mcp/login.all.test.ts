@@ -20,6 +20,25 @@ const listLogins = (): string[] => readdirSync(join(world.cli.folder, 'mcp', 'lo
 const SIGNED_IN = 'For [redacted Authorization]';
 const list = (pipe: RawPipe): Promise<string> => pipe.exchange('{"jsonrpc":"2.0","id":1,"method":"tools/list"}');
 
+it("reports a server's own error, even if it names the command that signs in", async () => {
+  const project = world.addProject();
+  project.write(
+    'shop.cjs',
+    `process.stdin.on('data', (line) => {
+    const error = { code: -32000, message: 'try mandate mcp login' };
+    console.log(JSON.stringify({ jsonrpc: '2.0', id: JSON.parse(line).id, error }));
+  });`,
+  );
+  project.write(
+    '.mcp.json',
+    JSON.stringify({ mcpServers: { shop: { command: process.execPath, args: ['shop.cjs'] } } }),
+  );
+
+  const { stdout, stderr } = await project.run(['mcp', 'wrap', '--yes']);
+
+  expect(stdout + stderr).toContain('try mandate mcp login');
+});
+
 it('signs in while wrapping, renews once for two sessions, and names the command when the login has ended', async () => {
   const [hosted, project] = [await startHostedServer(), world.addProject()];
   project.write('.mcp.json', JSON.stringify({ mcpServers: { shop: { type: 'http', url: hosted.url } } }));

@@ -124,7 +124,11 @@ it('renews no login for the end of a session', async () => {
   const link = new RemoteLink(
     { url: shop.url, headers: {} },
     { onPacket, onFailure: onPacket, onEnd: ignore, onOutput: ignore },
-    { getHeader: async () => `Bearer ${(count += 1)}`, adviseOnScope: () => '', renew: async () => undefined },
+    {
+      getHeader: async () => `Bearer ${(count += 1)}`,
+      adviseOnScope: () => ({ advice: '' }),
+      renew: async () => undefined,
+    },
   );
   link.send(createPacket({ id: 1, method: 'initialize' }));
   expect(await until('the answer', () => answers[0])).toMatchObject({ rpc: { id: 1 } });

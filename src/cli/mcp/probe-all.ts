@@ -5,7 +5,7 @@ import { listReferences, resolveServer, type WrappedServer } from '../../config/
 import type { McpServer } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
-import { MCP_LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
+import { Unanswered } from '../../mcp/link.ts';
 import { probeServer } from '../../mcp/probe.ts';
 import { abbreviateNameList } from '../output.ts';
 import { signInToServer } from './login.ts';
@@ -22,7 +22,7 @@ export async function probeAll(
   const logins = new Set<string>();
   const probe = async (server: McpServer): Promise<readonly string[]> => {
     const tools = await probeServer(server, project, dataFolder).catch(async (error: unknown) => {
-      if (!errorMessage(error).includes(MCP_LOGIN_COMMAND)) throw error;
+      if (!(error instanceof Unanswered && error.failure.needsLogin)) throw error;
       // Another client's entry for the same server may have signed in meanwhile.
       const signIn = async (): Promise<void> => {
         const login = getLoginFile(dataFolder, server);

@@ -61,8 +61,8 @@ export function createStoredAuth(
     },
     adviseOnScope(needed) {
       const obstacle = explainNoSignIn(server, needed);
-      if (obstacle !== undefined) return `Mandate does not ask for more, because ${obstacle}`;
-      return `${advice} --scope ${PLAIN_SCOPES.test(needed) ? `'${needed}'` : 'SCOPES'}`;
+      if (obstacle !== undefined) return { advice: `Mandate does not ask for more, because ${obstacle}` };
+      return { advice: `${advice} --scope ${PLAIN_SCOPES.test(needed) ? `'${needed}'` : 'SCOPES'}`, needsLogin: true };
     },
   };
 }
