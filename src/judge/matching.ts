@@ -1,4 +1,3 @@
-import { UNORDERED } from '../policy/run/unordered.ts';
 import type { Implies } from './cover.ts';
 import { applyCondition, NOT_LOADED, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { RuleMatch } from './rules.ts';
@@ -65,7 +64,7 @@ export function meetCondition(match: LineMatch, call: ClientToolCall, evaluate: 
   const line = applyCondition(match.line, call, evaluate);
   if (line?.when === undefined) return line === undefined ? [] : [match];
   const result = evaluate(line.when, call.input, call.context);
-  return [{ ...match, line, ...(!result.ok && result.message.includes(UNORDERED) && { isLoose: true }) }];
+  return [{ ...match, line, ...(!result.ok && result.isUnordered && { isLoose: true }) }];
 }
 
 /**

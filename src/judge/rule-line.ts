@@ -67,7 +67,9 @@ export type Evaluate = (
   context?: ClientToolCall['context'],
   now?: number,
   branch?: string,
-) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
+) =>
+  | { readonly ok: true; readonly value: unknown }
+  | { readonly ok: false; readonly message: string; readonly isUnordered?: true };
 
 const MAX_QUOTED = 120;
 

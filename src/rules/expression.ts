@@ -21,15 +21,14 @@ export function parseExpression(
   const names = { input: ANYTHING, context: ANYTHING, ...(field === 'when' && { branch: '' }) };
   const typed = inferExpressionType(value, names, { hasTime: true });
   if (!typed.ok)
-    throw new LineFault(`"${field}" is invalid: ${typed.message}${suggestQuotes(value, typed.message)}`, ...path);
+    throw new LineFault(`"${field}" is invalid: ${typed.message}${suggestQuotes(value, typed.unknownName)}`, ...path);
   if (!types.includes(typed.type))
     throw new LineFault(`"${field}" must return ${result}, but returns a ${typed.type}`, ...path);
   return value.trim();
 }
 
 /** In `branch == main`, CEL reads `main` as a variable. */
-function suggestQuotes(expression: string, error: string): string {
-  const [, name] = /^(\w+) is not known here/.exec(error) ?? [];
-  const isCompared = name !== undefined && new RegExp(`(?:[=!]=|[[,]) *${name}\\b`).test(expression);
+function suggestQuotes(expression: string, name = ''): string {
+  const isCompared = /^\w+$/.test(name) && new RegExp(`(?:[=!]=|[[,]) *${name}\\b`).test(expression);
   return isCompared ? ` (a string needs quotes, as in '${name}')` : '';
 }

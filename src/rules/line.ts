@@ -154,9 +154,8 @@ function parseTitle(value: unknown): string {
       'title',
     );
   if (listPlaceholders(value).includes('')) throw new LineFault('"title" has {{ }} without a name', 'title');
-  const fault = validateTemplate(value, { input: ANYTHING, tool: '' });
-  if (fault !== undefined)
-    throw new LineFault(`"title" is invalid: ${fault.replace('run.id', 'input.amount')}`, 'title');
+  const fault = validateTemplate(value, { input: ANYTHING, tool: '' }, 'input.amount');
+  if (fault !== undefined) throw new LineFault(`"title" is invalid: ${fault}`, 'title');
   return value.trim();
 }
 

@@ -124,7 +124,8 @@ ask:
     ['ask:\n- { tool: a, title: Refund {{ input.order }} }', /:2:.*quote/],
     ['ask:\n- tool: a\n  title: For {{ context.user.name }}', /:3:.*cannot read context/],
     ['ask:\n- tool: a\n  title: For {{ inputs.name }}', /did you mean input\?/],
-    ['ask:\n- tool: a\n  title: For {{ input.name', /never closed/],
+    ['ask:\n- tool: a\n  title: For {{ input.name', /never closed.*\{\{input\.amount\}\}/],
+    ['ask:\n- tool: a\n  title: For {{ run.id }}', /\{\{run\.id\}\} is not known/],
     ['deny: [{ tool: a, title: No }]', /belongs to a line in ask or allow/],
     ['deny: [{ run: git push, when: context.isFrozen }]', /only a line with tool can read context/],
   ])('is refused: %j', (text, message) => expect(() => load(text)).toThrow(message));

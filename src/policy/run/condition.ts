@@ -10,7 +10,7 @@ import { isRecord } from '../../values/own-value.ts';
 import { cacheByText } from '../../values/cache-by-text.ts';
 import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
-import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
+import { toStrictText, Unordered, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 import { checkTimeValue, checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
 import { checkDurationText, checkTimeText, toTime } from './time-values.ts';
@@ -54,7 +54,9 @@ const NOW = 'now';
 const MOST_VALUES = 100_000;
 const MOST_VALUES_AMONG_OTHERS = 2_000;
 
-type EvaluationResult = { readonly ok: true; readonly value: Json } | { readonly ok: false; readonly message: string };
+type EvaluationResult =
+  | { readonly ok: true; readonly value: Json }
+  | { readonly ok: false; readonly message: string; readonly isUnordered?: true };
 
 /**
  * Evaluates an expression. Returns an error if it refers to missing data or would take too long, or with `isStrict`, if
@@ -78,16 +80,17 @@ export function evaluateExpression(
     return { ok: true, value: toJson(getCompiler(Object.keys(given), isStrict)(evaluated)(given)) };
   } catch (error) {
     // Missing outputs of a failed stage matter only if the expression needs them.
-    return {
-      ok: false,
-      message: findUnknownName(text, names, now !== undefined) ?? describeExpressionError(error, evaluated),
-    };
+    const unknown = findUnknownName(text, names, now !== undefined);
+    if (unknown !== undefined) return { ok: false, message: unknown };
+    const message = describeExpressionError(error, evaluated);
+    return { ok: false, message, ...(error instanceof Unordered && { isUnordered: true }) };
   }
 }
 
 function findUnknownName(text: string, names: TemplateContext, hasTime: boolean): string | undefined {
   try {
-    return analyzeCondition(text, names, hasTime).unknown;
+    const { unknownName } = analyzeCondition(text, names, hasTime);
+    return unknownName && describeUnknownName(names, unknownName);
   } catch {
     // The text cannot be parsed.
     return undefined;
@@ -129,13 +132,16 @@ export function validateExpression(
     : `must return a ${expectedType}, returns a ${typed.type}`;
 }
 
-type TypeResult = { readonly ok: true; readonly type: string } | { readonly ok: false; readonly message: string };
+type TypeResult =
+  | { readonly ok: true; readonly type: string }
+  | { readonly ok: false; readonly message: string; readonly unknownName?: string };
 
 /** Returns the type of an expression for the known names: `bool`, `list`, `dyn` for any type, and so on. */
 export function inferExpressionType(text: string, names: TemplateContext, { hasTime = false } = {}): TypeResult {
   try {
-    const { unknown, fault = unknown, named } = analyzeCondition(text, names, hasTime);
+    const { unknownName, fault, named } = analyzeCondition(text, names, hasTime);
     if (fault !== undefined) return { ok: false, message: fault };
+    if (unknownName !== undefined) return { ok: false, message: describeUnknownName(names, unknownName), unknownName };
     const environment = language.clone();
     if (hasTime)
       environment.registerVariable(NOW, TIME_TYPE).registerFunction(`timestamp(dyn, string): ${TIME_TYPE}`, toTime);
@@ -181,8 +187,8 @@ interface ExpressionAnalysis {
   readonly hasTime: boolean;
   /** The names that it refers to, limited to two segments. */
   readonly named: Set<string>;
-  /** Why the first unknown name is invalid. */
-  unknown?: string;
+  /** The first name that doesn't exist. */
+  unknownName?: string;
   /** Whether it searches a list inside a loop. */
   looksAmongOthers: boolean;
 }
@@ -210,7 +216,7 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
       return path.length > 1 ? `now has no fields; call a function, such as now.getHours('Europe/Berlin')` : undefined;
     reading.named.add(path.slice(0, 2).join('.'));
     if (reading.names !== undefined && !canNameExist(reading.names, path)) {
-      reading.unknown ??= describeUnknownName(reading.names, path.join('.'));
+      reading.unknownName ??= path.join('.');
     }
     return undefined;
   }

@@ -2,7 +2,6 @@ import type { ASTNode, Environment } from '@marcbachmann/cel-js';
 import { Duration } from '@marcbachmann/cel-js/evaluator';
 import { TIME_FUNCTIONS, TIME_TYPE, toWallClock } from './time-functions.ts';
 import { toCelDuration, toTime } from './time-values.ts';
-import { UNORDERED } from './unordered.ts';
 
 // In CEL, `"true" == true` is false. Models send such values, and servers convert them, so rules must not let them pass.
 
@@ -86,14 +85,17 @@ function rejectNonObject(value: unknown): false {
 const NUMERIC =
   /^\s*[-+]?(?:[a-z]{0,2}\p{Sc}|[a-z]{3}\s)?\s?[-+]?[.,]?\d[\d.,_'’\s]{0,99}(?:e[-+]?\d+)?\s?(?:\p{Sc}|%|[a-z]{3})?\s*$/iu;
 
+/** Thrown for values that CEL would order, but wrongly. */
+export class Unordered extends Error {}
+
 function compare(a: unknown, b: unknown): bigint {
   const type = nameType(a);
   if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
   if (/^(?:null|a list|an object)$/.test(type)) throw new Error(`${type} has no order`);
-  if (Number.isNaN(a) || Number.isNaN(b)) throw new Error(`NaN ${UNORDERED}`);
+  if (Number.isNaN(a) || Number.isNaN(b)) throw new Unordered('NaN cannot be ordered');
   // By its letters, "1200.00" comes before "500.00".
   if ([a, b].some((each) => typeof each === 'string' && NUMERIC.test(each)))
-    throw new Error(`a number in a text ${UNORDERED}; convert it with double()`);
+    throw new Unordered('a number in a text cannot be ordered; convert it with double()');
   const [ours, theirs] = [a, b] as [number, number];
   return ours < theirs ? -1n : BigInt(ours > theirs);
 }

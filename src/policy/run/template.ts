@@ -6,9 +6,9 @@ type Path = readonly (string | number)[];
 const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
 
 /** Returns why a template cannot be filled in, or undefined. An unknown name is an error, never an empty text. */
-export function validateTemplate(template: string, names: TemplateContext): string | undefined {
+export function validateTemplate(template: string, names: TemplateContext, example = 'run.id'): string | undefined {
   if (template.replaceAll(PLACEHOLDER, ' ').includes('{{')) {
-    return '{{ is never closed; close it with }}, as in {{run.id}}';
+    return `{{ is never closed; close it with }}, as in {{${example}}}`;
   }
   const unknown = listPlaceholders(template).find((name) => readValueByName(names, name) === undefined);
   return unknown === undefined ? undefined : describeUnknownName(names, unknown, `{{${unknown}}}`);
