@@ -1,15 +1,28 @@
 import type { z } from 'zod';
 import { findClosestName } from '../values/closest-name.ts';
 import { replaceHiddenCharacters } from '../values/joiner.ts';
+import { asText } from '../values/own-value.ts';
 import { truncate } from '../values/truncate.ts';
 
 type Issue = z.core.$ZodIssue;
+
+const DEFAULT_MESSAGE = /^(?:Invalid (?:input|option)|Too small|Too big): expected /;
 
 export interface Fault {
   /** The field as written in code: `stages[2].agent.tier`. */
   readonly path: string;
   readonly segments: readonly (string | number)[];
   readonly message: string;
+  /** The approvers whom Mandate doesn't know, if too few people can decide without them. */
+  readonly unknownApprovers?: readonly string[];
+}
+
+/** A fault, with what a caller needs in order to suggest a fix. */
+export interface DetailedFault extends Fault {
+  /** Set for an unknown field, which is `misspelled` if it resembles a known name. */
+  readonly field?: 'unknown' | 'misspelled';
+  /** Set for a value of the wrong type: the validator's name of the right one. */
+  readonly expected?: string | undefined;
 }
 
 /**
@@ -17,6 +30,18 @@ export interface Fault {
  * suggested for a misspelled one.
  */
 export function listFaults(error: z.ZodError, value: unknown, knownFieldNames: readonly string[] = []): Fault[] {
+  return listDetailedFaults(error, value, knownFieldNames).map(({ path, segments, message }) => ({
+    path,
+    segments,
+    message,
+  }));
+}
+
+export function listDetailedFaults(
+  error: z.ZodError,
+  value: unknown,
+  knownFieldNames: readonly string[],
+): DetailedFault[] {
   return error.issues.flatMap((issue) => toFaults(issue, { value, fields: knownFieldNames }, []));
 }
 
@@ -53,7 +78,7 @@ interface ValidatedValue {
   readonly fields: readonly string[];
 }
 
-function toFaults(issue: Issue, judged: ValidatedValue, prefix: readonly PropertyKey[]): Fault[] {
+function toFaults(issue: Issue, judged: ValidatedValue, prefix: readonly PropertyKey[]): DetailedFault[] {
   const path = [...prefix, ...issue.path];
   // Of a union's branches, the one that matched furthest was probably meant.
   if (issue.code === 'invalid_union' && issue.errors.length > 0) {
@@ -63,12 +88,14 @@ function toFaults(issue: Issue, judged: ValidatedValue, prefix: readonly Propert
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => {
       const meant = findClosestName(key, judged.fields);
-      if (meant === key)
-        return createFault(
-          [...path, key],
-          'unknown field in this section; move the field to the section that it belongs to',
-        );
-      return createFault([...path, key], describeUnknownField(meant));
+      const isMisplaced = meant === key;
+      const message = isMisplaced
+        ? 'unknown field in this section; move the field to the section that it belongs to'
+        : describeUnknownField(meant);
+      return {
+        ...createFault([...path, key], message),
+        field: meant === undefined || isMisplaced ? 'unknown' : 'misspelled',
+      };
     });
   }
   // The value may be correct; only the name is not.
@@ -84,9 +111,19 @@ function toFaults(issue: Issue, judged: ValidatedValue, prefix: readonly Propert
   const shown = issue.code === 'too_big' && Array.isArray(given) ? given.length : given;
   const values = issue.code === 'invalid_value' ? issue.values.map(String) : [];
   const meant = typeof given === 'string' ? findClosestName(given, values) : undefined;
-  return [
-    createFault(path, `${words}, given ${previewValue(shown)}${meant === undefined ? '' : `; did you mean ${meant}?`}`),
-  ];
+  const message = `${words}, given ${previewValue(shown)}${meant === undefined ? '' : `; did you mean ${meant}?`}`;
+  return [{ ...createFault(path, message), expected: findExpectedType(issue) }];
+}
+
+function findExpectedType(issue: Issue): string | undefined {
+  if (issue.code === 'invalid_union') return 'union';
+  if (issue.code === 'custom') return asText(issue.params?.['expected']);
+  // A schema's own message says more than the type does.
+  return issue.code === 'invalid_type' && DEFAULT_MESSAGE.test(issue.message) ? issue.expected : undefined;
+}
+
+export function describeSchemaType(type: string): string {
+  return TYPES[type] ?? `of the type ${type}`;
 }
 
 export function describeUnknownField(meant: string | undefined): string {
@@ -95,10 +132,10 @@ export function describeUnknownField(meant: string | undefined): string {
 
 /** Returns the schema's own message, or a plain one in place of the validator's default. */
 function describeRequirement(issue: Issue): string {
-  if (!/^(?:Invalid (?:input|option)|Too small|Too big): expected /.test(issue.message)) return issue.message;
+  if (!DEFAULT_MESSAGE.test(issue.message)) return issue.message;
   switch (issue.code) {
     case 'invalid_type':
-      return `must be ${TYPES[issue.expected] ?? `of the type ${issue.expected}`}`;
+      return `must be ${describeSchemaType(issue.expected)}`;
     case 'invalid_value':
       return `must be ${issue.values.length > 1 ? 'one of ' : ''}${issue.values.join(', ')}`;
     case 'too_small':

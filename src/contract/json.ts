@@ -16,7 +16,7 @@ const AN_OBJECT = 'must be an object of JSON data';
 /** A JSON object, returned as the same object. */
 export const JsonObject = z.custom<JsonObject>().superRefine((value, context) => {
   if (isNonNullPlainObject(value)) validateJson(value, context);
-  else context.addIssue({ code: 'custom', message: AN_OBJECT, continue: false });
+  else context.addIssue({ code: 'custom', message: AN_OBJECT, params: { expected: 'object' }, continue: false });
 });
 
 // Levels that a record adds around its data.

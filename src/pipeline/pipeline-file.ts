@@ -3,10 +3,12 @@ import { readUserFile, RefusedFile } from '../files/read-file.ts';
 import { parseYaml, type ParsedYaml } from '../files/yaml.ts';
 import {
   createFault,
+  describeSchemaType,
   describeUnknownField,
   joinFaultLines,
-  listFaults,
+  listDetailedFaults,
   formatPath,
+  type DetailedFault,
   type Fault,
 } from '../contract/issues.ts';
 import { FIELDS, Pipeline, type InputSpec } from '../contract/run/pipeline.ts';
@@ -69,29 +71,33 @@ type PipelineOrFaults =
 export function parsePipeline(source: ParsedYaml): PipelineOrFaults {
   const { data: pipeline, error } = Pipeline.safeParse(source.value);
   const faults =
-    error === undefined ? findValuesChangedByParsing(source, pipeline) : listFaults(error, source.value, FIELDS);
+    error === undefined
+      ? findValuesChangedByParsing(source, pipeline)
+      : listDetailedFaults(error, source.value, FIELDS);
   if (pipeline !== undefined && faults.length === 0) return { pipeline };
   return {
-    faults: faults.map(({ segments, message }) =>
-      createFault(['pipeline', ...segments], addFixToMessage(source, segments, message)),
-    ),
+    faults: faults.map((fault) => createFault(['pipeline', ...fault.segments], addFixToMessage(source, fault))),
   };
 }
 
-function addFixToMessage(source: ParsedYaml, segments: Fault['segments'], message: string): string {
-  if (message.startsWith('unknown field')) {
+function addFixToMessage(source: ParsedYaml, fault: DetailedFault): string {
+  const { segments, message, field } = fault;
+  if (field !== undefined) {
     const location = suggestFieldLocation(Pipeline, source.value, segments);
-    if (location !== undefined || !message.includes('did you mean')) return location ?? message;
+    if (location !== undefined || field !== 'misspelled') return location ?? message;
     // The suggestion may be a field of another section.
     return describeUnknownField(suggestFieldName(Pipeline, source.value, segments));
   }
   const written = source.getNonTextSource(segments);
   if (written === undefined) return message;
+  // A variable has several types, of which text is the usual one.
+  const isVariable = segments.length === 2 && segments[0] === 'variables' && fault.expected === 'union';
+  const expected = isVariable ? 'string' : (fault.expected ?? '');
   if (/^(?:|~|null)$/i.test(written)) {
-    const type = /^must be (text|a list|an object)\b/.exec(message)?.[1];
-    return type === undefined ? message : `the field is empty; write ${type}, or remove the field`;
+    const isFillable = ['string', 'array', 'object', 'record'].includes(expected);
+    return isFillable ? `the field is empty; write ${describeSchemaType(expected)}, or remove the field` : message;
   }
-  if (!message.startsWith('must be text')) return message;
+  if (expected !== 'string') return message;
   return `the value must be text, given ${written}; quote the value: "${written}"`;
 }
 

@@ -52,7 +52,9 @@ export async function startEventRun(
   try {
     await mandate.start(request, { runId });
   } catch (error) {
-    const isUnlinked = error instanceof MandateError && error.message.includes(`${requester} cannot prove`);
+    const isUnlinked =
+      error instanceof MandateError &&
+      error.faults.some(({ unknownApprovers }) => unknownApprovers?.includes(requester));
     if (!isUnlinked) throw error;
     const message = `The pipeline asks ${requester}, who is not linked with a person. Name other approvers, or run: mandate people link ID ${login} --github`;
     throw new MandateError(error.type, message, { cause: error });

@@ -27,12 +27,14 @@ beforeAll(async () => {
   const files = {
     'review.yaml': `name: review\n${gate('{ approvers: [{ id: ana }, { id: ben }, { id: cleo }] }')}`,
     'own.yaml': `name: own\n${gate("{ approvers: [{ id: '{{run.requester}}' }], rule: { requesterMayDecide: true } }")}`,
+    'pair.yaml': `name: pair\n${gate("{ approvers: [{ id: '{{run.requester}}' }, { id: quentin }], rule: { requesterMayDecide: true } }")}`,
     'post.json': posting,
     'mandate.yaml': `
 events:
   github:
     - { on: [pull_request.opened, pull_request.synchronize], repos: [acme/shop], run: review.yaml }
     - { on: pull_request.labeled, repos: [acme/shop], run: own.yaml }
+    - { on: pull_request.reopened, repos: [acme/shop], run: pair.yaml }
     - { on: push, repos: [acme/shop], run: post.json }`,
   };
   world = await startGithubWorld(files, { ...receiver.env, MANDATE_TRUST_NAMESPACE: 'no' });
@@ -112,6 +114,12 @@ describe('a pull request', () => {
 
     expect(unlinked).toMatchObject({ status: 422, answer: { error: expect.stringContaining('link ID ana --github') } });
     expect(await world.library.request(requestId)).toMatchObject({ requester: 'ben', approvers: ['ben'] });
+  });
+
+  it('says how to link its sender, who is one of several unknown approvers', async () => {
+    const { answer } = await world.deliver(pullRequestEvent({ action: 'reopened', author: 'ana' }));
+
+    expect(answer).toMatchObject({ error: expect.stringContaining('link ID ana --github') });
   });
 });
 

@@ -42,7 +42,8 @@ export async function prepareApprovers(
       `approvers: the request has ${all.length} approvers with all group members, but at most ${MAX_APPROVERS} are allowed; name fewer people`,
     );
   }
-  return (await validateQuorum(request, approvers, all, deps)) ?? people;
+  const refused = await validateQuorum(request, approvers, all, deps);
+  return refused === undefined ? people : createRefusedResult(refused.message);
 }
 
 /**
@@ -55,26 +56,27 @@ export async function validatePossibleApprovals(
 ): Promise<Fault[]> {
   const faults = await Promise.all(
     approvals.map(async (approval) => {
-      const message =
-        validateChannelsExist(approval, deps) ??
-        (await validateChannels(approval, deps)) ??
-        (await validatePossibleApprovers(approval, deps));
-      if (message === undefined) return [];
+      const unreachable = validateChannelsExist(approval, deps) ?? (await validateChannels(approval, deps));
+      const refused =
+        unreachable === undefined ? await validatePossibleApprovers(approval, deps) : createRefusedResult(unreachable);
+      if (refused === undefined) return [];
+      const { message, unknownApprovers } = refused;
       const [, field = '', rest = message] = /^(\w+): (.*)$/s.exec(message) ?? [];
-      return [createFault([...approval.path, ...(field === '' ? [] : [field])], rest)];
+      const fault = createFault([...approval.path, ...(field === '' ? [] : [field])], rest);
+      return [{ ...fault, ...(unknownApprovers && { unknownApprovers }) }];
     }),
   );
   return faults.flat();
 }
 
-async function validatePossibleApprovers(approval: PossibleApproval, deps: PrepareDeps): Promise<string | undefined> {
+async function validatePossibleApprovers(approval: PossibleApproval, deps: PrepareDeps): Promise<Refused | undefined> {
   const people = await expandApprovers(approval, deps);
-  if (!people.ok) return people.message;
+  if (!people.ok) return people;
   const { approvers, escalation } = people;
   const all = mergeApprovers(approvers, ...escalation.map(({ to }) => to));
   const misspelt = await validateApproverLetterCase(all, deps);
-  if (misspelt !== undefined || approval.asksOthers) return misspelt;
-  return (await validateQuorum(approval, approvers, all, deps))?.message;
+  if (misspelt !== undefined) return createRefusedResult(misspelt);
+  return approval.asksOthers ? undefined : validateQuorum(approval, approvers, all, deps);
 }
 
 /** Returns an error for an approver whose id differs from a known one only in upper and lower case. */
@@ -106,7 +108,7 @@ function validateRequestSize(request: ApprovalRequest): string | undefined {
 /** The approvers of a request, before groups are resolved. */
 type Whom = Pick<ApprovalRequest, 'approvers' | 'escalation'>;
 
-type Refused = Extract<PreparedRequest, { ok: false }>;
+type Refused = Extract<PreparedRequest, { ok: false }> & Pick<Fault, 'unknownApprovers'>;
 
 function createRefusedResult(message: string): Refused {
   return { ok: false, message };
@@ -193,7 +195,9 @@ async function validateQuorum(
       `approvers: too few people can decide, because of deactivated approvers (${disabled.join(', ')}); name other people, or run: mandate people enable ${disabled[0]}`,
     );
   }
-  return createRefusedResult(
-    `approvers: too few people can decide, because ${unknown.join(', ')} cannot prove decisions; for each of these people, run: mandate people add ID && mandate tokens create ID`,
-  );
+  return {
+    ok: false,
+    unknownApprovers: unknown,
+    message: `approvers: too few people can decide, because ${unknown.join(', ')} cannot prove decisions; for each of these people, run: mandate people add ID && mandate tokens create ID`,
+  };
 }

@@ -179,7 +179,7 @@ async function validateRunForWorkers(
     ...findUnapprovedActions(pipeline, deps),
     ...(await validatePossibleApprovals(listPossibleApprovals(pipeline, given, { id, requester }), deps)),
   ];
-  return faults.map(({ segments, message }) => createFault(['pipeline', ...segments], message));
+  return faults.map((fault) => ({ ...fault, ...createFault(['pipeline', ...fault.segments], fault.message) }));
 }
 
 interface Continuation extends RunContinuation {

@@ -225,9 +225,10 @@ function sendErrorResponse(context: Context, thrown: unknown, copy?: ApiError['e
       ? thrown
       : (explainMissingServer(thrown, advice) ??
         new MandateError('Unavailable', `The server failed to answer. ${advice}`, { cause: thrown }));
-  const { type, faults } = error;
+  const { type } = error;
+  const faults = error.faults.map(({ path, segments, message }) => ({ path, segments, message }));
   if (type === 'NotSignedIn') context.header('WWW-Authenticate', 'Bearer');
-  const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults: [...faults] };
+  const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults };
   const revoked = error instanceof RevokedKey && { isRevoked: true as const };
   const body: ApiError = { error: { type, message: error.message, ...where, ...revoked, ...(copy && { copy }) } };
   return context.json(body, STATUS[type]);
