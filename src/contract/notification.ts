@@ -98,6 +98,20 @@ export const PHONE_CHANNEL = 'ntfy';
 /** Sends to a Slack workspace, with buttons. */
 export const SLACK_CHANNEL = 'slack';
 
+/** What people read in place of an alert's `message`. Channels get the finished text, never these parts. */
+export interface AlertWording {
+  /** Default: the message. */
+  readonly text?: string | undefined;
+  /** The text around the name of the request or call. It's used if that name is known. */
+  readonly named?: readonly [before: string, after: string] | undefined;
+  /** Whether `named` leaves out `details.error`, which is then listed below the text. */
+  readonly omitsError?: boolean;
+  /** A budget that is listed below the text. */
+  readonly budget?: string | undefined;
+  /** The texts of the alerts that were combined with this one. */
+  readonly others?: readonly string[];
+}
+
 /** A notification to send once over each of its channels. */
 export interface NewNotification {
   readonly class: NotificationClass;
@@ -108,6 +122,7 @@ export interface NewNotification {
   readonly subject: string;
   /** One line: what happened and what to do. */
   readonly message: string;
+  readonly wording?: AlertWording | undefined;
   readonly details: JsonObject;
   /** For notifications to operators. Those with severity `low` are sent only if their class has a route. */
   readonly severity?: Severity | undefined;

@@ -1,7 +1,12 @@
 import { sha256Hex } from '../contract/canonical.ts';
 import type { LedgerFact } from '../contract/ledger.ts';
 import { isDecisionNeeded, type EndedDelivery, type Notification } from '../contract/notification.ts';
-import { unreachedApproversWarning, type NoticeProgress } from '../policy/notification/undelivered.ts';
+import {
+  describeTooFewChannels,
+  nameUndelivered,
+  unreachedApproversWarning,
+  type NoticeProgress,
+} from '../policy/notification/undelivered.ts';
 import { countIndependentChannels, type Channels } from './channels.ts';
 import type { findRoute } from './route.ts';
 
@@ -62,10 +67,9 @@ export function undeliveredFacts(
   if (delivered < required) {
     return createUndeliveredFact(
       'too-few-channels',
-      `Request ${subject} (${String(priority)}) was delivered over ${delivered} of ${required} independent channels. ` +
-        'Tell the approvers directly, and check the channels with: mandate doctor',
+      `${nameUndelivered(subject)} (${String(priority)}) ${describeTooFewChannels(delivered, required)}`,
     );
   }
   const text = unreachedApproversWarning([{ ...progress, notification }]);
-  return text === undefined ? [] : createUndeliveredFact('undelivered', `Request ${subject}: ${text}`);
+  return text === undefined ? [] : createUndeliveredFact('undelivered', `${nameUndelivered(subject)}: ${text}`);
 }

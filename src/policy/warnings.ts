@@ -2,6 +2,8 @@ import type { Usage } from '../contract/agent/usage.ts';
 import { sha256Hex } from '../contract/canonical.ts';
 import type { LedgerFact } from '../contract/ledger.ts';
 import type { LimitView } from '../contract/dispatch/limits.ts';
+import type { JsonObject } from '../contract/json.ts';
+import type { AlertWording } from '../contract/notification.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
 import { formatAmount } from './agent/amount.ts';
@@ -57,6 +59,10 @@ export function warnOfStandingApproval({ id, uses, maxUses }: StandingApprovalRe
   return [{ type: 'limit.near', key: `standing/${id}`, message }];
 }
 
+const SUMMED_BUDGET = 'summed_budget';
+const BEFORE_BUDGET = ' has used at least 80 % of its budget of ';
+const AFTER_BUDGET = '. Beyond it, approvers are asked.';
+
 /** Returns an entry if a call takes a budget across 80 %. Its id allows one in each period of the budget. */
 export function warnOfBudget(
   { agent, time }: { readonly agent: string; readonly time: string },
@@ -75,8 +81,19 @@ export function warnOfBudget(
   const key = `budget/${sha256Hex(JSON.stringify([project ?? agent, name]))}`;
   const entryId = `${WARNINGS_RUN}/${key}/${Math.floor(Date.parse(time) / 1_000 / seconds)}`;
   // The exact share would reveal an amount that is a fact.
-  const message = `${project === undefined ? `Agent ${agent}` : `Project ${project}`} has used at least 80 % of its budget of ${text}. Beyond it, approvers are asked.`;
-  return [{ entryId, run: WARNINGS_RUN, agent: null, type: 'limit.near', time, body: { key, message } }];
+  const spender = project === undefined ? `Agent ${agent}` : `Project ${project}`;
+  const message = spender + BEFORE_BUDGET + text + AFTER_BUDGET;
+  // A budget's name is its stored key, which has `calls` in place of a sum.
+  const isSummed = !/: calls(?: @|$)/.test(name);
+  const body = { key, message, ...(isSummed && { code: SUMMED_BUDGET }) };
+  return [{ entryId, run: WARNINGS_RUN, agent: null, type: 'limit.near', time, body }];
+}
+
+/** Words the body of a new `limit.near` entry. The maximum of a sum may be in cents, so it leaves the text. */
+export function wordLimitWarning({ code, message }: JsonObject): AlertWording {
+  if (code !== SUMMED_BUDGET || typeof message !== 'string') return {};
+  const [spender, budget] = message.slice(0, -AFTER_BUDGET.length).split(BEFORE_BUDGET);
+  return { text: `${spender} has used at least 80 % of a budget. Once it's used up, calls need approval.`, budget };
 }
 
 /** Returns an entry for each budget of a stage that a change takes across 80 %. Usage only grows, so each warns once. */

@@ -38,7 +38,10 @@ export async function attemptDelivery(
     subject: notification.id,
     async call(ending: AbortSignal) {
       const channel = deps.channels.byName.get(name);
-      return channel?.send(await prepareDeliveryMessage(delivery, channel, deps), ending);
+      if (channel === undefined) return undefined;
+      const message = await prepareDeliveryMessage(delivery, channel, deps);
+      const { wording: _wording, ...forPrograms } = message.notification;
+      return channel.send({ ...message, notification: forPrograms }, ending);
     },
     log: deps.store.calls,
     signal,

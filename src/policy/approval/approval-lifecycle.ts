@@ -19,6 +19,7 @@ import { compareApprovers, listDeciders } from './replace-approvers.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded, TAKEN_BACK, type ApprovalState, type Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
+import { describeStatusToApprover } from '../notification/request-progress.ts';
 import { NO_REASON } from '../pause.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
 import { toSignableDecision } from './token.ts';
@@ -354,21 +355,21 @@ export class ApprovalLifecycle {
       const added = this.eligibleApproverIds().filter((id) => !known.has(id));
       const message = `${title}: other approvers have not decided, so your decision is needed by ${this.formatDeadline()}. ${this.decideHint}`;
       this.addNotification('approval_escalated', added, message);
-      this.notifyOfDelay(
-        `${title}: no decision yet. Further approvers who are asked now: ${added.join(', ') || 'none'}.`,
-      );
+      this.notifyOfDelay(`no decision yet. Further approvers who are asked now: ${added.join(', ') || 'none'}.`);
     }
     if (next.status === 'suspended' && before.status !== 'suspended') {
       this.addFact('approval.suspended', {});
       const message = `${title}: the deadline has passed, but your decision is still needed. ${this.decideHint}`;
       this.addNotification('approval_reminder', eligibleApproversWithoutVote(next), message);
       this.notifyOfDelay(
-        `${title}: nobody decided in time. The request stays open. Remind the approvers: ${eligibleApproversWithoutVote(next).join(', ')}`,
+        `nobody decided in time. The request stays open. Remind the approvers: ${eligibleApproversWithoutVote(next).join(', ')}`,
       );
     }
     if (next.status === 'expired') {
+      const advice = `${objectionSuffix(next)} Create a new request if you still need a decision.`;
       this.notifyOfDelay(
-        `${title}: nobody decided in time. The request has ended as ${requestStatusText(next)}.${objectionSuffix(next)} Create a new request if you still need a decision.`,
+        `nobody decided in time. The request has ended as ${requestStatusText(next)}.${advice}`,
+        describeStatusToApprover(next) + advice,
       );
     }
     if (isEnded(next)) {
@@ -440,7 +441,8 @@ export class ApprovalLifecycle {
     this.addNotification('approval_ended', [], `${subject.title}: ${withdrawal}`);
   }
 
-  private notifyOfDelay(message: string): void {
+  private notifyOfDelay(news: string, forPeople = news): void {
+    const { title } = this.question.subject;
     const { requestId } = this.asker;
     const { requester } = this.approval.terms;
     this.changes.notices.push({
@@ -449,7 +451,8 @@ export class ApprovalLifecycle {
       run: this.run,
       agent: this.agent,
       subject: requestId,
-      message,
+      message: `${title}: ${news}`,
+      wording: { text: `${title}: ${forPeople}`, named: ['', `: ${forPeople}`] },
       details: { requestId, requester },
       to: [requester],
     });

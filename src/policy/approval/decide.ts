@@ -16,6 +16,8 @@ import {
   type Vote,
 } from './state.ts';
 
+export const REASON_REQUIRED = 'reason: is missing; add a reason, which this request requires for approvals too';
+
 export interface Accepted {
   readonly outcome: 'accepted';
   /** Whether the same decision was accepted before. Nothing changed then. */
@@ -111,7 +113,7 @@ function judgeParsedDecision(
   if (state.terms.rule.needsReason && !/\S/.test(decision.reason ?? '')) {
     return {
       state,
-      answer: refuseInvalidDecision('reason: is missing; add a reason, which this request requires for approvals too'),
+      answer: refuseInvalidDecision(REASON_REQUIRED),
     };
   }
   const place = findVoteGroup(state, decision);

@@ -22,13 +22,15 @@ export function createExpiryNotification(draft: DraftState): NewNotification | u
   const { id, kind, run, agent } = draftIdentity(draft);
   const title = truncate(call.question.title, 300);
   const cause = approvedBy === 'policy' ? 'was allowed, but a limit delayed it' : `was approved by ${approvedBy}`;
+  const explanation = `It ${cause}, and no program ran it afterwards. ${UNUSED_REMEDY} See it with: mandate show ${id}`;
   return {
     class: 'effect_refused',
     severity: 'medium',
     run,
     agent,
     subject: id,
-    message: `A call of ${agent} has expired without running: ${title}. It ${cause}, and no program ran it afterwards. ${UNUSED_REMEDY} See it with: mandate show ${id}`,
+    message: `A call of ${agent} has expired without running: ${title}. ${explanation}`,
+    wording: { named: ['', ` has expired without running. ${explanation}`] },
     details: { kind, status: 'expired', reason: UNUSED_EXPIRY },
   };
 }

@@ -2,6 +2,7 @@ import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import type { MailEvidence, ReplyRefusal } from '../../contract/reply.ts';
 import { ensureEndPunctuation, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
+import { REASON_REQUIRED } from '../approval/decide.ts';
 import { isOpen } from '../approval/request-state.ts';
 import type { MailText } from './mail-text.ts';
 import { createRequestLink, formatMessageTime } from './message-request.ts';
@@ -56,7 +57,7 @@ function explainRefusal(
     case 'Frozen':
       return 'an operator has put this request on hold. Once it resumes, decide in the web UI.';
     case 'Invalid':
-      if (message.startsWith('reason: is missing')) return 'this request needs a reason. Please answer again with one.';
+      if (message === REASON_REQUIRED) return 'this request needs a reason. Please answer again with one.';
       return ensureEndPunctuation(escapeControls(message));
   }
 }

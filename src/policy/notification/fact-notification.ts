@@ -9,7 +9,10 @@ import {
 import { isViolationType } from '../agent/violation.ts';
 import { resumeCommand } from '../pause.ts';
 import { ensureEndPunctuation, quoteIdForShell } from '../../values/plain-text.ts';
+import { wordLimitWarning } from '../warnings.ts';
+import { combineWordings } from './alert-wording.ts';
 import { combineDenials, createDenialNotification } from './denials.ts';
+import { wordUndelivered } from './undelivered.ts';
 
 const REFUSED_APPROVERS: ReadonlySet<string> = new Set<Refusal>(['NotAnApprover', 'SelfApproval']);
 
@@ -48,22 +51,28 @@ export function createNotificationForFact(fact: LedgerFact): NewNotification | u
         'medium',
         `${who} proposed ${readFactField('kind')}, which was refused without asking approvers: ${readFactField('reason')}`,
       );
-    case 'approval.refused':
+    case 'approval.refused': {
       // Late and repeated decisions concern only the approver, who gets an answer.
       if (!REFUSED_APPROVERS.has(readFactField('outcome'))) return undefined;
-      return createNotification(
-        'decision_refused',
-        'medium',
-        `A decision by ${readFactField('by') || 'an unknown person'} on request ${readFactField('requestId')} was refused as ${readFactField('outcome')}: ${readFactField('message')}`,
-      );
-    case 'message.refused':
+      const start = `A decision by ${readFactField('by') || 'an unknown person'} on `;
+      const decision = `${start}request ${readFactField('requestId')}`;
+      const message = `${decision} was refused as ${readFactField('outcome')}: ${readFactField('message')}`;
+      const end = ` was refused: ${readFactField('message')}`;
+      return {
+        ...createNotification('decision_refused', 'medium', message),
+        wording: { text: decision + end, named: [start, end] },
+      };
+    }
+    case 'message.refused': {
       // An agent gets the answer to its invalid messages itself, so operators are not notified.
       if (agent !== null || readFactField('outcome') === '') return undefined;
-      return createNotification(
-        'order_refused',
-        'medium',
-        `The order "${readFactField('message')}"${readFactField('by') && ` of ${readFactField('by')}`} was refused as ${readFactField('outcome')}: ${readFactField('reason')}`,
-      );
+      const order = `The order "${readFactField('message')}"${readFactField('by') && ` of ${readFactField('by')}`}`;
+      const message = `${order} was refused as ${readFactField('outcome')}: ${readFactField('reason')}`;
+      return {
+        ...createNotification('order_refused', 'medium', message),
+        wording: { text: `${order} was refused: ${readFactField('reason')}` },
+      };
+    }
     case 'everything.stopped':
       return createNotification(
         'everything_stopped',
@@ -86,7 +95,10 @@ export function createNotificationForFact(fact: LedgerFact): NewNotification | u
     case 'agent.event':
       return createDenialNotification(fact);
     case 'limit.near':
-      return createNotification('limit_near', 'medium', readFactField('message'));
+      return {
+        ...createNotification('limit_near', 'medium', readFactField('message')),
+        wording: wordLimitWarning(body),
+      };
     case 'pause.lasting':
       return createNotification('pause_lasting', 'medium', readFactField('message'));
     case 'everything.started':
@@ -109,6 +121,7 @@ export function createNotificationForFact(fact: LedgerFact): NewNotification | u
       return {
         ...createNotification('approval_undelivered', 'high', readFactField('message')),
         subject: readFactField('requestId'),
+        wording: wordUndelivered(body),
       };
     case 'agent.paused':
       return createNotification(
@@ -178,6 +191,7 @@ export function combineNotifications(
   return {
     ...first,
     message: `${total} notifications of class ${first.class}${ACROSS_RUNS.has(first.class) ? '' : ` in run ${first.run}`}. First: ${first.message}`,
+    wording: combineWordings(first, laterNotifications, total),
     details: { ...first.details, count: total, others: laterNotifications.map(({ message }) => message) },
   };
 }

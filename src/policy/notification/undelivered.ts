@@ -1,10 +1,13 @@
+import type { JsonObject } from '../../contract/json.ts';
 import {
   isDecisionNeeded,
   LOG_CHANNEL,
+  type AlertWording,
   type EndedDelivery,
   type Notification,
   type PendingDelivery,
 } from '../../contract/notification.ts';
+import { asText } from '../../values/own-value.ts';
 
 /** The deliveries of a notification. */
 export interface NoticeProgress {
@@ -37,4 +40,22 @@ export function unreachedApproversWarning(notices: readonly NoticeProgress[]): s
   const who = missed.join(', ') || 'the approvers';
   const next = pending.length > 0 ? 'Delivery is retried while the request is open.' : `Contact ${who} another way.`;
   return `No message about this request has reached ${who} (${reasons.slice(0, MOST_REASONS).join('; ')}). ${next}`;
+}
+
+/** Returns the start of every alert about an undelivered request. */
+export function nameUndelivered(requestId: string): string {
+  return `Request ${requestId}`;
+}
+
+export function describeTooFewChannels(delivered: number, required: number): string {
+  return `was delivered over ${delivered} of ${required} independent channels. Tell the approvers directly, and check the channels with: mandate doctor`;
+}
+
+/** Words the body of a new `approval.undelivered` entry. */
+export function wordUndelivered(body: JsonObject): AlertWording {
+  const name = nameUndelivered(asText(body['requestId']) ?? '');
+  const [delivered, required] = [Number(body['delivered']), Number(body['required'])];
+  const message = asText(body['message']) ?? '';
+  const end = delivered < required ? ` ${describeTooFewChannels(delivered, required)}` : message.slice(name.length);
+  return { text: name + end, named: ['', end] };
 }

@@ -12,6 +12,7 @@ import {
   type RouteName,
 } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
+import { truncateWording } from '../../policy/notification/alert-wording.ts';
 import { findDenialsDueMs } from '../../policy/notification/denials.ts';
 import {
   combineNotifications,
@@ -62,6 +63,7 @@ const ALIKE_EVERY_MS = 600_000;
 const MOST_FAILING = 1_000;
 // The ledger contains all of them.
 const MOST_SHOWN = 20;
+const MAX_MESSAGE = 2_000;
 
 /**
  * Stores notifications until their last delivery has ended. Appending a ledger entry also stores the notifications for
@@ -235,7 +237,9 @@ export function createNotifications(
       const { id } = notification;
       // Details can be large and are not needed again.
       const ended =
-        toldAt === undefined ? {} : { toldAt, notification: JSON.stringify({ ...notification, details: {} }) };
+        toldAt === undefined
+          ? {}
+          : { toldAt, notification: JSON.stringify({ ...notification, details: {}, wording: undefined }) };
       await database.write(async (tx) => {
         await tx
           .updateTable('notices')
@@ -342,7 +346,8 @@ function toTruncatedNotificationRow(notice: NewNotification, id: string, nowMs: 
     run: truncate(notice.run, 200),
     agent: notice.agent === null ? null : truncate(notice.agent, 200),
     subject: truncate(notice.subject, 200),
-    message: truncate(notice.message, 2_000),
+    message: truncate(notice.message, MAX_MESSAGE),
+    wording: notice.wording && truncateWording(notice.wording, MAX_MESSAGE),
   };
   return {
     id,

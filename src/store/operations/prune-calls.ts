@@ -41,7 +41,7 @@ export async function eraseQuotedCalls(tx: Transaction<Tables>, runs: readonly s
   for (const { id, notification } of waiting.filter((row) => quotesDeniedCall(row.notification))) {
     const stored = JSON.parse(notification) as Notification;
     if (!runs.includes(stored.run)) continue;
-    const emptied = JSON.stringify({ ...stored, message: REMOVED, details: {} });
+    const emptied = JSON.stringify({ ...stored, message: REMOVED, wording: undefined, details: {} });
     await tx.updateTable('notices').set({ notification: emptied }).where('id', '=', id).execute();
   }
 }

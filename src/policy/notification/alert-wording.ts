@@ -1,0 +1,26 @@
+import type { AlertWording, Notification } from '../../contract/notification.ts';
+import { truncate } from '../../contract/text.ts';
+import { inferAlertWording } from '../legacy-alerts.ts';
+import { describeStatusToApprover } from './request-progress.ts';
+
+export function readWording(notification: Notification): AlertWording & { readonly text: string } {
+  const wording =
+    notification.wording ??
+    inferAlertWording(notification, (applied) => describeStatusToApprover({ status: 'expired', default: applied }));
+  return { ...wording, text: wording.text ?? notification.message };
+}
+
+export function combineWordings(first: Notification, later: readonly Notification[], total: number): AlertWording {
+  const { text, named, ...rest } = readWording(first);
+  const start = `${total} similar alerts. The first: `;
+  const others = later.map((each) => readWording(each).text);
+  return { ...rest, text: start + text, named: named && [start + named[0], named[1]], others };
+}
+
+export function truncateWording({ text, named, ...rest }: AlertWording, maxLength: number): AlertWording {
+  return {
+    ...rest,
+    text: text && truncate(text, maxLength),
+    named: named && [truncate(named[0], maxLength), truncate(named[1], maxLength)],
+  };
+}
