@@ -26,6 +26,7 @@ export function toPauseTarget({ tool, agent }: { tool?: string | undefined; agen
   return agent === undefined ? { scope: 'tool' } : { scope: 'agent', agent };
 }
 
+/** A stored placeholder. Never reword it, because verification compares the decisions in old ledgers with it. */
 export const NO_REASON = 'no reason given';
 
 const EXECUTORS = 'executor';
@@ -130,6 +131,15 @@ export function findRunningWork(target: PartTarget, pauses: readonly PauseView[]
 /** Returns the command that shows a request. Scripts run the command of every pause, which must approve nothing. */
 export function showRequestCommand(requestId: string): string {
   return `mandate inbox ${quoteIdForShell(requestId)}`;
+}
+
+export function describeOverdueHold(request: string): string {
+  return `${request} is overdue, and the run waits for the decision`;
+}
+
+/** Returns whether an overdue request holds the run. Unlike an operator's pause, that ends with a decision. */
+export function isOverdueHold({ scope, run = '', resume }: PauseView): boolean {
+  return scope === 'run' && resume !== resumeCommand({ scope, run });
 }
 
 const MAX_REASON = 1_000;

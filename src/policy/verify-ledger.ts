@@ -38,6 +38,9 @@ interface BrokenEntry {
 
 type Head = Pick<LedgerEntry, 'run' | 'position' | 'hash'>;
 
+/** Ends the reason for a gap in the numbers of the entries. */
+export const ENTRIES_MISSING = 'earlier entries are missing';
+
 // Skipped, but counted, so that a broken entry is reported with its real line number.
 const BLANK_LINE = Symbol('blank line');
 
@@ -137,7 +140,7 @@ function validateRunLink({ sequence, runPrevious }: LedgerEntry, before: RunHead
 
 function validateEntryNumber(field: 'position' | 'sequence', actual: number, before = 0): string | undefined {
   if (actual === before + 1) return undefined;
-  const why = actual > before + 1 ? 'earlier entries are missing' : 'the entry was moved, repeated or inserted';
+  const why = actual > before + 1 ? ENTRIES_MISSING : 'the entry was moved, repeated or inserted';
   return `the field ${field} is ${actual}, expected ${before + 1}: ${why}`;
 }
 

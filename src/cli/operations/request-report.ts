@@ -10,6 +10,7 @@ import { toIdCell } from '../ids.ts';
 import { formatTable, printParts, printToStderr, type Cell } from '../output.ts';
 import { createTimeFormatter } from '../times.ts';
 import { parsePeriod, type PeriodOptions } from './period-report.ts';
+import { citeWithNumber } from '../../judge/rule-line.ts';
 
 export type RequestReportOptions = PeriodOptions &
   Pick<RequestRowsQuery, 'person' | 'agent' | 'tool' | 'includeAllowed'>;
@@ -105,7 +106,7 @@ function toCells(row: RequestRow, formatTime: (iso: string) => string): Cell[] {
     tool,
     title,
     rowAmountText(amount, currency),
-    line === undefined || rule.endsWith(`(line ${line})`) ? rule : `${line}: ${rule}`,
+    citeWithNumber({ rule, line }) === rule ? rule : `${line}: ${rule}`,
     answer.replaceAll('_', ' '),
     decisions.map((each) => rowDecisionText(each, formatTime)).join('; '),
     rowEditsText(row),

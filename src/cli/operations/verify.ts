@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { decodeTextStream } from '../../files/decode-text.ts';
 import { describeReadError, RefusedFile, toStreamablePath } from '../../files/read-file.ts';
 import { describeDifference, describeScope, formatCount } from '../../policy/audit/verification-text.ts';
-import { parseLedgerLines } from '../../policy/verify-ledger.ts';
+import { ENTRIES_MISSING, parseLedgerLines } from '../../policy/verify-ledger.ts';
 import type { Audit } from '../../server/record/audit.ts';
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { withReader } from '../access/reader.ts';
@@ -108,7 +108,7 @@ function formatAudit(audit: Audit, isFile: boolean): string {
     entryId === undefined ? `${isFile ? 'line' : 'entry'} ${line}` : `entry ${escapeControls(entryId)}${place}`;
   const before =
     entries === 0 ? '' : ` The hashes of the ${formatCount(entries, 'entry', 'entries')} before it are valid.`;
-  const isFiltered = isFile && reason.endsWith('earlier entries are missing');
+  const isFiltered = isFile && reason.endsWith(ENTRIES_MISSING);
   const advice = isFiltered
     ? `A file needs the whole ledger or one whole run, not a search result. ${COMPARE}`
     : COMPARE;

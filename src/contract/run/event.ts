@@ -21,7 +21,7 @@ interface Bodies {
     readonly stages: readonly Pick<StageResult, 'path' | 'name' | 'status'>[];
   };
   'stage.started': Pick<StageResult, 'path' | 'name' | 'kind' | 'note'> & { readonly stages?: readonly Planned[] };
-  'stage.ended': Pick<StageResult, 'path' | 'name' | 'error' | 'note'> & { readonly status: StageStatus };
+  'stage.ended': Pick<StageResult, 'path' | 'name' | 'error' | 'errorCode' | 'note'> & { readonly status: StageStatus };
   'phase.entered': { readonly stage: string; readonly phase: string };
   violation: Readonly<Record<'stage' | 'type' | 'severity' | 'response' | 'message', string>>;
   /** `by` are the people who decided. */

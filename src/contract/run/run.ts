@@ -52,6 +52,8 @@ export const StageResult = z.object({
   /** The agent's phase, once it has started. */
   phase: z.string().exactOptional(),
   error: z.string().exactOptional(),
+  /** `expired` for a gate whose request has expired. */
+  errorCode: z.string().exactOptional(),
   /** The result of a condition, or a note about a stage that did not fail. */
   note: z.string().exactOptional(),
   /** In reports: what the agent has used, if it reports that. */

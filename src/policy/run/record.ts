@@ -68,7 +68,7 @@ export type StageEnd =
       readonly outputs?: JsonObject;
       readonly note?: string;
     }
-  | { readonly status: 'failed'; readonly run: RunFailure; readonly error: string };
+  | { readonly status: 'failed'; readonly run: RunFailure; readonly error: string; readonly errorCode?: 'expired' };
 
 /** The validated request of a new run. */
 export interface Admitted {

@@ -261,8 +261,9 @@ export class RunLifecycle {
       this.addFact('stage.ended', { path, name, status, ...note });
     } else {
       const { error, run: endsRun } = end;
-      this.replaceStage({ ...ended, error, endsRun });
-      this.addFact('stage.ended', { path, name, status, error });
+      const code = omitUndefined({ errorCode: end.errorCode });
+      this.replaceStage({ ...ended, error, ...code, endsRun });
+      this.addFact('stage.ended', { path, name, status, error, ...code });
       this.skipPendingStages((other) => isInsideStage(other.path, path) || followsStage(other.path, path));
     }
   }

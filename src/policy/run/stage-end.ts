@@ -5,8 +5,8 @@ import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
 import { quoteIdForShell } from '../../values/plain-text.ts';
 
-/** Starts the error of a stage whose request has expired. */
-export const STAGE_EXPIRED = 'No approver decided before the deadline.';
+/** Introduces the command at the end of a stage's error. */
+export const RESTART_HINT = 'Start the stage again with:';
 
 /** Converts an agent's outcome to the end of its stage. */
 export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId: string): StageEnd {
@@ -41,10 +41,12 @@ export function toRequestStageEnd(endedApproval: ApprovalState | undefined, erro
       return createFailedEnd('rejected', rejectionReasonsText(endedApproval));
     case 'expired':
       if (endedApproval.default === 'approve') return { status: 'completed' };
-      return createFailedEnd(
-        endedApproval.default === 'cancelRun' ? 'cancelled' : 'rejected',
-        `${STAGE_EXPIRED}${objectionSuffix(endedApproval)}${restartStageHint(runId)}`,
-      );
+      return {
+        status: 'failed',
+        run: endedApproval.default === 'cancelRun' ? 'cancelled' : 'rejected',
+        error: `No approver decided before the deadline.${objectionSuffix(endedApproval)}${restartStageHint(runId)}`,
+        errorCode: 'expired',
+      };
     case 'superseded':
       return createFailedEnd(
         'rejected',
@@ -66,8 +68,14 @@ export function restartStageCommand(runId: string): string {
   return `mandate run --of ${quoteIdForShell(runId)}`;
 }
 
+/** Returns a stage's error for people who don't run commands. */
+export function removeRestartHint(error: string): string {
+  const start = error.lastIndexOf(` ${RESTART_HINT} mandate run `);
+  return start === -1 ? error : error.slice(0, start);
+}
+
 function restartStageHint(runId: string | undefined): string {
-  return runId === undefined ? '' : ` Start the stage again with: ${restartStageCommand(runId)}`;
+  return runId === undefined ? '' : ` ${RESTART_HINT} ${restartStageCommand(runId)}`;
 }
 
 function createFailedEnd(runStatus: Extract<StageEnd, { status: 'failed' }>['run'], error: string): StageEnd {

@@ -41,10 +41,20 @@ interface FrameProps {
   /** The content of the top bar. Default: the title. */
   readonly top?: Html;
   readonly notice?: Html | undefined;
+  /** Set if the page itself is about the global stop, and so needs no banner. */
+  readonly explainsStop?: boolean;
 }
 
 /** Shows a page with its navigation. */
-export function Frame({ title, place, viewer, top, notice, children }: PropsWithChildren<FrameProps>): Html {
+export function Frame({
+  title,
+  place,
+  viewer,
+  top,
+  notice,
+  explainsStop,
+  children,
+}: PropsWithChildren<FrameProps>): Html {
   const { person, counts } = viewer;
   const link = (name: MenuItem, href: string, icon: IconName, count = 0): Html | false =>
     (name === place || !viewer.emptyPlaces.includes(name)) && (
@@ -84,7 +94,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         </a>
       </nav>
       <main id="main">
-        {viewer.isStopped && title !== 'Everything is stopped' && (
+        {viewer.isStopped && !explainsStop && (
           <section class="notice notice-stop" role="status">
             <p>
               <b class="danger">Everything is stopped.</b>{' '}

@@ -127,13 +127,13 @@ export function listInnermostFailedStages({ stages }: RunState): StageResult[] {
 
 /** Returns why a stage failed, in the viewer's terms, and the technical details. */
 export function splitFailureReason(
-  { error = 'The stage failed without a reason. Check its log.' }: StageResult,
+  { error = 'The stage failed without a reason. Check its log.', errorCode }: StageResult,
   viewer: Viewer,
 ): {
   readonly reason: string;
   readonly details: string;
 } {
   if (!isOnlyApprover(viewer)) return splitStageError(error);
-  const reason = summarizeStageError(error);
+  const reason = summarizeStageError(error, errorCode);
   return { reason, details: reason === error ? '' : error };
 }

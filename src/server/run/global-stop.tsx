@@ -141,6 +141,7 @@ export function EverythingStoppedPage({ viewer, view, names, titles, pauses, not
   return (
     <Frame
       title="Everything is stopped"
+      explainsStop
       viewer={viewer}
       top={<b class="danger">Everything is stopped</b>}
       notice={notice}

@@ -1,15 +1,12 @@
 import type { PauseView } from '../../contract/pause.ts';
 import { nameToolInWords } from '../../judge/display/call-name.ts';
 import { nameAgent, type RunName } from '../../policy/display-names.ts';
-import { describePausedScope } from '../../policy/pause.ts';
+import { describeOverdueHold, describePausedScope, isOverdueHold } from '../../policy/pause.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { FoldIf } from '../frame/fold.tsx';
 import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { endWithReason } from '../frame/message.tsx';
-
-// Mandate's own reason for holding a run names the request by its ID.
-const OVERDUE_REQUEST = /^request \S+ is overdue/;
 
 interface PauseListProps {
   readonly pauses: readonly PauseView[];
@@ -35,7 +32,7 @@ export function PauseList({ pauses, names, viewer }: PauseListProps): Html {
                 )}
               </b>
               , by {escapeNonAscii(pause.by)} since {viewer.clock.formatDateTime(pause.since)}
-              {endWithReason(pause.reason.replace(OVERDUE_REQUEST, 'a request is overdue'))}
+              {endWithReason(isOverdueHold(pause) ? describeOverdueHold('a request') : pause.reason)}
             </p>
             {viewer.isOperator && (
               <p class="small">

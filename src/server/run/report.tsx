@@ -121,13 +121,13 @@ function createReportSections(report: RunReport, titles: ReportProps['titles'], 
     {
       title: 'Stages',
       head: ['Stage', 'By', 'Result'],
-      rows: stages.map(({ name, kind, agentId = kind, status, note, error }) => [
+      rows: stages.map(({ name, kind, agentId = kind, status, note, error, errorCode }) => [
         escapeMisleadingCharacters(name),
         escapeNonAscii(nameAgent(agentId)),
         <div class={status === 'failed' ? 'danger' : ''}>
           <ResultIcon kind={STAGE_KINDS[status]} /> {capitalizeFirstLetter(status)}
           {error === undefined && note && <>: {escapeMisleadingCharacters(note)}</>}
-          <StageError error={error} viewer={viewer} />
+          <StageError stage={{ error, errorCode }} viewer={viewer} />
         </div>,
       ]),
     },

@@ -1,6 +1,6 @@
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunState, RunStatus, StageStatus } from '../../contract/run/run.ts';
-import { STAGE_EXPIRED } from '../../policy/run/stage-end.ts';
+import { saysGateExpired } from '../../policy/legacy-alerts.ts';
 import type { ResultKind } from '../frame/result.tsx';
 import { getDraftOutcome } from '../record/outcome.ts';
 import { runStatusText } from './run-text.ts';
@@ -50,8 +50,8 @@ export function getRunResult(run: ShownRun, actions: readonly DraftStatus[], isW
 /** A run also has the status `rejected` if its request has expired. */
 function hasExpired({ stages }: ShownRun, actions: readonly DraftStatus[]): boolean {
   if (actions.includes('rejected')) return false;
-  const errors = stages.flatMap(({ status, error, agentId }) => (status === 'failed' ? [{ error, agentId }] : []));
-  return errors.some(({ error, agentId }) =>
-    agentId === undefined ? error?.startsWith(STAGE_EXPIRED) === true : actions.includes('expired'),
+  const failed = stages.filter(({ status }) => status === 'failed');
+  return failed.some(({ error, errorCode, agentId }) =>
+    agentId === undefined ? errorCode === 'expired' || saysGateExpired(error) : actions.includes('expired'),
   );
 }

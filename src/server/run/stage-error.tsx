@@ -1,4 +1,5 @@
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { removeRestartHint } from '../../policy/run/stage-end.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
@@ -12,15 +13,22 @@ export function splitStageError(error: string): { readonly reason: string; reado
 }
 
 /** Says why a stage ended, without error codes, IDs or commands. */
-export function summarizeStageError(error: string): string {
-  const withoutCommand = error.replace(/ Start the stage again with: .*$/, '');
+export function summarizeStageError(error: string, errorCode: string | undefined): string {
+  if (errorCode === 'expired') return 'No decision before the deadline';
+  const withoutCommand = removeRestartHint(error);
   const { reason = "The work wasn't finished." } = explainStoredError(splitStageError(withoutCommand).reason);
   return capitalizeFirstLetter(reason);
 }
 
-export function StageError({ error, viewer }: { error: string | undefined; viewer: Viewer }): Html {
+interface FailedStage {
+  readonly error?: string | undefined;
+  readonly errorCode?: string | undefined;
+}
+
+export function StageError({ stage, viewer }: { stage: FailedStage; viewer: Viewer }): Html {
+  const { error, errorCode } = stage;
   if (error === undefined) return <></>;
-  const summary = isOnlyApprover(viewer) ? summarizeStageError(error) : error;
+  const summary = isOnlyApprover(viewer) ? summarizeStageError(error, errorCode) : error;
   return (
     <>
       <p>{escapeMisleadingCharacters(summary)}</p>

@@ -34,7 +34,7 @@ interface StageProps {
 
 /** Shows the results, the log and the events of a stage. */
 export function StagePage({ viewer, run, runName, stage, outputs, events, names, log }: StageProps): Html {
-  const { name, agentId = '', status, error } = stage;
+  const { name, agentId = '', status } = stage;
   const all = new URLSearchParams({ run: run.runId, agent: agentId });
   return (
     <Frame
@@ -53,7 +53,7 @@ export function StagePage({ viewer, run, runName, stage, outputs, events, names,
             </>
           )}
         </p>
-        <StageError error={error} viewer={viewer} />
+        <StageError stage={stage} viewer={viewer} />
       </header>
       {log !== '' && (
         <section class="group" id="log" data-live="log">

@@ -53,7 +53,7 @@ const HOLDS: Readonly<Record<string, string>> = { parallel: ', in parallel', for
 
 function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { stage: StageResult }): Html {
   const { clock } = viewer;
-  const { name, kind, agentId, status, startedAt, endedAt, error, note } = stage;
+  const { name, kind, agentId, status, startedAt, endedAt, note } = stage;
   const phase = isOnlyApprover(viewer) ? undefined : stage.phase;
   const wait = status === 'running' ? waits.find((item) => item.stage === name && isOpen(item)) : undefined;
   const result = wait === undefined ? STAGE_KINDS[status] : 'open';
@@ -100,7 +100,7 @@ function Stage({ stage, run, waits, startMs, endMs, viewer }: StagesProps & { st
           {startedAt !== undefined && formatRoughDuration(to - from)} <Icon name="right" tone="arrow" />
         </span>
       </summary>
-      <StageError error={error} viewer={viewer} />
+      <StageError stage={stage} viewer={viewer} />
       {note !== undefined && <p>{escapeMisleadingCharacters(note)}</p>}
       {wait !== undefined && (
         <p>

@@ -6,6 +6,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import {
   appendNewReasonWithinLimit,
+  describeOverdueHold,
   showRequestCommand,
   pauseKey,
   parsePauseKey,
@@ -154,7 +155,7 @@ async function listOverdueRequests(db: Kysely<Tables>): Promise<PauseView[]> {
   return overdue.flatMap(({ id, run, summary }) => {
     if (run === null || holding.get(run) !== id) return [];
     const { deadline } = JSON.parse(summary ?? '') as InboxRow;
-    const reason = `request ${id} is overdue, and the run waits for the decision`;
+    const reason = describeOverdueHold(`request ${id}`);
     return [{ scope: 'run', run, by: 'mandate', reason, since: deadline, resume: showRequestCommand(id), goesOn: [] }];
   });
 }

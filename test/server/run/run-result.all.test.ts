@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { STAGE_EXPIRED } from '../../../src/policy/run/stage-end.ts';
 import { getRunResult } from '../../../src/server/run/run-result.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
@@ -22,7 +21,8 @@ it.each([
 });
 
 it.each([
-  ['gate', { error: `${STAGE_EXPIRED} Start it again.` }, [], 'Expired'],
+  ['gate', { error: 'Too late.', errorCode: 'expired' }, [], 'Expired'],
+  ['gate', { error: 'No approver decided before the deadline. Start it again.' }, [], 'Expired'],
   ['gate', { error: 'Rejected by ana: no' }, ['expired'], 'Rejected'],
   ['agent', { agentId: 'clerk' }, ['expired'], 'Expired'],
   ['agent', { agentId: 'clerk' }, ['expired', 'rejected'], 'Rejected'],

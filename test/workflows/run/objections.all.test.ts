@@ -89,6 +89,8 @@ describe('in a trusted namespace', () => {
 
     const error = expect.stringContaining('a signal from ana was refused');
     expect(await run.result()).toMatchObject({ status: 'rejected', stages: [{ error }] });
+    const stored = await mandate.store.runs.get((await run.result()).runId ?? '');
+    expect(stored?.stages).toMatchObject([{ errorCode: 'expired' }]);
   });
 
   it.concurrent('`deny` also protects a request without a run', async () => {
