@@ -97,14 +97,14 @@ export function toSessionCall(
   state?: RequestState,
   answer?: LedgerEntry,
 ): AgentSessionCall | undefined {
-  const { request: requestId, call, rule, because, askedIn } = body;
+  const { request: requestId, call, rule, because, grounds, askedIn } = body;
   return AgentSessionCall.safeParse({
     result: type.replace('call.', ''),
     time,
     call,
     rule,
     because,
-    ...omitUndefined({ requestId, askedIn, hasRun: answer?.body['hasRun'] }),
+    ...omitUndefined({ grounds, requestId, askedIn, hasRun: answer?.body['hasRun'] }),
     ...(state && describeState(state)),
   }).data;
 }
@@ -113,8 +113,17 @@ export function toSessionCall(
 export function describeCallAction(state: RequestState, time: string): AgentSessionCall | undefined {
   const { requestId, question, draft } = state;
   if (draft?.call === undefined) return undefined;
-  const { rule, because } = draft.call;
+  const { rule, because, grounds } = draft.call;
   const claimed = question === undefined ? 'allowed' : 'approved';
   const result = draft.begunAtMs === undefined ? 'asked' : claimed;
-  return { result, time, call: draft.call.question.title, rule, because, requestId, ...describeState(state) };
+  return {
+    result,
+    time,
+    call: draft.call.question.title,
+    rule,
+    because,
+    requestId,
+    ...omitUndefined({ grounds }),
+    ...describeState(state),
+  };
 }

@@ -1,3 +1,4 @@
+import type { CodedReason } from '../contract/call/grounds.ts';
 import { describeUses, OVER_BUDGET } from '../judge/budget.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
@@ -29,7 +30,11 @@ export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): 
 export function reopen(draft: DraftLifecycle, call: Call, asking: Asking): Partial<CallState> {
   const { action, ruling, reason } = asking;
   const budget = reason === undefined ? findBudget(action.state, ruling) : undefined;
-  const exceeded = budget && `${OVER_BUDGET}${asking.exceeded ?? describeUses(budget)}`;
-  draft.reopenUncoveredDraft(reason ?? exceeded ?? 'its standing approval has ended');
-  return { ...toCallState(call, ruling), because: exceeded ?? ruling.because };
+  const exceeded = budget && citeBudget(asking.exceeded ?? describeUses(budget));
+  draft.reopenUncoveredDraft(reason ?? exceeded?.because ?? 'its standing approval has ended');
+  return { ...toCallState(call, ruling), ...exceeded };
+}
+
+function citeBudget(budget: string): CodedReason {
+  return { because: `${OVER_BUDGET}${budget}`, grounds: { code: 'over_budget', budget } };
 }

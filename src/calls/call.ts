@@ -211,8 +211,8 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
 /** Returns a call as its session lists it. */
 export function toRecord(
   { sessionId }: Call,
-  { question, folder, rule, line, lines, rulesVersion, because, contextDigest }: Omit<CallState, 'repetition'>,
+  { question, folder, rule, line, lines, rulesVersion, because, grounds, contextDigest }: Omit<CallState, 'repetition'>,
 ): Omit<RecordedCall, 'id' | 'result'> {
-  const decided = { rule, line, lines, rulesVersion, because, contextDigest };
+  const decided = { rule, line, lines, rulesVersion, because, grounds, contextDigest };
   return { sessionId, folder, time: new Date().toISOString(), call: question.title, ...decided };
 }

@@ -1,5 +1,6 @@
 import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
@@ -63,7 +64,9 @@ async function saveClaim(
   const timed = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
   const claim = toClaimRequest(timed, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
-  const { rule, line, lines, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
+  const { rule, line, lines, rulesVersion, because, grounds } = isAllowedByLine(state)
+    ? citeRuling(ruling)
+    : draft.call;
   const mayHavePoller =
     call.entrance.offersLater === true && (unsaved === undefined || draft.call.replaces !== undefined);
   // `CallState` explains these fields.
@@ -97,7 +100,19 @@ async function saveClaim(
         if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
         const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
         changing.recordExecutionStart(approval, [], result.use, nowMs);
-        return { holder, callId, sessionId, store: given.store, rule, line, lines, rulesVersion, because, ...claimed };
+        return {
+          holder,
+          callId,
+          sessionId,
+          store: given.store,
+          rule,
+          line,
+          lines,
+          rulesVersion,
+          because,
+          grounds,
+          ...claimed,
+        };
       });
       // The facts of an action that must go on waiting stay, because a change of them makes it ask.
       const isWaiting = getCallStatus(update.state) === 'approved';
@@ -170,7 +185,7 @@ const LOST_CLAIM = 'The database was restored to a time before an earlier execut
 /** An earlier claim of the action is not in the database, so the database was restored. */
 async function refuseLostClaim({ state }: StoredCall, deps: CallDeps): Promise<'changed'> {
   const { client, store } = deps;
-  await markUnknown(state, LOST_CLAIM, deps, { hasLostClaim: true });
+  await markUnknown(state, toActionError('restored', LOST_CLAIM), deps, { hasLostClaim: true });
   const id = await getCopyId(state.requestId, store);
   const lost = { id, runId: '', type: 'toolCall', closedAt: new Date().toISOString() } as const;
   const { namespace } = client.options;

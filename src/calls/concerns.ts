@@ -47,10 +47,19 @@ export async function addConcerns(
     ...(concerns.length > 0 && { concerns }),
   };
   if (ruling.verdict !== 'allow') return ruling;
-  if (duplicates !== undefined) return { ...ruling, because: 'the rules allow this call, but it may be a repeat' };
+  if (duplicates !== undefined)
+    return {
+      ...ruling,
+      because: 'the rules allow this call, but it may be a repeat',
+      grounds: { code: 'possible_duplicate' },
+    };
   return changed === undefined
     ? ruling
-    : { ...ruling, because: 'the rules allow this call, but its facts have changed' };
+    : {
+        ...ruling,
+        because: 'the rules allow this call, but its facts have changed',
+        grounds: { code: 'facts_changed' },
+      };
 }
 
 function warnOfExecution(at: string): Warning {

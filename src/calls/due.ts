@@ -1,4 +1,5 @@
 import type { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from '../contract/call/due.ts';
+import { reportsMissingTool } from '../policy/legacy-sentences.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 import { findDueWork, type LaterCall, type LaterContent } from '../policy/call/later-call.ts';
@@ -34,7 +35,7 @@ export function createDueCalls(store: Store): DueCalls {
       return { status: 'approved', ...toListed(later), callId, input, ...omitUndefined({ hints }) };
     },
 
-    async release(agent, id, { poller, delivered, error }) {
+    async release(agent, id, { poller, delivered, error, isToolMissing }) {
       const leased = await laterCalls.get(agent, id);
       if (leased === undefined) return { status: 'released' };
       const { later, action } = leased;
@@ -43,7 +44,8 @@ export function createDueCalls(store: Store): DueCalls {
       // The outcome may have been settled since it was read, and that is not delivered yet.
       if (delivered === identifyOutcome(later, 'unknown')) await laterCalls.markDelivered(id, true);
       else if (hasEnded && delivered === identifyOutcome(later, work)) await laterCalls.markDelivered(id, false);
-      await laterCalls.release(id, poller, error === undefined ? undefined : sanitizeError(error));
+      const shownError = error === undefined ? undefined : sanitizeError(error);
+      await laterCalls.release(id, poller, shownError, reportsMissingTool({ error, isToolMissing }));
       return { status: 'released' };
     },
   };

@@ -20,6 +20,7 @@ import type { LoadedRules } from '../judge/loaded-rules.ts';
 import { DEFAULT_RULES } from '../coding-judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
 import { addAdvice } from './advice.ts';
@@ -69,7 +70,7 @@ export interface Calls {
   listWaiting(agent: string, query: WaitingQuery): Promise<WaitingList>;
   withdrawWaiting(agent: string, withdrawal: SessionWithdrawal): Promise<SessionWithdrawalAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
-  withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
+  withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because' | 'grounds'>): Promise<void>;
   /** Applies changes of rules and people to the requests of absent agents. Call it at intervals. */
   readonly recheck: () => Promise<void>;
   /** Returns how an action of the agent stands. Claims nothing. */
@@ -128,7 +129,7 @@ export function createCalls(deps: CallDeps): Calls {
     async markAbandoned(agent, { id, holder }, error) {
       const { state } = (await findCall(agent, id, deps.store)) ?? {};
       if (state !== undefined && getCallStatus(state) === 'running' && state.draft.call.holder === holder)
-        await markUnknown(state, error, deps);
+        await markUnknown(state, toActionError('other', error), deps);
     },
 
     watch: (agent, call) =>
@@ -212,7 +213,7 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
     case 'withdraw':
       return withdrawRequest(
         step.action,
-        step.reason,
+        toActionError(step.code, step.reason),
         deps,
         STATUS_MARKS[step.isSuperseded ? 'superseded' : 'withdrawn'],
       );

@@ -1,12 +1,14 @@
 import type { CallAnswer, LaterAttempt, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { ActionError } from '../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { identifyCall, isCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { getCallStatus, STATUS_MARKS } from '../policy/call/call-status.ts';
 import { planRetry } from '../policy/call/retry.ts';
-import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
 import { UNSTARTED } from '../policy/call/unstarted.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
+import { isLegacyGiveBack, isLegacyLostClaim } from '../policy/legacy-sentences.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { RequestUpdate } from '../store/approval/requests.ts';
 import { addLaterCall, type NewLaterCall } from '../store/call/later-calls.ts';
@@ -21,17 +23,14 @@ import { signalWorkflow } from './workflow.ts';
 // second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval. The same
 // happens after a temporary failure.
 
-// Format 4 stores a lost claim only as this error. It is stored data, so it must never be reworded.
-const LOST_CLAIM_IN_FORMAT_4 = 'The database was restored to a time before an earlier execution of this call.';
-
 export const GIVEN_BACK = {
   status: 'failed',
   message: `Not done: ${UNSTARTED} Make exactly the same call again.`,
 } as const satisfies CallAnswer;
 
 /** Reads the stored status, because a restore also interrupts actions that were never claimed. */
-export function isGivenBack({ status, error, call }: CallDraft): boolean {
-  return (status === 'completed_with_error' && call.isInterrupted === true) || error === TEMPORAL_AWAY;
+export function isGivenBack(draft: CallDraft): boolean {
+  return (draft.status === 'completed_with_error' && draft.call.isInterrupted === true) || isLegacyGiveBack(draft);
 }
 
 /**
@@ -71,7 +70,7 @@ export function giveBack(id: string, isUnused: (draft: CallDraft) => boolean, de
     if (!isUnused(draft)) return undefined;
     return draft.call.isWithdrawnByAgent ? { endedAs: 'failed' } : {};
   };
-  return interrupt(id, { error: UNSTARTED, mark }, deps);
+  return interrupt(id, { ...toActionError('unstarted', UNSTARTED), mark }, deps);
 }
 
 /**
@@ -86,7 +85,7 @@ export async function scheduleRetry(
   const id = action.requestId;
   const mark = (draft: CallDraft): Partial<CallState> | undefined => planRetry(draft, Date.now());
   const saveRelated: Interruption['saveRelated'] = later && ((tx) => addLaterCall(tx, toLaterCall(action, later)));
-  await interrupt(id, { error, mark, saveRelated }, deps);
+  await interrupt(id, { ...toActionError('other', error), mark, saveRelated }, deps);
   return (await deps.store.toolCalls.get(id))?.state.draft.call.retryAtMs;
 }
 
@@ -97,8 +96,7 @@ function toLaterCall({ requestId, createdAtMs, draft }: CallRequest, later: Late
   return { id: createLaterId(createdAtMs), agent, session, tool, actionId: requestId, content };
 }
 
-interface Interruption extends Pick<RequestUpdate<unknown>, 'saveRelated'> {
-  readonly error: string;
+interface Interruption extends Pick<RequestUpdate<unknown>, 'saveRelated'>, ActionError {
   /** Returns further fields of the ended call, or undefined if its claim must stay. */
   readonly mark: (draft: CallDraft) => Partial<CallState> | undefined;
 }
@@ -106,7 +104,11 @@ interface Interruption extends Pick<RequestUpdate<unknown>, 'saveRelated'> {
 class ClaimInUse extends Error {}
 
 /** Ends a claimed action without an effect, and returns its budget. Returns false if the claim stays. */
-async function interrupt(id: string, { error, mark, saveRelated }: Interruption, deps: OutcomeDeps): Promise<boolean> {
+async function interrupt(
+  id: string,
+  { error, errorCause, mark, saveRelated }: Interruption,
+  deps: OutcomeDeps,
+): Promise<boolean> {
   const time = new Date().toISOString();
   const settlement = { draftId: id, outcome: 'completed_with_error', by: 'attempt', time, error } as const;
   try {
@@ -115,7 +117,10 @@ async function interrupt(id: string, { error, mark, saveRelated }: Interruption,
       if (!isCall(state) || marks === undefined) throw new ClaimInUse();
       const update = buildCallUpdate(state, (draft) => {
         draft.addLimitAlertNotifications(alerts);
-        draft.recordOutcome({ error }, { source: 'attempt', by: 'attempt', ...describeInterruption(marks) });
+        draft.recordOutcome(
+          { error, errorCause },
+          { source: 'attempt', by: 'attempt', ...describeInterruption(marks) },
+        );
         return { ...STATUS_MARKS.interrupted, ...marks };
       });
       return { ...update, saveRelated };
@@ -138,7 +143,7 @@ function describeInterruption({ failedAttempts, retryAtMs }: Partial<CallState>)
 /** The holder of a second claim in a restored database cannot know how the first one went. */
 function isOpenClaim(draft: CallDraft): boolean {
   const status = getCallStatus({ draft });
-  const hasLostClaim = draft.call.hasLostClaim === true || draft.error === LOST_CLAIM_IN_FORMAT_4;
+  const hasLostClaim = draft.call.hasLostClaim === true || isLegacyLostClaim(draft);
   return status === 'running' || (status === 'unknown' && !hasLostClaim);
 }
 

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
 import { listConcerns } from '../policy/approval/warnings.ts';
+import { readGrounds } from '../policy/legacy-sentences.ts';
 import { selectServerRules } from '../rules/laptop-rules.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { judgeExampleCalls } from '../coding-judge/corpus.ts';
@@ -127,12 +128,13 @@ function listNewlyInvited({ draft }: CallRequest, { listInvited }: CallDeps): { 
 function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loaded: LoadedRules): Ruling | undefined {
   const { rules } = loaded;
   const { hookTerms, because } = draft.call;
+  const grounds = readGrounds(draft.call);
   if (hookTerms !== undefined) {
     const { platform = inferPlatform(call.folder), hasCopy = false } = hookTerms;
     const [own] = judgeExampleCalls([{ ...call, platform }], selectServerRules(rules, hasCopy));
     const terms = combineTerms([own?.terms, ...hookTerms.terms], rules.approvers ?? hookTerms.approvers);
     const cited = { rule: own?.rule ?? '', line: own?.line, lines: own?.lines, source: { loaded, folder: '' } };
-    return { ...cited, verdict: 'ask', because, terms, hookTerms };
+    return { ...cited, verdict: 'ask', because, grounds, terms, hookTerms };
   }
   // Earlier versions did not store what the hook of another machine has said.
   if (rules.isShadow || draft.request.agent !== draft.request.action.target['client']) return undefined;
@@ -144,6 +146,7 @@ function judgeHookCall({ draft, question }: CallRequest, call: RepeatedCall, loa
     line,
     lines,
     because,
+    grounds,
     budget,
     source: { loaded, folder: call.folder },
     terms: completeTerms(terms, rules.approvers),

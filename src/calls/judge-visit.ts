@@ -47,7 +47,7 @@ export function judgeStoredVisit(request: CallRequest, reader: RulesReader, deps
     isVisitor,
     load,
   });
-  const { verdict, rule, line, lines, because, budget, terms = {} } = judged.decision;
+  const { verdict, rule, line, lines, because, grounds, budget, terms = {} } = judged.decision;
   const { source } = judged;
-  return { verdict, rule, line, lines, because, budget, terms, source };
+  return { verdict, rule, line, lines, because, grounds, budget, terms, source };
 }

@@ -5,6 +5,7 @@ import { digestAsRequested, isUnclaimed } from '../policy/call/call-request.ts';
 import { getCallStatus, isReplaceable, STATUS_MARKS } from '../policy/call/call-status.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
 import { isShared } from '../policy/call/waiters.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
 import type { Call } from './call.ts';
@@ -41,7 +42,11 @@ export async function followAction(
   await deps.store.laterCalls.follow(due, requestId).catch(yieldToEqualCall);
   const own = await deps.store.toolCalls.get(due.actionId);
   if (own !== undefined && isUnclaimed(own.state))
-    await withdrawRequest(own, `Action ${requestId} has executed the same arguments.`, deps);
+    await withdrawRequest(
+      own,
+      toActionError('already_done', `Action ${requestId} has executed the same arguments.`),
+      deps,
+    );
   return 'changed';
 }
 

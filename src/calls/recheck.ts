@@ -109,7 +109,7 @@ function createApproverCheck(deps: CallDeps): Check {
 async function judgeAgain(
   request: CallRequest,
   deps: CallDeps,
-): Promise<Pick<ToolJudgement, 'verdict' | 'rule' | 'because'> | undefined> {
+): Promise<Pick<ToolJudgement, 'verdict' | 'rule' | 'because' | 'grounds'> | undefined> {
   const { loadRules, loadAppliedRules, store } = deps;
   const { draft, question } = request;
   const call = readRepeatedCall(request);

@@ -1,3 +1,4 @@
+import type { ActionErrorCode } from '../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { permitsAnyEdit } from '../judge/terms.ts';
 import { findEdits, type CallRequest } from '../policy/call/call-request.ts';
@@ -23,10 +24,17 @@ export function findWithdrawal(call: Call, situation: PendingSituation | Approve
   // Two callers with different rules would otherwise withdraw each other's requests without end.
   const isReplacedAlready = situation.is === 'pending' && terms === progress.replaced?.terms;
   if (terms !== undefined && !isReplacedAlready)
-    return { do: 'withdraw', action, reason: NEW_TERMS, terms, edits: findCarriedEdits(call, action.state, terms) };
+    return {
+      do: 'withdraw',
+      action,
+      code: 'rules_changed',
+      reason: NEW_TERMS,
+      terms,
+      edits: findCarriedEdits(call, action.state, terms),
+    };
 
   const lapse = situation.is === 'approved' ? situation.approval.lapse : undefined;
-  if (lapse !== undefined) return { do: 'withdraw', action, reason: lapse, terms: '' };
+  if (lapse !== undefined) return { do: 'withdraw', action, code: 'other', reason: lapse, terms: '' };
 
   const renewal = findRenewal(call, action.state, situation);
   return renewal && { do: 'withdraw', action, ...renewal, edits: findEdits(action.state.draft) };
@@ -61,19 +69,30 @@ function findCarriedEdits({ given }: Call, { draft }: CallRequest, terms: string
   return given.context !== undefined || terms === IRREVERSIBLE ? findEdits(draft) : undefined;
 }
 
+interface Renewal {
+  readonly code: ActionErrorCode;
+  readonly reason: string;
+  readonly terms: string;
+  readonly isSuperseded?: boolean;
+}
+
 /** Returns why a new request must replace this one, if its approvers have not seen what the call would do now. */
 function findRenewal(
   { attemptDigest, given }: Call,
   request: CallRequest,
   { ruling, progress, access }: Judged,
-): { readonly reason: string; readonly terms: string; readonly isSuperseded?: boolean } | undefined {
+): Renewal | undefined {
   if (ruling.isOvertaken === true)
-    return { reason: 'A reworded call has started since the approval, so a new request asks again.', terms: OVERTAKEN };
+    return {
+      code: 'overtaken',
+      reason: 'A reworded call has started since the approval, so a new request asks again.',
+      terms: OVERTAKEN,
+    };
   if (ruling.changedFacts === undefined) return undefined;
   const isPoller = given.dueId !== undefined;
   const reason = 'The facts of this call have changed, so a new request asks again.';
   // A model that cancels flight B while the cancellation of flight A waits has made another call.
-  const renewal = { reason, terms: CHANGED_FACTS, isSuperseded: !isPoller };
+  const renewal: Renewal = { code: 'facts_changed', reason, terms: CHANGED_FACTS, isSuperseded: !isPoller };
   // A poller passes an action that no person has approved to people as it is.
   if (getCallStatus(request) === 'approved') return request.question === undefined && isPoller ? undefined : renewal;
   // A poll may repeat old facts, and another session has other facts. Either would replace requests without end.

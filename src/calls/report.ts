@@ -2,6 +2,7 @@ import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
 import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
 import type { CallAnswer, CallOutcome, OutcomeAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { ActionError } from '../contract/dispatch/error-cause.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 import { describeCall } from '../policy/call/answer.ts';
@@ -9,6 +10,7 @@ import { isCall, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { describeOverdue } from '../policy/call/unknown-groups.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
 import { draftIdentity } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
@@ -59,7 +61,8 @@ export async function reportOutcome(
     await deps.store.laterCalls.markRead(id, session, outcome === 'unknown');
   }
   if (outcome === 'unknown') {
-    if (status === 'running') await markUnknown(state, error ?? 'The agent does not know the outcome.', deps);
+    const reported = toActionError('other', error ?? 'The agent does not know the outcome.');
+    if (status === 'running') await markUnknown(state, reported, deps);
     return { status: 'recorded', id };
   }
   const acted =
@@ -86,11 +89,11 @@ export async function findCall(agent: string, id: string, { requests }: Store): 
 /** Marks the outcome of a claimed call as unknown, and starts the workflow that takes a person's settlement. */
 export async function markUnknown(
   request: CallRequest,
-  error: string,
+  { error, errorCause }: ActionError,
   deps: OutcomeDeps,
   marks?: Pick<CallState, 'hasLostClaim'>,
 ): Promise<void> {
-  const why = sanitizeError(error);
+  const why = { error: sanitizeError(error), errorCause };
   await markOutcomeUnknown(request.requestId, why, { call: 'report/unknown' }, deps, marks);
   // Workers start a missing workflow later.
   await wakeWorkflow(deps.client, request).catch(() => undefined);

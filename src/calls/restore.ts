@@ -3,6 +3,8 @@ import { toClient } from '../activities/recovery/lost-calls.ts';
 import { isCall, type CallDraft } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
 import { UNSTARTED } from '../policy/call/unstarted.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
+import { toSettled } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
 import type { Charge } from '../store/call/budgets.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
@@ -15,7 +17,10 @@ import { isGivenBack } from './give-back.ts';
 import { wakeWorkflow } from './workflow.ts';
 
 // Temporal has neither results nor errors.
-const RESTORED = { happened: { receipt: {} }, failed: { error: 'The agent reported that nothing happened.' } } as const;
+const RESTORED = {
+  happened: { receipt: {} },
+  failed: toActionError('other', 'The agent reported that nothing happened.'),
+} as const;
 
 const UNKNOWN =
   'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
@@ -42,17 +47,23 @@ export async function restoreCall(activityId: string, { workflows, store, limits
   const caller = createCaller(draftId);
   // A copy that was made after the end of its call belongs to a claim that no caller received.
   const wasRunning = getCallStatus(state) === 'running';
-  const ended = wasRunning ? outcome && RESTORED[outcome] : { error: UNSTARTED };
+  const ended = wasRunning ? outcome && RESTORED[outcome] : toActionError('unstarted', UNSTARTED);
   const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
   const update = buildCallUpdate(state, (changing) => {
     if (existing === undefined) changing.recordCreation(state.createdAtMs);
     if (!wasRunning) return;
-    if (ended === undefined) changing.markUnknown(UNKNOWN, caller.nowMs);
+    if (ended === undefined) changing.markUnknown(toActionError('restored', UNKNOWN), caller.nowMs);
     else changing.recordOutcome(ended, { source: 'witness', by: 'temporal' });
   });
   await store.requests.settleRequestEffect(
     caller,
-    { draftId, outcome: status, by: 'temporal', time: new Date(caller.nowMs).toISOString(), ...ended },
+    {
+      draftId,
+      outcome: status,
+      by: 'temporal',
+      time: new Date(caller.nowMs).toISOString(),
+      ...(ended && toSettled(ended)),
+    },
     limits,
     () => update,
     {

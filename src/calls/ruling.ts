@@ -1,6 +1,8 @@
 import type { Action } from '../contract/action.ts';
 import type { FactChange } from '../contract/approval/request.ts';
+import type { CodedReason } from '../contract/call/grounds.ts';
 import type { ServerTool } from '../contract/mcp.ts';
+import { toCodedReason } from '../judge/grounds.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { findBudgetProject } from '../judge/budget-project.ts';
 import type { BudgetUse, BudgetUses } from '../judge/budget.ts';
@@ -15,7 +17,7 @@ import { isAllowedByLine, type CallRequest } from '../policy/call/call-request.t
 import type { CallState } from '../policy/call/call-state.ts';
 import type { SeenGists } from '../store/call/gists.ts';
 
-type Citation = Pick<CallState, 'rule' | 'line' | 'lines' | 'rulesVersion' | 'because'>;
+type Citation = Pick<CallState, 'rule' | 'line' | 'lines' | 'rulesVersion' | 'because' | 'grounds'>;
 
 /** The rules that have judged a call. */
 export interface RulesSource {
@@ -31,6 +33,7 @@ export interface Ruling extends Pick<
   | 'line'
   | 'lines'
   | 'because'
+  | 'grounds'
   | 'concerns'
   | 'note'
   | 'retryGroup'
@@ -79,7 +82,7 @@ export interface Ruling extends Pick<
 /** Converts a judgement by the rules of a source. A call that no line matches asks. */
 export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTool?: ServerTool): Ruling {
   const { loaded } = source;
-  const { verdict, rule, line, lines, because, terms, budget, isIrreversible, title } = judgement;
+  const { verdict, rule, line, lines, because, grounds, terms, budget, isIrreversible, title } = judgement;
   const decided = line === undefined ? undefined : loaded.rules.lines.find((each) => each.line === line);
   return {
     verdict: verdict === 'unmatched' ? 'ask' : verdict,
@@ -88,6 +91,7 @@ export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTo
     lines,
     source,
     because,
+    grounds,
     terms,
     budget: placeBudgets(budget, source),
     isIrreversible,
@@ -130,8 +134,9 @@ export function citeRuling({
   lines,
   source,
   because,
-}: Pick<Ruling, 'rule' | 'line' | 'lines' | 'source' | 'because'>): Citation {
-  return { rule, line, lines, rulesVersion: source?.loaded.version, because };
+  grounds,
+}: Pick<Ruling, 'rule' | 'line' | 'lines' | 'source' | 'because' | 'grounds'>): Citation {
+  return { rule, line, lines, rulesVersion: source?.loaded.version, ...toCodedReason({ because, grounds }) };
 }
 
 export function hasConcerns({ concerns = [] }: Ruling): boolean {
@@ -142,14 +147,15 @@ export function hasConcerns({ concerns = [] }: Ruling): boolean {
 export function raiseRuling(ruling: Ruling, action: Action, approvalRules: MinimumApprovalRules): Ruling {
   const { allowNone, where } = minimumRuleForCall(approvalRules, action);
   if (ruling.verdict !== 'allow' || (allowNone && !hasConcerns(ruling))) return ruling;
-  const because = allowNone ? ruling.because : `an approval is required by ${where.join(' and ')}`;
-  return { ...overrule(ruling, 'ask', because), isRaised: true };
+  const because = `an approval is required by ${where.join(' and ')}`;
+  const reason = toCodedReason(allowNone ? ruling : { because, grounds: { code: 'approval_rule' } });
+  return { ...overrule(ruling, 'ask', reason), isRaised: true };
 }
 
 /** Returns a ruling with another verdict than that of the lines. */
-export function overrule(ruling: Ruling, verdict: Permission, because: string): Ruling {
+export function overrule(ruling: Ruling, verdict: Permission, reason: CodedReason): Ruling {
   const { rule, line, byLines = { verdict: ruling.verdict, rule, line } } = ruling;
-  return { ...ruling, verdict, because, byLines };
+  return { ...ruling, verdict, ...reason, byLines };
 }
 
 /** Returns the budgets that the claim of an action uses. Calls that people have approved use none. */

@@ -48,8 +48,10 @@ export async function applyToolApproval(call: Call, ruling: Ruling, deps: CallDe
     const { draft, requestId } = approval;
     if (!isInForce(approval) || draft.call.rule !== ruling.rule || !meetsTerms(approval, needed)) continue;
     if ((await explainLapse(approval, deps.store)) !== undefined) continue;
-    const because = `${draft.approvedBy} allowed this tool for the session in request ${requestId}`;
-    return { ...overrule(ruling, 'allow', because), isApprovedForSession: true };
+    const { approvedBy = '' } = draft;
+    const because = `${approvedBy} allowed this tool for the session in request ${requestId}`;
+    const grounds = { code: 'session_approval', approvedBy } as const;
+    return { ...overrule(ruling, 'allow', { because, grounds }), isApprovedForSession: true };
   }
   return { ...ruling, offersSession: true };
 }

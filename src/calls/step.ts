@@ -1,4 +1,5 @@
 import type { CallAnswer } from '../contract/call/call.ts';
+import type { ActionErrorCode } from '../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../contract/json.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
@@ -26,6 +27,7 @@ export type CallStep =
       readonly do: 'withdraw';
       readonly action: StoredCall;
       readonly reason: string;
+      readonly code: ActionErrorCode;
       /** Names the cause, so that a call withdraws a waiting request only once for it. Empty if an approval has lapsed. */
       readonly terms: string;
       readonly edits?: JsonObject | undefined;

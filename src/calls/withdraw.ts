@@ -8,6 +8,7 @@ import { getCallStatus, hasCallEnded, hasStarted, isReplaceable } from '../polic
 import type { LaterCall } from '../policy/call/later-call.ts';
 import { explainWithdrawal } from '../policy/call/model-messages.ts';
 import { hasLeft, isOwner, isShared, listWaiters } from '../policy/call/waiters.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { toEscapedJson } from '../values/plain-text.ts';
 import { redactSecrets } from '../values/secrets.ts';
@@ -187,10 +188,11 @@ function cancel(action: CallRequest, { agent, reason, isCaller }: Withdrawer): C
   const asked = action.question && new ApprovalLifecycle(action, action.question, changes);
   asked?.withdraw(why, nowMs);
   const told = { ...action, ...(asked && { question: asked.question }) };
-  const ended = cancelUnstartedParts(told, why, changes, nowMs) as CallRequest;
+  const withdrawal = toActionError('withdrawn', why);
+  const ended = cancelUnstartedParts(told, withdrawal, changes, nowMs) as CallRequest;
   const marks = { endedAs: 'failed', isWithdrawnByAgent: true, ...(isCaller && { toldTo: '' }) } as const;
   const call = { ...ended.draft.call, ...marks };
-  return { state: { ...ended, draft: { ...ended.draft, error: why, expiresAtMs: nowMs, call } }, changes };
+  return { state: { ...ended, draft: { ...ended.draft, ...withdrawal, expiresAtMs: nowMs, call } }, changes };
 }
 
 /** Replacing an action doesn't change its version, so that has to be checked as well. */

@@ -1,3 +1,5 @@
+import type { VerdictReason } from '../contract/call/grounds.ts';
+import { prefixReason } from '../judge/grounds.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { describeUses, listBudgetExpressions, measureBudgets, type BudgetUses } from '../judge/budget.ts';
 import type { Context } from '../judge/context.ts';
@@ -26,7 +28,7 @@ import type { ClientToolCall } from '../judge/tool-names.ts';
 import { judgeToolCall } from './tools.ts';
 import { citeLines, weighLines, type Weighing } from '../judge/weigh.ts';
 
-export interface Judgement {
+export interface Judgement extends VerdictReason {
   readonly verdict: Permission;
   /** The rule, or the line of the rules file; empty for a call that is allowed. */
   readonly rule: string;
@@ -34,7 +36,6 @@ export interface Judgement {
   readonly line?: number;
   /** The numbers of all lines that count, if there are several. */
   readonly lines?: number[];
-  readonly because: string;
   /** What the agent can do instead without an approval. */
   readonly instead?: string;
   /** Set if the rule says that the call cannot be undone. */
@@ -198,7 +199,7 @@ function judgeBudgets(lines: readonly RuleLine[], call: ClientToolCall, rules: R
   const budget = measureBudgets(lines, call, evaluate, rules.lines);
   if (line === undefined || budget === undefined) return ALLOWED;
   const cited = { verdict: 'ask', ...citeLine(line) } as const;
-  if (typeof budget === 'string') return { ...cited, because: budget };
+  if (typeof budget === 'string') return { ...cited, because: budget, grounds: { code: 'budget_failed' } };
   return { ...cited, because: `beyond its budget of ${describeUses(budget)}, the call needs an approval`, budget };
 }
 
@@ -207,11 +208,10 @@ function createJudgement({ line, finding }: LineMatch, { words, isRead }: Part):
   const judgement = { verdict, ...citeLine(line) };
   if (isRead === true) {
     // A search or a wildcard can reach a file that the call does not name.
-    const because = `the call would show ${formatPlaceholders(words[1] ?? '')}: ${explainLine(line)}`;
-    return { ...judgement, because };
+    const prefix = `the call would show ${formatPlaceholders(words[1] ?? '')}: `;
+    return { ...judgement, ...prefixReason(prefix, explainLine(line)) };
   }
-  if (finding === undefined)
-    return { ...judgement, because: explainLine(line), ...(isIrreversible && { isIrreversible }) };
+  if (finding === undefined) return { ...judgement, ...explainLine(line), ...(isIrreversible && { isIrreversible }) };
   const rule: RuleText = { ...RULES[finding.rule], ...finding.advice };
   return {
     ...judgement,

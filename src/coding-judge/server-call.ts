@@ -2,6 +2,7 @@ import { resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
+import { extendReason } from '../judge/grounds.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { expandHome } from '../files/home.ts';
 import type { Context } from '../judge/context.ts';
@@ -40,7 +41,12 @@ export function judgeServerCall(
   const after = judgeInput(tool, { input, ...facts }, loaded, getContext);
   if (after.verdict === 'deny' || permitsAnyEdit(after) || isDeepStrictEqual(input, given)) return after;
   if (satisfies(judgeInput(tool, { input: given, ...facts }, loaded, getContext).terms, after.terms)) return after;
-  return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
+  return {
+    ...after,
+    verdict: 'deny',
+    because: 'the edited arguments need other approvers or more approvals',
+    grounds: { code: 'other_approvers' },
+  };
 }
 
 function selectFacts(context: JsonObject | undefined, fetchable: readonly string[]): Omit<Values, 'input'> {
@@ -67,7 +73,7 @@ function judgeInput(
   if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
   const tool = `mcp__${server}__${name}`;
   const byRule = judgeCall({ tool, ...values }, getContext(tool, input), loaded.rules);
-  const { verdict, rule, line, lines, because, budget, isIrreversible } = byRule;
+  const { verdict, rule, line, lines, because, grounds, budget, isIrreversible } = byRule;
   if (rules.version === undefined && verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
     const conflict = `the call also falls under rule ${byLine.rule}, and each has its own approvers`;
     return { verdict: 'deny', rule, because: conflict, terms: {} };
@@ -79,6 +85,7 @@ function judgeInput(
   const isStricter = verdict === 'deny' || (verdict === 'ask' && budget === undefined && byLine.verdict !== 'ask');
   if (isStricter) {
     const marks = {
+      grounds,
       line,
       lines,
       title: byLine.title,
@@ -104,7 +111,7 @@ function noteTextFact(denial: ToolJudgement, { context }: Values, { rules }: Loa
   const text = paths.find(([name = '']) => typeof context?.[name] === 'string');
   if (text === undefined) return denial;
   const note = `the server returned context.${text[0]} as plain text, so a rule can compare it but cannot read fields from it`;
-  return { ...denial, because: `${denial.because.replace(/[.]$/, '')}; ${note}` };
+  return { ...denial, ...extendReason(denial, (reason) => `${reason.replace(/[.]$/, '')}; ${note}`) };
 }
 
 /** A file without version refuses a call for which a built-in rule and a tool have different approvers. */

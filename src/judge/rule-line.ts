@@ -1,3 +1,4 @@
+import type { CodedReason, Grounds } from '../contract/call/grounds.ts';
 import { exceedsGlobLimits } from '../values/glob.ts';
 import { matchesName, matchesTool, matchesToolAsWritten, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
@@ -56,6 +57,8 @@ export interface RuleLine {
   readonly facts?: readonly FactPath[];
   /** Set by `applyCondition`: why `when` cannot be evaluated. It may quote facts. */
   readonly fault?: string;
+  /** Set by `applyCondition` when it replaces `because`. */
+  readonly grounds?: Grounds;
   readonly budget?: Budget | Budget[];
   readonly terms?: LineTerms;
 }
@@ -170,13 +173,14 @@ export function applyCondition(line: RuleLine, call: ClientToolCall, evaluate = 
   if (line.facts === undefined) {
     const cause = fault.length > 2 * MAX_QUOTED ? fault.replace(/, in: .*/s, '') : fault;
     const because = `the condition cannot be evaluated for these arguments (${cause}); check their names and types`;
-    return { ...met, because };
+    return { ...met, because, grounds: { code: 'condition_failed' } };
   }
   const missing = findMissingFact(line, call);
   const cause =
     missing === undefined ? 'an argument or a fact is missing or has another type' : `${missing} is missing`;
   const purpose = line.because === undefined ? '' : `, so it counts as met: ${line.because}`;
-  return { ...met, because: `the condition cannot be evaluated (${cause})${purpose}`, fault };
+  const grounds: Grounds = { code: 'condition_failed', ...(line.because !== undefined && { assumed: line.because }) };
+  return { ...met, because: `the condition cannot be evaluated (${cause})${purpose}`, grounds, fault };
 }
 
 /** Returns what remains of a line if the facts that it reads turn out in favour of the call. */
@@ -199,15 +203,18 @@ export function findMissingFact({ facts = [] }: RuleLine, { context = {} }: Clie
   return undefined;
 }
 
-/** The part of a denial's default reason that only concerns the model. */
-export const CHANGE_THE_RULE = '; if you need the call, ask a person to change the rule';
+/** A denial's default reason, without the advice that only concerns the model. */
+export const DENIED_BY_RULE = 'the rules file denies this call';
 
 const DEFAULT_REASONS = {
-  allow: 'the rules file allows this call',
-  ask: 'the rules file requires an approval for this call',
-  deny: `the rules file denies this call${CHANGE_THE_RULE}`,
+  allow: { because: 'the rules file allows this call', grounds: { code: 'rule_allows' } },
+  ask: { because: 'the rules file requires an approval for this call', grounds: { code: 'rule_asks' } },
+  deny: {
+    because: `${DENIED_BY_RULE}; if you need the call, ask a person to change the rule`,
+    grounds: { code: 'rule_denies' },
+  },
 } as const;
 
-export function explainLine({ verdict, because }: RuleLine): string {
-  return because ?? DEFAULT_REASONS[verdict];
+export function explainLine({ verdict, because, grounds = { code: 'other' } }: RuleLine): CodedReason {
+  return because === undefined ? DEFAULT_REASONS[verdict] : { because, grounds };
 }

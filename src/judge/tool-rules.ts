@@ -1,7 +1,9 @@
+import type { CodedReason, VerdictReason } from '../contract/call/grounds.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { splitNames } from '../contract/tool-name.ts';
 import { measureBudgets, type BudgetUses } from './budget.ts';
 import { withConditions } from './conditions.ts';
+import { toCodedReason } from './grounds.ts';
 import {
   citeLine,
   explainLine,
@@ -21,7 +23,7 @@ import type { ClientToolCall } from './tool-names.ts';
 import { citeLines, weighLines, type Weighing } from './weigh.ts';
 
 /** What the rules say about a call of a framework's tool or of an MCP server. */
-export interface ToolJudgement {
+export interface ToolJudgement extends VerdictReason {
   readonly verdict: Permission | 'unmatched';
   /** The line of the rules file; empty if none matches. */
   readonly rule: string;
@@ -29,7 +31,6 @@ export interface ToolJudgement {
   readonly line?: number;
   /** The numbers of all lines that count, if there are several. */
   readonly lines?: number[];
-  readonly because: string;
   /** Unset if the line does not say. */
   readonly isIrreversible?: boolean;
   /** The title of the request, if the line has one that can be filled in. */
@@ -41,33 +42,38 @@ export interface ToolJudgement {
   readonly budget?: BudgetUses;
 }
 
-export const NO_LINE = 'no line of the rules file matches this call';
-const NO_FILE =
-  'this agent has no rules file; give it one with "mandate apply FILE" or "mandate keys create NAME --rules FILE"';
+const NO_LINE: CodedReason = { because: 'no line of the rules file matches this call', grounds: { code: 'no_rule' } };
+const NO_FILE: CodedReason = {
+  because:
+    'this agent has no rules file; give it one with "mandate apply FILE" or "mandate keys create NAME --rules FILE"',
+  grounds: { code: 'no_rules_file' },
+};
 
 /** Judges a call by the lines that name its tool. A rules file with mistakes denies every call. */
 export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
   if (faults !== undefined) {
     const because = `the rules file has mistakes, so no call runs until the person who runs you corrects them: ${faults.replaceAll('\n', '; ')}`;
-    return { verdict: 'deny', rule: 'rules-file', because, terms: {} };
+    return { verdict: 'deny', rule: 'rules-file', because, grounds: { code: 'invalid_rules' }, terms: {} };
   }
   const evaluate = bindConditions(withConditions(rules));
   const weighing = weighTool(call, rules, evaluate);
   const { deciding, budgeted, isIrreversible } = weighing;
   const terms = combineTerms([weighing.terms], rules.approvers);
   const line = deciding[0]?.line;
-  if (line === undefined) return { verdict: 'unmatched', rule: '', because: isMissing ? NO_FILE : NO_LINE, terms };
+  if (line === undefined) return { verdict: 'unmatched', rule: '', ...(isMissing ? NO_FILE : NO_LINE), terms };
   const judgement: ToolJudgement = {
     verdict: line.verdict,
     ...citeLine(line),
     ...citeLines([weighing]),
-    because: explainLine(line),
+    ...explainLine(line),
     ...omitUndefined({ isIrreversible, title: findTitle(listDescribingLines(weighing), call), fault: line.fault }),
     terms,
   };
   const budget = line.verdict === 'allow' ? measureBudgets(budgeted, call, evaluate, rules.lines) : undefined;
   if (budget === undefined) return judgement;
-  return typeof budget === 'string' ? { ...judgement, verdict: 'ask', because: budget } : { ...judgement, budget };
+  return typeof budget === 'string'
+    ? { ...judgement, verdict: 'ask', because: budget, grounds: { code: 'budget_failed' } }
+    : { ...judgement, budget };
 }
 
 /** Returns the lines from which a request takes its `title` and its `show`, each from the first line that has one. */
@@ -160,15 +166,28 @@ export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' 
   return `Denied by rule ${rule}: ${sentence} If the call has a mistake, correct it. Otherwise tell the user that it is not allowed, and do not try to do the same in another way.`;
 }
 
+export interface EditRefusal {
+  /** For programs and the ledger. */
+  readonly reason: string;
+  readonly cause: CodedReason;
+}
+
 /** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */
 export function refuseEdit(
   call: ClientToolCall,
   edited: ClientToolCall['input'],
   loaded: LoadedRules,
-): string | undefined {
+): EditRefusal | undefined {
   const after = judgeTool({ ...call, input: edited }, loaded);
-  if (after.verdict === 'deny') return `Rule ${after.rule} denies the edited arguments: ${after.because}.`;
+  if (after.verdict === 'deny') return refuseDeniedEdit(after);
   if (permitsAnyEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
   const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
-  return `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
+  const reason = `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
+  return { reason, cause: { because: reason, grounds: { code: 'other_approvers' } } };
+}
+
+export function refuseDeniedEdit(judgement: ToolJudgement): EditRefusal | undefined {
+  const { verdict, rule, because } = judgement;
+  if (verdict !== 'deny') return undefined;
+  return { reason: `Rule ${rule} denies the edited arguments: ${because}.`, cause: toCodedReason(judgement) };
 }

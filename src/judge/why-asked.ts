@@ -1,23 +1,23 @@
+import type { VerdictReason } from '../contract/call/grounds.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { capitalizeFirstLetter } from '../contract/text.ts';
+import { readGrounds } from '../policy/legacy-sentences.ts';
 import { guessMoney } from '../values/money.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
 import { describeBudgetInWords, formatRuleValue, nameRuleValue, type ValueFormats } from './budget-words.ts';
 import { describeBudget, OVER_BUDGET } from './budget.ts';
 import { listLimits, meetsLimit, negateLimit, type Limit, type Comparator } from './limits.ts';
-import { explainLine, type RuleLine } from './rule-line.ts';
+import { type RuleLine } from './rule-line.ts';
 import type { RuleSet } from './loaded-rules.ts';
 import { readPath, writePath } from './show.ts';
-import { listToolLines, NO_LINE, weighTool } from './tool-rules.ts';
+import { listToolLines, weighTool } from './tool-rules.ts';
 import type { ClientToolCall } from './tool-names.ts';
 
-/** A call that has become a request. */
-export interface AskingCall extends ValueFormats {
+/** A call that has become a request, with the reason that the gate has recorded. */
+export interface AskingCall extends ValueFormats, VerdictReason {
   /** With the arguments of the agent. */
   readonly call: ClientToolCall;
   readonly rules: RuleSet;
-  /** The reason that the gate has recorded. */
-  readonly because: string;
   readonly isEdited: boolean;
   /** Whether a call that a line allows needs no people. An operator's approval rules or other rules may require them. */
   readonly doLinesSuffice: boolean;
@@ -31,12 +31,12 @@ const MAX_LIMITS = 20;
  * there is nothing better to say than the recorded reason.
  */
 export function explainAsking(asked: AskingCall): string | undefined {
-  const { call, rules, because } = asked;
-  if (because.startsWith(OVER_BUDGET)) return explainBudget(asked);
+  const { call, rules } = asked;
+  const { code, budget = '' } = readGrounds(asked);
+  if (code === 'over_budget') return explainBudget(asked, budget);
   const line = weighTool(call, rules).deciding[0]?.line;
   // Something else has made the call ask, such as a possible repeat.
-  if (line?.fault !== undefined || because !== (line?.verdict === 'ask' ? explainLine(line) : NO_LINE))
-    return undefined;
+  if (line?.fault !== undefined || !isReasonOf(line, asked)) return undefined;
   const limit = explainOnlyLimit(asked) ?? explainMetLimit(asked, line) ?? explainMissedLimit(asked, line);
   if (line?.because !== undefined)
     return limit && `${capitalizeFirstLetter(ensureEndPunctuation(line.because))} ${limit}`;
@@ -47,6 +47,12 @@ export function explainAsking(asked: AskingCall): string | undefined {
   return isAlways && asked.doLinesSuffice
     ? 'This tool always needs an approval.'
     : 'The rules require an approval for this call.';
+}
+
+function isReasonOf(line: RuleLine | undefined, reason: VerdictReason): boolean {
+  const { code, prefix = '' } = readGrounds(reason);
+  if (line?.verdict !== 'ask') return code === 'no_rule';
+  return line.because === undefined ? code === 'rule_asks' && prefix === '' : reason.because === line.because;
 }
 
 const ALLOWED: Readonly<Record<Comparator, (bound: string) => string>> = {
@@ -124,9 +130,8 @@ function compareWithLimit(asked: AskingCall, limits: readonly (Limit | undefined
 }
 
 /** Replaces `500 of input.amount per 30d for each context.customer.id` by words. */
-function explainBudget(asked: AskingCall): string | undefined {
+function explainBudget(asked: AskingCall, named: string): string | undefined {
   const budgets = listToolLines(asked.call.tool, asked.rules).flatMap(({ budget = [] }) => budget);
-  const named = asked.because.slice(OVER_BUDGET.length);
   const spent = named.split(' and ').map((text) => budgets.find((budget) => describeBudget(budget) === text));
   const texts = spent.flatMap((budget) => (budget === undefined ? [] : describeBudgetInWords(asked, budget)));
   return texts.length === spent.length ? `${capitalizeFirstLetter(OVER_BUDGET)}${texts.join(' and ')}.` : undefined;

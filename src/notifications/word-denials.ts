@@ -1,3 +1,4 @@
+import { Grounds } from '../contract/call/grounds.ts';
 import { sha256Hex } from '../contract/canonical.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import type { Notification } from '../contract/notification.ts';
@@ -31,7 +32,8 @@ export async function wordDenials(
   const calls = await showCalls(records, store, MESSAGE_AUDIENCE);
   const [first, ...later] = entries.map((entry): Notification => {
     const call = calls.get(entry);
-    const because = rewordReason(asText(entry.body['because']) ?? '');
+    const grounds = Grounds.safeParse(entry.body['grounds']).data;
+    const because = rewordReason({ because: asText(entry.body['because']) ?? '', grounds });
     // A rule without a name is cited with its condition, whose amounts may be in cents.
     const rule = asText(entry.body['rule'])?.replace(/ when .*/s, '') ?? '';
     const body = { ...entry.body, rule, because, ...(call && { call: formatCallLine(call) }) };

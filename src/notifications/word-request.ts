@@ -32,7 +32,7 @@ export async function wordRequest(
 
   const { call, why } = shown;
   const warnings = isOpen(item) ? shown.warnings : [];
-  const because = rewordReason(asText(context['because']) ?? '');
+  const because = rewordReason({ because: asText(context['because']) ?? '', grounds: stored?.state.question?.grounds });
   return {
     ...item,
     ...(newDuplicates && { newDuplicates }),

@@ -23,9 +23,11 @@ const CONTENT: Readonly<Record<string, Json>> = {
   title: REMOVED,
   call: REMOVED,
   because: REMOVED,
+  grounds: { code: 'other' },
   reason: REMOVED,
   message: REMOVED,
   error: REMOVED,
+  errorCause: { code: 'other' },
   // Digests without a salt, and signatures, would confirm a guess of the arguments.
   digest: REMOVED,
   digests: [],

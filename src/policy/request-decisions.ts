@@ -1,12 +1,12 @@
 import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
-import type { Edits, Verdict } from '../contract/approval/terms.ts';
+import type { Edits } from '../contract/approval/terms.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { ownValue } from '../values/own-value.ts';
 import type { RowDecision } from '../contract/request-table.ts';
 import type { RequestState } from './approval/request-state.ts';
-import { listValidVotes, TAKEN_BACK, type ApprovalState } from './approval/state.ts';
+import { listValidVotes, TAKEN_BACK, takesBack, type ApprovalState } from './approval/state.ts';
 import { findChanges } from './call/call-request.ts';
 import { redactSecrets, redactSecretsIn } from '../values/secrets.ts';
 
@@ -36,15 +36,13 @@ export function listDecisions(state: RequestState | undefined): RowDecision[] {
   });
 
   // These votes come from an earlier rejection, or from Temporal after a restore.
-  const copied = [...unlisted].map(({ by, verdict, reason, atMs }): RowDecision => {
-    return { by, ...describeCopiedVote(verdict, reason), at: new Date(atMs).toISOString(), counts: true };
+  const copied = [...unlisted].map((vote): RowDecision => {
+    const { by, verdict, reason, atMs } = vote;
+    const isTakenBack = verdict === 'reject' && takesBack(approval, vote);
+    const said = isTakenBack ? describeTakeBack(reason) : describeVerdict(verdict, reason);
+    return { by, ...said, at: new Date(atMs).toISOString(), counts: true };
   });
   return [...accepted, ...copied].sort((one, other) => Date.parse(one.at) - Date.parse(other.at));
-}
-
-export function describeCopiedVote(verdict: Verdict, reason?: string): Pick<RowDecision, 'verdict' | 'reason'> {
-  const isTakenBack = verdict === 'reject' && reason?.startsWith(TAKEN_BACK) === true;
-  return isTakenBack ? describeTakeBack(reason) : describeVerdict(verdict, reason);
 }
 
 /** Each decision names the digest that its author saw, so the next one shows whether she changed the action. */
@@ -54,18 +52,18 @@ function getDigestAfter({ accepted, digest }: ApprovalState, index: number): str
 
 /** A take-back is stored as a rejection of what the same person has approved. */
 function isTakeBack(approval: ApprovalState, index: number): boolean {
-  const { by, verdict, digest, reason = '' } = approval.accepted[index]?.decision ?? {};
-  if (verdict !== 'reject' || !reason.startsWith(TAKEN_BACK)) return false;
+  const { by = '', verdict, digest, reason = '' } = approval.accepted[index]?.decision ?? {};
+  if (verdict !== 'reject' || !takesBack(approval, { by, reason })) return false;
   return approval.accepted
     .slice(0, index)
     .some(({ decision }, earlier) => decision.by === by && getDigestAfter(approval, earlier) === digest);
 }
 
-function describeTakeBack(reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {
+export function describeTakeBack(reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {
   return describeVerdict('take_back', reason.slice(TAKEN_BACK.length).replace(/^:? /, ''));
 }
 
-function describeVerdict(verdict: RowDecision['verdict'], reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {
+export function describeVerdict(verdict: RowDecision['verdict'], reason = ''): Pick<RowDecision, 'verdict' | 'reason'> {
   return { verdict, ...(reason !== '' && { reason: redactSecrets(reason) }) };
 }
 

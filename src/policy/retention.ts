@@ -8,10 +8,11 @@ import type { RunInput } from '../contract/run/run.ts';
 import type { ProposalAnswer } from './agent/proposal.ts';
 import type { AgentRecord } from './agent/record.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
-import { TAKEN_BACK, type Vote } from './approval/state.ts';
+import { TAKEN_BACK, takesBack, type Vote, type ApprovalState } from './approval/state.ts';
 import type { CallState } from './call/call-state.ts';
-import { TEMPORAL_AWAY } from './call/temporal-away.ts';
+import { toActionError } from './dispatch/action-error.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
+import { isLegacyGiveBack } from './legacy-sentences.ts';
 import type { StageRecord } from './run/record.ts';
 
 const DAY = 86_400;
@@ -64,6 +65,8 @@ export function findDuePeriod(
 /** Replaces a title or a reason that retention has removed. */
 export const REMOVED = 'Removed by retention';
 
+const REMOVED_ERROR = toActionError('other', REMOVED);
+
 /** Removes titles, payloads and reasons. Ids, people, kind, target, digests, outcome and times stay. */
 export function emptyRequest({ question, draft, ...identity }: RequestState): RequestState {
   return {
@@ -78,10 +81,11 @@ function emptyQuestion({
   lastRefusal: _refusal,
   withdrawal: _withdrawal,
   warnings: _warnings,
+  grounds: _grounds,
   ...question
 }: ApprovalQuestion): ApprovalQuestion {
   const { risk: _risk, ...about } = subject;
-  const emptyVote = (vote: Vote): Vote => ({ ...vote, ...emptyReason(vote) });
+  const emptyVote = (vote: Vote): Vote => ({ ...vote, ...emptyReason(approval, vote) });
   return {
     ...question,
     subject: { ...about, title: REMOVED, context: {} },
@@ -92,17 +96,20 @@ function emptyQuestion({
       approvals: approval.approvals.map(emptyVote),
       rejections: approval.rejections.map(emptyVote),
       accepted: approval.accepted.map(({ decision: { edits: _edits, ...decision }, atMs }) => ({
-        decision: { ...decision, ...emptyReason(decision) },
+        decision: { ...decision, ...emptyReason(approval, decision) },
         atMs,
       })),
     },
   };
 }
 
-/** Keeps the words by which a take-back differs from another rejection. */
-function emptyReason({ reason }: Pick<Vote, 'reason'>): Pick<Vote, 'reason'> {
-  if (reason === undefined || reason === TAKEN_BACK) return {};
-  return { reason: reason.startsWith(`${TAKEN_BACK}: `) ? `${TAKEN_BACK}: ${REMOVED}` : REMOVED };
+/** Keeps Mandate's own words at the start of a take-back. */
+function emptyReason(approval: ApprovalState, vote: Omit<Vote, 'atMs'>): Pick<Vote, 'reason'> {
+  const { decisionId, reason } = vote;
+  if (reason === undefined) return {};
+  const isRejection = approval.rejections.some((each) => each.decisionId === decisionId);
+  if (!isRejection || !takesBack(approval, vote)) return { reason: REMOVED };
+  return reason === TAKEN_BACK ? {} : { reason: `${TAKEN_BACK}: ${REMOVED}` };
 }
 
 function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState {
@@ -110,7 +117,7 @@ function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState
   return {
     ...draft,
     // The error of a rejection quotes the approver's reason.
-    ...(draft.status === 'rejected' && { error: REMOVED }),
+    ...(draft.status === 'rejected' && REMOVED_ERROR),
     ...(edited && { edited: emptyAction(edited) }),
     ...(call && { call: emptyCall(call) }),
     ...(request.action.kind === TOOL_CALL && emptyOutcome(draft)),
@@ -126,6 +133,7 @@ function emptyCall({
   rules: _rules,
   followed: _followed,
   waiters: _waiters,
+  grounds: _grounds,
   question,
   ...others
 }: CallState): CallState {
@@ -134,16 +142,15 @@ function emptyCall({
 }
 
 /** Removes what a tool has returned, and texts that may quote its arguments. */
-function emptyOutcome({ receipt, error }: Pick<DraftState, 'receipt' | 'error'>): Partial<DraftState> {
-  return omitUndefined({
-    receipt: receipt && {},
-    error: error === undefined || error === TEMPORAL_AWAY ? error : REMOVED,
-  });
+function emptyOutcome(outcome: Pick<DraftState, 'receipt' | 'error' | 'errorCause'>): Partial<DraftState> {
+  const hasText = outcome.error !== undefined && !isLegacyGiveBack(outcome);
+  return { ...(outcome.receipt && { receipt: {} }), ...(hasText && REMOVED_ERROR) };
 }
 
 /** Returns whether retention has removed the arguments and the result of a call. */
-export function isErased({ because }: CallState): boolean {
-  return because === REMOVED;
+export function isErased({ because, grounds }: CallState): boolean {
+  // A rule's own reason has grounds, whatever it says.
+  return grounds === undefined && because === REMOVED;
 }
 
 function emptyAction(action: Action): Action {
@@ -151,7 +158,13 @@ function emptyAction(action: Action): Action {
 }
 
 /** Removes the texts from the answer to a decision, an order or a settlement. The outcome stays. */
-export function emptyProofAnswer(answer: { readonly pause?: object }): object {
+export function emptyProofAnswer({
+  refusedEdit: _edit,
+  ...answer
+}: {
+  readonly pause?: object;
+  readonly refusedEdit?: object;
+}): object {
   return { ...answer, message: REMOVED, ...(answer.pause && { pause: { ...answer.pause, reason: REMOVED } }) };
 }
 

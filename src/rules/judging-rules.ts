@@ -32,7 +32,7 @@ interface Reader {
 /** Returns undefined for other requests, and for the rules of a hook on another machine, which may not be stored. */
 export async function readJudgingRules(
   item: InboxItem,
-  { draft }: RequestState,
+  { draft, question }: RequestState,
   store: Pick<Store, 'rules'>,
   { approvalRules, seesFacts, zone }: Reader,
 ): Promise<JudgingRules | undefined> {
@@ -58,6 +58,7 @@ export async function readJudgingRules(
       call,
       rules,
       because,
+      grounds: question?.grounds,
       show,
       zone,
       values: { input, ...omitUndefined({ context: seesFacts ? context : undefined }) },

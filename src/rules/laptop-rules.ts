@@ -30,6 +30,7 @@ const LINE_FIELDS: Destinations<RuleLine, SentLine> = {
   title: 'kept',
   show: 'kept',
   fault: 'kept',
+  grounds: 'kept',
 };
 
 /** Returns what a laptop needs of the rules that are applied for it. Comments, and settings for the server, stay here. */

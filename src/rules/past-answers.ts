@@ -1,8 +1,8 @@
 import { isHookCall } from '../contract/dispatch/subject.ts';
+import { readGrounds } from '../policy/legacy-sentences.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { RequestAnswer } from '../contract/request-table.ts';
 import type { PastAnswer, PastToolCall } from '../contract/rules.ts';
-import { OVER_BUDGET } from '../judge/budget.ts';
 import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
 import { isCall } from '../policy/call/call-request.ts';
 import { isErased } from '../policy/retention.ts';
@@ -22,7 +22,7 @@ const RESULTS: Readonly<Partial<Record<RequestAnswer, PastAnswer['result']>>> = 
 export function toPastAnswer({ row, state }: ListedRequest): PastAnswer | undefined {
   const result = RESULTS[row.answer];
   if (result === undefined) return undefined;
-  const isOverBudget = state.draft?.call?.because.startsWith(OVER_BUDGET) === true || undefined;
+  const isOverBudget = (isCall(state) && readGrounds(state.draft.call).code === 'over_budget') || undefined;
   if (result === 'expired') return { result, ...omitUndefined({ isOverBudget }) };
   const decision = row.decisions.findLast(({ verdict, edits }) => {
     if (result === 'edited') return edits !== undefined;

@@ -11,6 +11,7 @@ import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
 import { newId } from '../lib/new-id.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { isCall } from '../policy/call/call-request.ts';
+import { toActionError } from '../policy/dispatch/action-error.ts';
 import { RunLifecycle } from '../policy/run/run-lifecycle.ts';
 import { hasOwnWorkflow, type RunRecord } from '../policy/run/record.ts';
 import { NO_ANSWER, type StoredRequest } from '../store/approval/requests.ts';
@@ -173,7 +174,7 @@ async function cancelOrphanedRequest(
   return store.requests.updateRequest<'changed' | null>(caller, (current) => {
     if (current?.version !== judgedRequest.version) return { createCallerAnswer: () => 'changed' };
     const changes = createEmptyChanges();
-    const state = cancelUnstartedParts(current.state, CLOSED, changes, nowMs);
+    const state = cancelUnstartedParts(current.state, toActionError('other', CLOSED), changes, nowMs);
     // Otherwise a person may have ended the workflow, which must end the approval too.
     if (!isCall(state) || !isMissing || state.draft.restoredFrom === undefined) return { ...NO_ANSWER, state, changes };
     const call = { ...state.draft.call, isWithdrawn: true, isInterrupted: true } as const;

@@ -30,6 +30,7 @@ it('applies the first matching line', () => {
     rule: 'npm run release',
     line: 5,
     because: 'it creates the release tag',
+    grounds: { code: 'other' },
   });
 });
 

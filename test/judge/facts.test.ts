@@ -54,7 +54,7 @@ allow:
   it('count for an edit', () => {
     const call = { tool: 'refund', input: { amount: 5 }, context: FACTS };
     expect(refuseEdit(call, { amount: 50 }, SHOP)).toBeUndefined();
-    expect(refuseEdit(call, { amount: 101 }, SHOP)).toContain('line 3');
+    expect(refuseEdit(call, { amount: 101 }, SHOP)?.reason).toContain('line 3');
   });
 
   it('are listed for a tool', () => {

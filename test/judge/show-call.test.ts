@@ -116,9 +116,9 @@ describe('stored texts', () => {
     [95_000, 'Not approved: that is more than the order cost.'],
     [-1, "Not approved: the rules don't allow this."],
   ])('about a refused edit to %i become one sentence', (amount, sentence) => {
-    const reason = refuseEdit({ tool: 'refund', input: { amount: 6_000 } }, { amount }, { rules: RULES });
+    const refusal = refuseEdit({ tool: 'refund', input: { amount: 6_000 } }, { amount }, { rules: RULES });
 
-    expect(explainEditRefusal(reason ?? '')).toBe(sentence);
+    expect(explainEditRefusal(refusal!.cause)).toBe(sentence);
   });
 
   it.each<[string, JsonObject]>([
@@ -127,9 +127,9 @@ describe('stored texts', () => {
     ['refund', { amount: 1 }],
     ['refund', { amount: 'much' }],
   ])("about the verdict on %s %j don't mention the rules file", (tool, input) => {
-    const { because } = judgeTool({ tool, input }, { rules: RULES });
+    const judgement = judgeTool({ tool, input }, { rules: RULES });
 
-    expect(rewordReason(because)).not.toMatch(/file|\bline\b|condition|input\./);
+    expect(rewordReason(judgement)).not.toMatch(/file|\bline\b|condition|input\./);
   });
 
   it("in warnings get the reader's time zone", () => {

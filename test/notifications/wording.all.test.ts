@@ -9,6 +9,7 @@ import { slackWebhook } from '../../src/notifications/slack-webhook.ts';
 import { teamsWebhook } from '../../src/notifications/teams-webhook.ts';
 import { ApprovalLifecycle } from '../../src/policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type RequestState } from '../../src/policy/approval/request-state.ts';
+import { toActionError } from '../../src/policy/dispatch/action-error.ts';
 import { DraftLifecycle } from '../../src/policy/dispatch/draft-lifecycle.ts';
 import { createExpiryNotification } from '../../src/policy/dispatch/expiry.ts';
 import { phoneText } from '../../src/policy/notification/phone-text.ts';
@@ -102,8 +103,11 @@ it('names the call in every later message and alert, and leaves the stored notif
   }));
   const approved = { ...first.draft!, status: 'approved', approvedBy: 'ana' } as const;
   const changes = createEmptyChanges();
-  new DraftLifecycle(approved, changes).endWithoutExecution('expired', 'It waited too long.');
-  new DraftLifecycle({ ...approved, status: 'executing' }, changes).markUnknown('ETIMEDOUT', Date.now());
+  new DraftLifecycle(approved, changes).endWithoutExecution('expired', toActionError('other', 'It waited too long.'));
+  new DraftLifecycle({ ...approved, status: 'executing' }, changes).markUnknown(
+    toActionError('other', 'ETIMEDOUT'),
+    Date.now(),
+  );
   expect([...ended, ...changes.notices]).toHaveLength(4);
 
   for (const notice of [...later, ...ended, ...changes.notices, createExpiryNotification(approved)!]) {

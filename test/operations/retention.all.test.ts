@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { toActionError } from '../../src/policy/dispatch/action-error.ts';
 import { createArtifactStore } from '../../src/store/artifact-store.ts';
 import { describeEarlierData } from '../../src/cli/operations/earlier-data.ts';
 import { readConfig } from '../../src/config/config.ts';
@@ -192,7 +193,7 @@ describeOnEachDatabase('retention', (fresh) => {
       await executeAction(store, { run, action }, { proposed: now, executed: now, outcome });
     };
     await push('pushed', { receipt: {} });
-    await push('refused', { error: 'The remote refused the push.' });
+    await push('refused', toActionError('other', 'The remote refused the push.'));
     await push('outdated', { receipt: {} }, `sha256:${'0'.repeat(64)}`);
     await addRun(store, 'uncommitted', { agent: { coding: CODING, status: 'FAILED' }, output: 'notes' });
 

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { findTool } from '../../packages/tools/later/runner.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import type { CallDraft } from '../../src/policy/call/call-request.ts';
 import { planTurnEndMs } from '../../src/policy/call/later-call.ts';
@@ -18,10 +17,8 @@ it('plans no attempt after the approval has expired', () => {
   expect(planRetry(aDraft({}, 1_000), 0)).toBeUndefined();
 });
 
-it('lets a call hold up later ones for five minutes after an error, unless its tool is missing', async () => {
-  const missingTool = await findTool({}, 'chat', 'cancel').catch((error: Error) => error.message);
-
-  expect([planTurnEndMs('The database is down.', 0), planTurnEndMs(missingTool as string, 0)]).toEqual([300_000, 0]);
+it('lets a call hold up later ones for five minutes after an error, unless its tool is missing', () => {
+  expect([planTurnEndMs(false, 0), planTurnEndMs(true, 0)]).toEqual([300_000, 0]);
 });
 
 it('opens the circuit breaker again if its probe was a retry that failed', () => {

@@ -1,4 +1,5 @@
 import type { RunRequest } from '../../src/client.ts';
+import { toActionError } from '../../src/policy/dispatch/action-error.ts';
 import type { StageEnd } from '../../src/policy/run/record.ts';
 import type { Store } from '../../src/store/open.ts';
 import { executeAction } from './executed-action.ts';
@@ -93,7 +94,7 @@ export async function fillRecords(store: Store, nowMs = Date.now()): Promise<Rea
   await executeAction(store, comment(8), {
     proposed: ago(2.8),
     executed: ago(2.7),
-    outcome: { error: '404 Not Found: acme/site has no issue 8' },
+    outcome: toActionError('other', '404 Not Found: acme/site has no issue 8'),
   });
   await executeAction(store, comment(9), { proposed: ago(2.6), executed: ago(2.5), outcome: 'unknown' });
   // Waited for two weeks, and was executed this week.

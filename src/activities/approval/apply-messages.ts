@@ -4,6 +4,7 @@ import type { JudgedMessages, JudgeInput } from '../../contract/approval/request
 import type { DecisionAnswer, EditAdmission } from '../../contract/approval/request.ts';
 import type { Approver } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { GlobalStop } from '../../contract/global-stop.ts';
 import { minimumRuleForCall, type MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
@@ -241,13 +242,16 @@ function applyMessage(
       break;
     case 'cancel':
       asked?.cancel(message.atMs);
-      if (asked === undefined || isEnded(asked.approval)) draft?.cancelUnstarted();
+      if (asked === undefined || isEnded(asked.approval))
+        draft?.cancelUnstarted('The action was cancelled before an executor started it.', {
+          code: 'cancelled_unstarted',
+        });
       break;
     case 'lost':
       if (state.draft?.status === 'approved')
         draft?.deferExecution({ result: 'nothing_started', error: message.error }, nowMs);
       else if (state.draft?.status === 'executing' || state.draft?.status === 'needs_reconciliation')
-        draft?.markUnknown(message.error, nowMs);
+        draft?.markUnknown(toActionError('other', message.error), nowMs);
       break;
   }
   const changed = { ...state, ...omitUndefined({ question: asked?.question, draft: draft?.draft }) };
@@ -277,8 +281,12 @@ function judgeDecision(
 /** Refuses edits that would restore an action that people have rejected in the run, or evade a rule for calls. */
 function vetEdit(action: Action, { draft }: RequestState, { rejected, facts }: Circumstances): EditAdmission {
   const earlier = rejected.get(digestOf(action));
-  const reason = earlier === undefined ? refuseCallEdit(draft, action, facts?.context) : earlierRejectionText(earlier);
-  return reason === undefined ? checkEditedActionForApproval(action) : { ok: false, reason };
+  if (earlier !== undefined) {
+    const reason = earlierRejectionText(earlier);
+    return { ok: false, reason, cause: { because: reason, grounds: { code: 'rejected_earlier' } } };
+  }
+  const refusal = refuseCallEdit(draft, action, facts?.context);
+  return refusal === undefined ? checkEditedActionForApproval(action) : { ok: false, ...refusal };
 }
 
 function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: number): RequestState {
@@ -294,7 +302,7 @@ function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: num
   const changing = new DraftLifecycle(draft, changes);
   if (draft.status === 'pending') {
     const reason = `Action ${state.requestId} expired before approvers decided. Propose the action again.`;
-    changing.endWithoutExecution('expired', reason);
+    changing.endWithoutExecution('expired', toActionError('other', reason));
   } else changing.expireDraft();
   return { ...now, ...omitUndefined({ question: open?.question }), draft: changing.draft };
 }
@@ -303,7 +311,7 @@ function applyRequestEndToDraft(state: RequestState, changes: RequestChanges): R
   const { question, draft } = state;
   if (question === undefined || draft?.status !== 'pending' || !isEnded(question.approval)) return state;
   const changing = new DraftLifecycle(draft, changes);
-  changing.applyRequestEnd(question.approval);
+  changing.applyRequestEnd(question);
   return { ...state, draft: changing.draft };
 }
 

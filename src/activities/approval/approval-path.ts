@@ -13,7 +13,7 @@ import {
   toApprovalSettings,
   minimumRuleFor,
 } from '../../policy/approval/approval-rules.ts';
-import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
+import { toEarlierRejectionError } from '../../policy/approval/earlier-rejection.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
@@ -63,7 +63,10 @@ async function choosePath(
   const admitted = checkActionForApproval(action);
   if (!admitted.ok) return { kind: 'refused', reason: admitted.reason };
   const earlier = await findRejection(run, digestOf(action), deps.store);
-  if (earlier !== undefined) return { kind: 'refused', reason: earlierRejectionText(earlier) };
+  if (earlier !== undefined) {
+    const { error, errorCause } = toEarlierRejectionError(earlier);
+    return { kind: 'refused', reason: error, errorCause };
+  }
   const ready = parseActionWithItsKind(action);
   const needsPeople = mustAsk || concern !== undefined;
   const standingApproval =
@@ -122,7 +125,7 @@ export function applyApprovalPath(
 ): RequestState {
   switch (approvalPath.kind) {
     case 'refused':
-      draft.rejectInvalidDraft(approvalPath.reason);
+      draft.rejectInvalidDraft(approvalPath.reason, approvalPath.errorCause);
       break;
     case 'withdrawn':
       draft.cancelUnstarted(approvalPath.reason);

@@ -2,10 +2,11 @@ import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { withConditions } from '../../judge/conditions.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
+import { toCodedReason } from '../../judge/grounds.ts';
 import { assumeGoodFacts, type RuleLine } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { judgeServerCall } from '../../coding-judge/server-call.ts';
-import { findShow, judgeTool, refuseEdit, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { findShow, judgeTool, refuseEdit, refuseDeniedEdit, type EditRefusal } from '../../judge/tool-rules.ts';
 import { findChanges, getTool } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 
@@ -14,7 +15,7 @@ export function refuseCallEdit(
   draft: DraftState | undefined,
   { payload }: Action,
   facts: JsonObject | undefined,
-): string | undefined {
+): EditRefusal | undefined {
   if (draft?.call?.rules === undefined) return undefined;
   const stored = withConditions(JSON.parse(draft.call.followed?.rules ?? draft.call.rules) as RuleSet);
   // An edit may change the facts, as one of `order` does. So a line that reads them counts in its favour until the claim.
@@ -24,18 +25,18 @@ export function refuseCallEdit(
   const show = findShow({ tool, input: given, context: facts }, JSON.parse(draft.call.rules) as RuleSet, cited);
   const context = facts ?? {};
   const wrongValue = refuseEditedValues(show, { input: given, context }, { input: payload, context });
-  if (wrongValue !== undefined) return wrongValue;
+  if (wrongValue !== undefined) return { reason: wrongValue, cause: toCodedReason({ because: wrongValue }) };
   const refusal =
     serverTool === undefined
       ? refuseEdit({ tool, input: given }, payload, { rules })
-      : explainDenial(judgeServerCall(serverTool, { given, input: payload }, { rules }));
+      : refuseDeniedEdit(judgeServerCall(serverTool, { given, input: payload }, { rules }));
   if (refusal !== undefined || facts === undefined) return refusal;
 
   const changed = Object.keys(findChanges(given, payload) ?? {});
   const lines = stored.lines.flatMap((line) =>
     line.verdict === 'deny' && changed.every((name) => isLimited(name, line)) ? line : assumeGoodFacts(line),
   );
-  return explainDenial(judgeTool({ tool, input: payload, context: facts }, { rules: { ...stored, lines } }));
+  return refuseDeniedEdit(judgeTool({ tool, input: payload, context: facts }, { rules: { ...stored, lines } }));
 }
 
 /**
@@ -50,12 +51,4 @@ function isLimited(name: string, { when = '' }: RuleLine): boolean {
     .some(
       (part) => /[<>]/.test(part) && [...part.matchAll(/(?<![\w.[])input\.(\w+)/g)].some(([, read]) => read === name),
     );
-}
-
-function explainDenial({
-  verdict,
-  rule,
-  because,
-}: Pick<ToolJudgement, 'verdict' | 'rule' | 'because'>): string | undefined {
-  return verdict === 'deny' ? `Rule ${rule} denies the edited arguments: ${because}.` : undefined;
 }

@@ -26,7 +26,7 @@ export function findCallPath(draft: CallDraft, nowMs: number, deps: RequestDeps)
 
 async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
   const { draftId, action, agent, run } = draft.request;
-  const { rule, line, rulesVersion, because, concern, note } = draft.call;
+  const { rule, line, rulesVersion, because, grounds, concern, note } = draft.call;
   const covered = { draftId, action, agent, run, declared: [], ready: { nonDelegable: [] } };
   const { sets, ...question } = applyApprovalRules(draft, deps);
   const needed = sets ?? listNeededSets(question);
@@ -50,7 +50,8 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
   };
   const warnings = [...listConcerns(draft.call), ...notes];
   const asked = await prepareQuestion({ ...request, ...omitUndefined({ sets }), context }, nowMs, deps, warnings);
-  return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
+  if (!asked.ok) return { kind: 'refused', reason: asked.message };
+  return { kind: 'asked', question: { ...asked.question, ...omitUndefined({ grounds }) } };
 }
 
 /** Returns who could approve a request with one list of approvers, as sets. Without approvers, anybody could. */

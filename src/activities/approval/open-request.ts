@@ -15,6 +15,7 @@ import {
   type ApprovalQuestion,
   type RequestState,
 } from '../../policy/approval/request-state.ts';
+import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { holdDraft, createDraft } from '../../policy/dispatch/draft-state.ts';
 import { prepareStandingRequest } from '../../policy/standing-approval/admission.ts';
@@ -241,7 +242,10 @@ function takeOverRequest({ state }: StoredRequest, execution: string, nowMs: num
   const changes = createEmptyChanges();
   const left = cancelUnstartedParts(
     state,
-    `The workflow of request ${state.requestId} was terminated before the action started. Request the action again.`,
+    toActionError(
+      'workflow_terminated',
+      `The workflow of request ${state.requestId} was terminated before the action started. Request the action again.`,
+    ),
     changes,
     nowMs,
   );

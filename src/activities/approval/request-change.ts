@@ -1,4 +1,5 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
+import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { nextRequestStep } from '../../policy/approval/next.ts';
@@ -41,7 +42,7 @@ export function buildDraftUpdate(
 /** Cancels everything that has not started. The outcome of a started effect is looked up. */
 export function cancelUnstartedParts(
   state: RequestState,
-  why: string,
+  { error, errorCause }: ActionError,
   changes: RequestChanges,
   nowMs: number,
 ): RequestState {
@@ -50,7 +51,7 @@ export function cancelUnstartedParts(
   const question = omitUndefined({ question: asked?.question });
   if (state.draft === undefined) return { ...state, ...question };
   const draft = new DraftLifecycle(state.draft, changes);
-  draft.cancelUnstarted(why);
+  draft.cancelUnstarted(error, errorCause);
   return { ...state, ...question, draft: draft.draft };
 }
 

@@ -1,4 +1,5 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { StandingApprovalApprovers } from '../../contract/standing-approval.ts';
 import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
@@ -31,7 +32,7 @@ export interface RequestDeps extends VerifyDeps, OperatorDeps {
 
 /** How an action is approved: refused, no approval needed, covered by a standing approval, or a request to people. */
 export type ApprovalPath =
-  | { readonly kind: 'refused' | 'withdrawn'; readonly reason: string }
+  | { readonly kind: 'refused' | 'withdrawn'; readonly reason: string; readonly errorCause?: ErrorCause }
   | { readonly kind: 'free' }
   | { readonly kind: 'covered'; readonly mandate: string }
   | { readonly kind: 'asked'; readonly question: ApprovalQuestion };

@@ -1,6 +1,7 @@
 import { Context, log } from '@temporalio/activity';
 import { z } from 'zod';
 import type { JudgedMessages } from '../../contract/approval/request-progress.ts';
+import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
@@ -18,7 +19,7 @@ export function endRestoredRequest(
   const changes = createLostRequestNotification(state.requestId, state.workflowId, getRequester(state));
   const why = `The database was restored to an earlier state of request ${state.requestId}, so its action is not executed. Request the action again.`;
   return {
-    ...buildRequestUpdate(cancelUnstartedParts(state, why, changes, nowMs), changes, nowMs),
+    ...buildRequestUpdate(cancelUnstartedParts(state, toActionError('restored', why), changes, nowMs), changes, nowMs),
     versionFrom: knownVersion,
   };
 }

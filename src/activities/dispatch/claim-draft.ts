@@ -8,6 +8,7 @@ import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
 import type { LimitAnswer } from '../../contract/dispatch/limits.ts';
 import { createFailure } from '../../failures.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { currentAction, currentDigest, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { signDraft } from '../../policy/dispatch/draft.ts';
@@ -166,19 +167,19 @@ function recordRefusal(
 }
 
 /** Ends a refused draft, or reopens its request. */
-function applyRefusal(draft: DraftLifecycle, { result, error }: DraftRefusal): void {
+function applyRefusal(draft: DraftLifecycle, { result, error, errorCause = { code: 'other' } }: DraftRefusal): void {
   switch (result) {
     case 'verify_failed':
-      return draft.endWithoutExecution('verify_failed', error, { result });
+      return draft.endWithoutExecution('verify_failed', { error, errorCause }, { result });
     case 'refused_non_delegable':
-      return draft.endWithoutExecution('terminal_unrecoverable', error, { result });
+      return draft.endWithoutExecution('terminal_unrecoverable', { error, errorCause }, { result });
     case 'expired':
       return draft.expireDraft();
     case 'revoked':
     case 'run_ended':
-      return draft.endWithoutExecution('cancelled', error);
+      return draft.endWithoutExecution('cancelled', { error, errorCause });
     case 'rejected':
-      return draft.endWithoutExecution('rejected', error);
+      return draft.endWithoutExecution('rejected', { error, errorCause });
     case 'not_covered':
       return draft.reopenUncoveredDraft(error);
   }
@@ -250,7 +251,7 @@ export function applyClaimRefusal(
   switch (result.why) {
     case 'stopped':
       return result.stop.kind === 'revoked'
-        ? changing.endWithoutExecution('cancelled', explainRevocation(draft))
+        ? changing.endWithoutExecution('cancelled', toActionError('other', explainRevocation(draft)))
         : changing.deferExecution({ result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
     case 'unconfirmed':
       return changing.awaitConfirmation(result.restoredFrom, nowMs);
@@ -258,7 +259,9 @@ export function applyClaimRefusal(
       return changing.deferExecution(createDeferral(result.answer, draft.kind), nowMs);
     case 'attestation_used': {
       const error = `Another action with the same content has already used the attestation for action ${draft.id}. Ask a founder for a new attestation ("mandate attest"), then propose the action again.`;
-      return changing.endWithoutExecution('terminal_unrecoverable', error, { result: 'refused_non_delegable' });
+      return changing.endWithoutExecution('terminal_unrecoverable', toActionError('other', error), {
+        result: 'refused_non_delegable',
+      });
     }
     case 'not_covered':
       return changing.reopenUncoveredDraft(

@@ -1,8 +1,9 @@
 import type { Action } from '../../contract/action.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
-import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
+import { toEarlierRejectionError } from '../../policy/approval/earlier-rejection.ts';
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
 import { findObstacle, type ClaimFacts, type Obstacle } from '../../policy/dispatch/obstacle.ts';
 import { findRejection } from '../approval/earlier-rejections.ts';
@@ -32,6 +33,7 @@ export interface DraftRefusal {
   readonly result:
     'verify_failed' | 'expired' | 'refused_non_delegable' | 'revoked' | 'run_ended' | 'not_covered' | 'rejected';
   readonly error: string;
+  readonly errorCause?: ErrorCause;
 }
 
 interface Refused {
@@ -76,7 +78,8 @@ async function judgeWithCheck(
   const impossible = await check(action);
   if (impossible !== undefined) return createRefusal('verify_failed', impossible);
   const rejected = await findRejection(draft.run, draft.digest, deps.store);
-  if (rejected !== undefined) return createRefusal('rejected', earlierRejectionText(rejected));
+  if (rejected !== undefined)
+    return { ok: false, refusal: { result: 'rejected', ...toEarlierRejectionError(rejected) } };
   if (obstacle !== undefined) return refuseObstacle(obstacle, draft, deps);
   return { ok: true, action, attestations: lifted.attestations };
 }
@@ -90,6 +93,7 @@ export async function checkProposingRun(draftId: string, deps: ExecutorDeps): Pr
   return {
     result: 'run_ended',
     error: `The action was not executed, because run ${runId} has ended. Start a new run.`,
+    errorCause: { code: 'run_ended' },
   };
 }
 

@@ -1,5 +1,7 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
+import type { ActionError } from '../../contract/dispatch/error-cause.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
+import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
@@ -40,7 +42,7 @@ export async function lookUpOutcome(
       : await lookUpAtProvider(signed, deps, within);
   if ('happened' in found)
     return (await recordOutcome(draftIdentity(draft), found, { kind: 'witness' }, call.call, deps)).nextStep;
-  return markOutcomeUnknown(id, `${error} Look-up: ${found.unknown}`, call, deps);
+  return markOutcomeUnknown(id, toActionError('other', `${error} Look-up: ${found.unknown}`), call, deps);
 }
 
 /** Nothing was started: the draft stays approved and is tried again. */
@@ -62,7 +64,7 @@ function deferExecution(
 /** Counts as a failure for the circuit breaker, even if the effect happened. */
 export function markOutcomeUnknown(
   id: string,
-  error: string,
+  error: ActionError,
   { call }: Pick<ActivityCall, 'call'>,
   { store, limits }: Pick<ExecutorDeps, 'store' | 'limits'>,
   marks?: Pick<CallState, 'hasLostClaim'>,

@@ -1,7 +1,8 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
-import { isFinalStatus, type Outcome } from '../../policy/dispatch/draft-state.ts';
+import { toActionError } from '../../policy/dispatch/action-error.ts';
+import { isFinalStatus, toSettled, type Outcome } from '../../policy/dispatch/draft-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { ClaimCopy } from '../../store/approval/requests.ts';
 import type { StandingApprovalUse } from '../../store/standing-approvals.ts';
@@ -42,7 +43,9 @@ export function recordOutcome(
   // Added after the failure is truncated, so that neither cuts off the other.
   const preface = source.kind === 'attempt' && source.whyNoRetry ? `${source.whyNoRetry} Last failure: ` : '';
   const outcomeDetails: Outcome =
-    'happened' in acted ? { receipt: acted.happened } : { error: preface + sanitizeError(acted.failed, maxLength) };
+    'happened' in acted
+      ? { receipt: acted.happened }
+      : toActionError('other', preface + sanitizeError(acted.failed, maxLength));
   const outcome = 'receipt' in outcomeDetails ? 'completed' : 'completed_with_error';
   const nowMs = Date.now();
   return store.requests.settleRequestEffect(
@@ -53,7 +56,7 @@ export function recordOutcome(
       by,
       time: new Date(nowMs).toISOString(),
       providerPause: createHoldRequestedByProvider(draft, acted, source, nowMs),
-      ...outcomeDetails,
+      ...toSettled(outcomeDetails),
     },
     limits,
     (state, result, restored) => {

@@ -3,7 +3,7 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { createEmptyChanges, type RequestState } from '../../policy/approval/request-state.ts';
-import { isEnded, rejectionReasonsText } from '../../policy/approval/state.ts';
+import { isEnded, toRejectionError } from '../../policy/approval/state.ts';
 import { deriveCallId, getApprovalId, isCall } from '../../policy/call/call-request.ts';
 import { keepsApproval } from '../../policy/call/call-status.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
@@ -69,9 +69,9 @@ function rejectApproved(order: Verified<'takeBack'>, { requests }: TakeBackStore
     const asked = new ApprovalLifecycle(current.state, question, changes);
     asked.takeBack({ by, decisionId: orderId, reason }, caller.nowMs);
     const ending = new DraftLifecycle(draft, changes);
-    if (draft.status === 'approved') ending.applyRequestEnd(asked.approval);
+    if (draft.status === 'approved') ending.applyRequestEnd(asked.question);
     // An interrupted action has already ended, and only gets the new reason.
-    else ending.draft = { ...draft, error: rejectionReasonsText(asked.approval) };
+    else ending.draft = { ...draft, ...toRejectionError(asked.approval) };
     // The approver wants this end, so operators need no alarm.
     const notices = changes.notices.filter((each) => each.class !== 'effect_refused');
     const state = { ...current.state, question: asked.question, draft: ending.draft };

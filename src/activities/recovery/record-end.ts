@@ -7,9 +7,9 @@ import { RunReport } from '../../contract/run/run.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
-import { parseRejectionReasons } from '../../policy/approval/state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createDraft, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
+import { readErrorCause } from '../../policy/legacy-sentences.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { createRunRecord } from '../../policy/run/record.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
@@ -97,10 +97,11 @@ function closeQuestion(
   changes: RequestChanges,
   endedMs: number,
 ): Pick<RequestState, 'question'> {
-  const { status, requestId, error = '', digest, digests = [digest] } = outcome;
-  // A text that names another request repeats its rejection, which is restored by itself.
-  const isRejected = status === 'rejected' && requestId !== undefined && !/\(in request [\w-]+\)/.test(error);
-  const rejections = isRejected ? parseRejectionReasons(error) : [];
+  const { status, requestId, digest, digests = [digest] } = outcome;
+  const cause = readErrorCause(outcome);
+  // `rejected_earlier` repeats the rejection of another request, which is restored by itself.
+  const isRejected = status === 'rejected' && requestId !== undefined && cause.code === 'rejected';
+  const rejections = isRejected ? (cause.rejections ?? []) : [];
   const question = state.question ?? rebuildRejectedQuestion(state, rejections);
   if (question === undefined) return {};
   const asked = new ApprovalLifecycle(state, question, changes);
@@ -108,7 +109,10 @@ function closeQuestion(
   else {
     const endedAt = new Date(endedMs).toISOString();
     const decisions = rejections.map((vote) => ({ ...vote, verdict: 'reject' as const, at: endedAt }));
-    asked.restoreEnd({ status: 'rejected', action: question.approval.action, digest, digests, decisions, endedAt });
+    asked.restoreEnd(
+      { status: 'rejected', action: question.approval.action, digest, digests, decisions, endedAt },
+      cause.takenBackBy,
+    );
   }
   return { question: asked.question };
 }

@@ -1,3 +1,4 @@
+import { redactReason } from '../../judge/grounds.ts';
 import { truncate } from '../../values/truncate.ts';
 import type { HookCall, HookSession } from '../../coding-judge/hook/message.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
@@ -48,7 +49,7 @@ export function selectInputCoveredByApproval({ tool, input }: HookCall): HookCal
 }
 
 /** The line that has decided about a call, and the rules that contain it. */
-export interface CallCause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because'> {
+export interface CallCause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because' | 'grounds'> {
   readonly source?: { readonly loaded: LoadedRules } | undefined;
   /** The folder of their project, if that is not the project of the session. */
   readonly otherProject?: string | undefined;
@@ -56,7 +57,7 @@ export interface CallCause extends Pick<CallState, 'rule' | 'line' | 'lines' | '
 
 export function toRecordedCall(
   call: HookCall,
-  { rule, line, lines, source, otherProject, because }: CallCause,
+  { rule, line, lines, source, otherProject, because, grounds }: CallCause,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),
@@ -67,6 +68,6 @@ export function toRecordedCall(
     line,
     lines,
     rulesVersion: source?.loaded.version,
-    because: redactSecrets(because),
+    ...redactReason({ because, grounds }),
   };
 }

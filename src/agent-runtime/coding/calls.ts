@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { HOOK_SECONDS } from '../../adapters/shared/task.ts';
+import { toCodedReason } from '../../judge/grounds.ts';
 import { branchOf } from '../../policy/agent/delivery.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CodingAdapter } from '../../contract/run/pipeline.ts';
@@ -76,7 +77,7 @@ export class TurnCalls {
     // The judge reads the call as it will run. People and records get it without the user's secrets.
     const { secrets } = this.options.deps.passed ?? {};
     const call = { ...whole, input: maskSecrets(whole.input, secrets) };
-    const texts = omitUndefined({ because: judged.because, reason: judged.reason });
+    const texts = omitUndefined({ ...toCodedReason(judged), reason: judged.reason });
     const decision = { ...judged, ...maskSecrets(texts, secrets) };
     const after = await this.options.events.updateAgent((changing) => {
       if (isAgentWorking(changing.agent) && !askAboutBudget(changing))
@@ -159,13 +160,13 @@ export class TurnCalls {
 function recordCall(
   changing: AgentLifecycle,
   call: HookCall,
-  { verdict, rule, line, lines, because }: RuleDecision,
+  { verdict, rule, line, lines, because, grounds }: RuleDecision,
   rulesVersion: string | undefined,
 ): void {
   const { phase } = changing.agent;
   const title = createCallTitle(call);
   addUsage(changing, { calls: 1 });
-  const why = verdict === 'allow' ? {} : { rule, because, ...omitUndefined({ line, lines, rulesVersion }) };
+  const why = verdict === 'allow' ? {} : { rule, because, ...omitUndefined({ grounds, line, lines, rulesVersion }) };
   changing.addFact('agent.event', { phase, event: 'call', tool: call.tool, title, verdict, ...why });
   // An agent cannot know which of its client's tools count as reading.
   if (verdict !== 'deny' || rule === 'plan') return;

@@ -3,6 +3,7 @@ import { appliesToSession, readDecision } from '../../agent-runtime/calls/decisi
 import { createCallTitle, toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { redactReason } from '../../judge/grounds.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toValidTitle } from '../../contract/text.ts';
 import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
@@ -69,19 +70,7 @@ export function toPlace({ folder }: HookCall, { run }: Partial<CallQuestion>): J
 }
 
 function toHookRuling(decision: HookDecision): Ruling {
-  const {
-    verdict,
-    rule,
-    line,
-    lines,
-    source,
-    because,
-    budget,
-    hookTerms,
-    sources,
-    isVisitor,
-    isFaulty = false,
-  } = decision;
+  const { verdict, rule, line, lines, source, budget, hookTerms, sources, isVisitor, isFaulty = false } = decision;
   const { editable: _editable, ...terms } = decision.terms ?? {};
   return {
     // A hook passes a call with a budget on as one that asks, because only the server knows what is left.
@@ -90,7 +79,7 @@ function toHookRuling(decision: HookDecision): Ruling {
     line,
     lines,
     source,
-    because: redactSecrets(because),
+    ...redactReason(decision),
     terms,
     budget: placeBudgets(budget, source),
     hookTerms,

@@ -9,9 +9,10 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { HookCall } from '../../coding-judge/hook/message.ts';
 import { isMcpTool } from '../../coding-judge/mcp.ts';
+import { redactReason } from '../../judge/grounds.ts';
 import { isShellTool } from '../../judge/tool-names.ts';
 import { listTexts } from '../../policy/run/template.ts';
-import { hidesCommands, redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
+import { hidesCommands, redactSecretsIn } from '../../values/secrets.ts';
 import type { Store } from '../../store/open.ts';
 import type { CallerLink } from '../call.ts';
 import { createHookEntrance, toPlace, type HookDecision } from '../entrances/hook.ts';
@@ -98,7 +99,7 @@ export async function askAboutCall(
 /** Withdraws the requests about a call that the rules have come to deny, so that people no longer decide about it. */
 export async function withdrawDeniedCall(call: HookCall, decision: HookDecision, calls: Calls): Promise<void> {
   if (decision.isFaulty === true) return;
-  const denial = { rule: decision.rule, because: redactSecrets(decision.because) };
+  const denial = { rule: decision.rule, ...redactReason(decision) };
   await calls.withdrawDenied(call.agent ?? call.client, toToolCall(call, toPlace(call, {})), denial);
 }
 

@@ -2,9 +2,10 @@ import type { DecisionOutcome, DecisionRequest, InboxItem } from '../../client.t
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { DisplayedCall } from '../../contract/call/call-display.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { explainRefusedEdit } from '../../judge/display/refused-edit.ts';
+import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
+import { readRefusedEdit } from '../../policy/legacy-sentences.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { localizeTimes } from '../times.ts';
@@ -55,7 +56,8 @@ export function unacceptedDecisionText(verdict: Verdict, answer: DecisionOutcome
   // "Not approved" would be wrong if a colleague has just approved the request.
   const isUndecided = answer.status === 'pending' || answer.status === 'suspended';
   const opening = isUndecided ? `Not ${verdict === 'approve' ? 'approved' : 'rejected'}` : 'Nothing changed';
-  return escapeControls(explainRefusedEdit(message) ?? `${opening}: ${localizeTimes(message)}`);
+  const refusal = readRefusedEdit(answer);
+  return escapeControls(refusal === undefined ? `${opening}: ${localizeTimes(message)}` : explainEditRefusal(refusal));
 }
 
 /** Returns sentences such as `Changed Amount from 249.00 EUR to 1.00 EUR.`, which expose an edit in the wrong unit. */

@@ -90,7 +90,7 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
       return colors.yellow(`${escapeControls(body.kind)} waits${until}: ${escapeControls(body.reason)}`);
     }
     case 'draft.ended':
-      if (repeatsDecision(body.reason)) return undefined;
+      if (repeatsDecision({ error: body.reason, errorCause: body.errorCause })) return undefined;
       return `${escapeControls(body.kind)}: ${actionStatusText(body.status)}${body.reason === '' ? '' : ` (${escapeControls(body.reason)})`}`;
     case 'effect.unknown':
       return colors.yellow(

@@ -71,7 +71,7 @@ function resultLines(report: RunReport): string[] {
     const result = readReceipt(effect, 'branch') ?? readReceipt(effect, 'url');
     return result !== undefined && notes.some((note) => note.includes(result));
   };
-  const told = effects.filter((effect) => readChangesInError(effect.error) === undefined && !isInNote(effect));
+  const told = effects.filter((effect) => readChangesInError(effect) === undefined && !isInNote(effect));
   const hasLink = (line: string): number => Number(/https?:\/\//.test(line));
   const results = [...told.map(effectText), ...notes].sort((a, b) => hasLink(a) - hasLink(b));
   return [...errors, ...failedStageLogsHint(report), ...results].map(escapeControls);
@@ -79,7 +79,7 @@ function resultLines(report: RunReport): string[] {
 
 function effectText(effect: EffectRecord): string {
   const { kind, status, error } = effect;
-  const why = error === undefined || repeatsDecision(error) ? '' : ` (${error})`;
+  const why = error === undefined || repeatsDecision(effect) ? '' : ` (${error})`;
   const url = readReceipt(effect, 'url');
   return `${kind}: ${actionStatusText(status)}${why}${url === undefined ? '' : ` at ${url}`}`;
 }

@@ -1,5 +1,6 @@
 import type { Context } from '../../judge/context.ts';
 import { needsFetchedFacts, readsFetchedFact } from '../../judge/facts/source.ts';
+import { extendReason, toCodedReason } from '../../judge/grounds.ts';
 import type { JudgedCommand } from '../judge.ts';
 import { isMcpTool } from '../mcp.ts';
 import { completeTerms } from '../../judge/terms.ts';
@@ -31,7 +32,7 @@ export function decideCall(
   commands?: readonly JudgedCommand[],
 ): RuleDecision {
   const judgement = noteFetchedFacts(judgeCall(call, context, rules, commands), call, rules);
-  if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, because: judgement.because };
+  if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, ...toCodedReason(judgement) };
   const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
   const isRequested = judgement.verdict === 'deny' && judgement.isFinal !== true && reason !== undefined;
   const decision: RuleDecision = isRequested ? { ...judgement, verdict: 'ask', reason } : judgement;
@@ -46,8 +47,8 @@ export function decideCall(
 function noteFetchedFacts(judgement: Judgement, { tool }: ClientToolCall, rules: RuleSet): RuleDecision {
   if (judgement.verdict === 'allow' || !isMcpTool(tool) || !needsFetchedFacts(tool, rules)) return judgement;
   const cited = rules.lines.find(({ line }) => line !== undefined && line === judgement.line);
-  const remedy = cited && readsFetchedFact(cited, rules.factSources) ? NOT_WRAPPED : '';
-  return { ...judgement, because: judgement.because + remedy, needsRelay: true };
+  if (cited === undefined || !readsFetchedFact(cited, rules.factSources)) return { ...judgement, needsRelay: true };
+  return { ...judgement, ...extendReason(judgement, (reason) => reason + NOT_WRAPPED), needsRelay: true };
 }
 
 /** Returns the text that explains a denied call to the model, with a note about the rules if there is one. */

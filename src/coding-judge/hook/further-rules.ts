@@ -1,3 +1,4 @@
+import { prefixReason } from '../../judge/grounds.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { BudgetUse } from '../../judge/budget.ts';
 import type { Context } from '../../judge/context.ts';
@@ -73,13 +74,13 @@ function decideByFurther(
   decide: (rules: RuleSet) => RuleDecision,
 ): RuleDecision {
   const decision = decide(rules);
-  const cited = { ...decision, because: `${origin}, ${decision.because}` };
+  const cited = { ...decision, ...prefixReason(`${origin}, `, decision) };
   const isDenied = decision.verdict === 'deny' || decision.reason !== undefined;
   if (!isDenied || isFinal !== true) return cited;
   // A built-in rule that denies the call too must not hide the pattern.
   const { reason, ...byPattern } = decide({ ...rules, lines: rules.lines.filter(({ kind }) => kind !== 'rule') });
   if (byPattern.verdict !== 'deny' && reason === undefined) return cited;
-  return { ...byPattern, verdict: 'deny', because: `${origin}, ${byPattern.because}`, isFinal };
+  return { ...byPattern, verdict: 'deny', ...prefixReason(`${origin}, `, byPattern), isFinal };
 }
 
 /** Among equal verdicts, a line that a person has written explains most, and then the project in which the call acts. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ApprovalStatus } from '../approval/terms.ts';
+import { Grounds } from '../call/grounds.ts';
 import { DraftStatus } from '../dispatch/dispatch.ts';
 
 /** A session of a coding agent, such as Claude Code. Times are ISO 8601 in UTC. */
@@ -30,6 +31,7 @@ export const AgentSessionCall = z.object({
   call: z.string(),
   rule: z.string(),
   because: z.string(),
+  grounds: Grounds.exactOptional(),
   requestId: z.string().exactOptional(),
   status: ApprovalStatus.exactOptional(),
   /** The people whose approval of the call stands. */

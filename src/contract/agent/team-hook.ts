@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { ApproverGroup, MAX_APPROVERS } from '../approval/terms.ts';
 import { KnownId } from '../approval/principal.ts';
+import { Grounds } from '../call/grounds.ts';
 import { JsonObject } from '../json.ts';
 import { PLATFORMS } from '../platform.ts';
 import { Text } from '../text.ts';
@@ -42,6 +43,7 @@ const HookDecision = z.object({
   verdict: z.enum(['allow', 'ask', 'deny']),
   rule: Long,
   because: Long,
+  grounds: Grounds.exactOptional(),
   /** The agent's reason for requesting a denied call. */
   reason: Long.exactOptional(),
   isIrreversible: z.literal(true).exactOptional(),
@@ -59,6 +61,7 @@ export const LateDenial = z.object({
   call: Long,
   rule: Long,
   because: Long,
+  grounds: Grounds.exactOptional(),
   line: Count.exactOptional(),
   rulesVersion: Short.exactOptional(),
 });

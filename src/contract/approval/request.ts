@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { Action } from '../action.ts';
+import { CodedReason } from '../call/grounds.ts';
 import { JsonObject, JsonValue } from '../json.ts';
 import { ChannelName, Priority } from '../notification.ts';
 import { Review } from '../run/evidence.ts';
@@ -55,7 +56,8 @@ export type PreparedRequest =
 
 /** Whether an edited action would be admitted. Approvers are warned before they approve one that would be refused. */
 export type EditAdmission =
-  { readonly ok: true; readonly nonDelegable: readonly string[] } | { readonly ok: false; readonly reason: string };
+  | { readonly ok: true; readonly nonDelegable: readonly string[] }
+  | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
 
 const Strings = z.array(z.string()).readonly();
 
@@ -156,6 +158,8 @@ export const DecisionAnswer = z.object({
   duplicate: z.boolean().exactOptional(),
   /** One line: why the decision was refused and what to do. */
   message: z.string().exactOptional(),
+  /** With `Invalid`: why the edited action isn't allowed. */
+  refusedEdit: CodedReason.exactOptional(),
   deadline: z.string().exactOptional(),
   /** The `onTimeout` option that was applied, if the request has expired. */
   default: z.string().exactOptional(),

@@ -87,6 +87,8 @@ export const Release = z.strictObject({
   delivered: Line.min(1).max(300).optional(),
   /** Why the poller could not run the call, or deliver its outcome. People read it. */
   error: z.string().max(1_000).optional(),
+  /** With `error`: whether the poller lacks the call's tool. Such a call doesn't hold up the later ones. */
+  isToolMissing: z.boolean().optional(),
 });
 export type Release = z.infer<typeof Release>;
 

@@ -4,6 +4,7 @@ import { UnusedApproval } from '../call/unused-approval.ts';
 import { JsonObject } from '../json.ts';
 import { ActionRule } from '../run/pipeline.ts';
 import { Line, PrincipalId, Title } from '../text.ts';
+import { ErrorCause } from './error-cause.ts';
 import { NonDelegable } from './non-delegable.ts';
 
 export const DraftStatus = z.enum([
@@ -104,6 +105,7 @@ export const DispatchOutcome = z.object({
     .exactOptional(),
   receipt: JsonObject.exactOptional(),
   error: z.string().exactOptional(),
+  errorCause: ErrorCause.exactOptional(),
   /** Set if a tool call has ended without an effect, and the next equal call can use its approval. */
   isInterrupted: z.literal(true).exactOptional(),
   /** Set once a tool call has failed temporarily: which of its attempts this action is, from 1. */

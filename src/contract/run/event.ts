@@ -1,5 +1,6 @@
 import type { ApprovalStatus } from '../approval/terms.ts';
 import type { DispatchResult, DraftStatus } from '../dispatch/dispatch.ts';
+import type { ErrorCause } from '../dispatch/error-cause.ts';
 import type { JsonObject } from '../json.ts';
 import type { LedgerEntryType } from '../ledger.ts';
 import type { Artifact, RunStatus, StageResult, StageStatus } from './run.ts';
@@ -80,11 +81,17 @@ interface Bodies {
     readonly kind: string;
     readonly status: DraftStatus;
     readonly reason: string;
+    readonly errorCause?: ErrorCause;
     readonly result?: DispatchResult;
   };
   'mandate.used': Readonly<Record<'draftId' | 'kind' | 'mandate', string>>;
   'effect.claimed': { readonly draftId: string; readonly kind: string };
-  'effect.unknown': { readonly draftId: string; readonly kind: string; readonly error: string };
+  'effect.unknown': {
+    readonly draftId: string;
+    readonly kind: string;
+    readonly error: string;
+    readonly errorCause?: ErrorCause;
+  };
   'effect.settled': Settled;
   'effect.reconciled': Settled;
   /** A message from an agent or to the run that could not be read. */
@@ -104,6 +111,7 @@ interface Settled {
   readonly status: DraftStatus;
   readonly receipt?: JsonObject;
   readonly error?: string;
+  readonly errorCause?: ErrorCause;
 }
 
 /** A ledger entry of a run. */

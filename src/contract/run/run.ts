@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { ApprovalStatus } from '../approval/terms.ts';
 import { DispatchOutcome, DispatchResult, DraftStatus } from '../dispatch/dispatch.ts';
+import { ErrorCause } from '../dispatch/error-cause.ts';
 import { EnforcementMode } from '../enforcement.ts';
 import { JsonObject, JsonValue } from '../json.ts';
 import { Name, PrincipalId } from '../text.ts';
@@ -129,6 +130,7 @@ const EffectRecord = z.object({
   result: DispatchResult.exactOptional(),
   receipt: JsonObject.exactOptional(),
   error: z.string().exactOptional(),
+  errorCause: ErrorCause.exactOptional(),
 });
 export type EffectRecord = Readonly<z.infer<typeof EffectRecord>>;
 

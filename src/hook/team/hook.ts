@@ -123,7 +123,7 @@ function answerAlone(round: Round, failure: TeamFailure, copy: TeamCopy, needsSe
   // The server can only show the lines of its own rules.
   const loaded = { rules: judged.rules, version: round.before.copy.rules.version };
   const cited = about.line === undefined ? {} : { line: about.line, source: { loaded } };
-  const cause = { rule: decision.rule, because: decision.because, ...cited };
+  const cause = { rule: decision.rule, because: decision.because, grounds: decision.grounds, ...cited };
   if (decision.verdict === 'deny') return refuse(cause, judged.denial);
   if (needsServer) return refuse(cause, explainFailure(decision, failure));
   if (copy.isDamaged) return refuse(DAMAGED, `${DAMAGED.message}\n${failure.message}`);

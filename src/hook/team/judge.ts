@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { redactReason } from '../../judge/grounds.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../values/truncate.ts';
 import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
@@ -63,7 +64,10 @@ export async function judgeForTeam(call: HookCall, hookFolder: string, copy: Tea
 
 function shorten({ instead: _instead, terms, budget, ...decision }: RuleDecision): TeamCall['decision'] {
   if (decision.verdict === 'allow') return { verdict: 'allow', rule: '', because: '' };
-  const { because, reason } = decision;
+  const { reason } = decision;
+  const whole = redactReason(decision);
+  // The values must not have more than the shortened sentence.
+  const grounds = whole.because.length > MAX_TEXT ? { code: whole.grounds.code } : whole.grounds;
   const cut = (text: string): string => truncate(redactSecrets(text), MAX_TEXT);
   const { also = [], ...first } = terms ?? {};
   const uses = budget === undefined ? [] : [budget].flat();
@@ -72,5 +76,11 @@ function shorten({ instead: _instead, terms, budget, ...decision }: RuleDecision
     terms: also.length === 0 ? terms : [first, ...also],
     budget: uses.length > 1 || uses[0]?.by !== undefined ? uses : uses[0],
   });
-  return { ...decision, ...restrictions, because: cut(because), ...(reason !== undefined && { reason: cut(reason) }) };
+  return {
+    ...decision,
+    ...restrictions,
+    because: cut(decision.because),
+    grounds,
+    ...(reason !== undefined && { reason: cut(reason) }),
+  };
 }

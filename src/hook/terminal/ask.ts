@@ -2,7 +2,8 @@ import { formatQuestionAnswer, type CallDetails } from '../../adapters/claude/qu
 import { toRecordedCall } from '../../agent-runtime/calls/describe-call.ts';
 import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
 import type { HookCall } from '../../coding-judge/hook/message.ts';
-import { CHANGE_THE_RULE } from '../../judge/rule-line.ts';
+import { prefixReason } from '../../judge/grounds.ts';
+import { DENIED_BY_RULE } from '../../judge/rule-line.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { truncate } from '../../values/truncate.ts';
@@ -49,14 +50,15 @@ export function askInTerminal(
 function noteException(decision: RuleDecision): RuleDecision {
   if (decision.reason === undefined) return decision;
   const reason = truncate(redactSecrets(decision.reason), MAX_REASON);
-  return { ...decision, because: `the agent asked to override a denial (${reason}): ${decision.because}` };
+  return { ...decision, ...prefixReason(`the agent asked to override a denial (${reason}): `, decision) };
 }
 
 /** Claude Code shows the command above this text, including the agent's reason. */
-function explainQuestion({ rule, because, line, isIrreversible, reason }: RuleDecision): string {
+function explainQuestion({ rule, because, grounds, line, isIrreversible, reason }: RuleDecision): string {
   const isException = reason !== undefined;
   const start = isException ? 'Mandate denied this call by rule' : 'Mandate asks because of rule';
-  const sentences = [`${start} ${rule}: ${because.replace(CHANGE_THE_RULE, '')}.`];
+  const why = grounds?.code === 'rule_denies' ? `${grounds.prefix ?? ''}${DENIED_BY_RULE}` : because;
+  const sentences = [`${start} ${rule}: ${why}.`];
   // The reasons of the built-in rules say this themselves.
   if (isIrreversible === true && line !== undefined) sentences.push('This cannot be undone.');
   if (isException) sentences.push('Yes overrides the denial once, and runs the whole command.');

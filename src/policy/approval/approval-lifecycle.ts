@@ -234,6 +234,7 @@ export class ApprovalLifecycle {
       endedAtMs: atMs,
       approvals: approval.approvals.filter((each) => each.by !== by),
       rejections: [...approval.rejections, { ...vote, atMs }],
+      takenBackBy: by,
       accepted: [...approval.accepted, { decision: { ...vote, verdict: 'reject', digest: approval.digest }, atMs }],
     };
     this.question = { ...this.question, approval: next };
@@ -254,7 +255,10 @@ export class ApprovalLifecycle {
   }
 
   /** Restores the result that the request's workflow reports, after the database was restored from an older backup. */
-  restoreEnd({ status, action, digest, digests, decisions, endedAt, default: applied }: RestoredEnd): void {
+  restoreEnd(
+    { status, action, digest, digests, decisions, endedAt, default: applied }: RestoredEnd,
+    takenBackBy: string | null = null,
+  ): void {
     const listVotes = (verdict: Verdict): Vote[] =>
       decisions
         .filter((each) => each.verdict === verdict)
@@ -275,6 +279,7 @@ export class ApprovalLifecycle {
       digests,
       approvals: listVotes('approve'),
       rejections: listVotes('reject'),
+      takenBackBy,
       endedAtMs: Date.parse(endedAt),
     };
     this.transition(restored, 'workflow');

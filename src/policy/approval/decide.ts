@@ -1,6 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import { DERIVED_ID_PREFIX, type IncomingDecision } from '../../contract/approval/decision.ts';
 import { Decision, type ApprovalStatus, type Edits } from '../../contract/approval/terms.ts';
+import type { CodedReason } from '../../contract/call/grounds.ts';
 import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -27,7 +28,8 @@ export interface Accepted {
 /** The status after the decision and after all deadlines up to it. */
 export type DecisionResult = (Accepted | RefusedDecision) & { readonly status: ApprovalStatus };
 
-export type Admission = { readonly ok: true } | { readonly ok: false; readonly reason: string };
+export type Admission =
+  { readonly ok: true } | { readonly ok: false; readonly reason: string; readonly cause?: CodedReason };
 
 export interface DecideOptions {
   /** The time at which the decision arrived. */
@@ -164,7 +166,10 @@ function applyEdits(
   const digest = digestOf(action);
   if (digest === state.digest) return state;
   const admission = checkEditedAction(action);
-  if (!admission.ok) return refuseInvalidDecision(`edits: the edited action is not allowed: ${admission.reason}`);
+  if (!admission.ok) {
+    const refusedEdit = admission.cause ?? { because: admission.reason, grounds: { code: 'other' } };
+    return { ...refuseInvalidDecision(`edits: the edited action is not allowed: ${admission.reason}`), refusedEdit };
+  }
   const digests = [...state.digests, digest];
   return { ...state, action, digest, digests, approvals: [], rejections: [] };
 }

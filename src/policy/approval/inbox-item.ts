@@ -77,5 +77,5 @@ export function toDecisionAnswer(answer: DecisionResult, { status, default: appl
   const how = { outcome: answer.outcome, status, ...omitUndefined({ default: applied }) };
   if (answer.outcome === 'accepted') return { ...how, ...(answer.duplicate ? { duplicate: true } : {}) };
   const deadline = answer.deadlineMs === undefined ? undefined : new Date(answer.deadlineMs).toISOString();
-  return { ...how, message: answer.message, ...omitUndefined({ deadline }) };
+  return { ...how, message: answer.message, ...omitUndefined({ deadline, refusedEdit: answer.refusedEdit }) };
 }

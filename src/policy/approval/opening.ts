@@ -116,6 +116,7 @@ function createApprovalState(terms: ApprovalTerms, nowMs: number): ApprovalState
     clockMs: nowMs,
     approvals: [],
     rejections: [],
+    takenBackBy: null,
     accepted: [],
   };
 }

@@ -1,4 +1,5 @@
 import type { Decision, Refusal } from '../../contract/approval/terms.ts';
+import type { CodedReason } from '../../contract/call/grounds.ts';
 import { isInterestedParty, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
 import { isDecidedByVotes } from './request-state.ts';
 import { currentApprovers, isEnded, listValidVotes, type ApprovalState } from './state.ts';
@@ -7,6 +8,7 @@ export interface RefusedDecision {
   readonly outcome: Refusal;
   /** One line that says what is wrong and what to do. */
   readonly message: string;
+  readonly refusedEdit?: CodedReason;
   /** With `TooLate`: the deadline that has passed. */
   readonly deadlineMs?: number;
 }

@@ -1,6 +1,7 @@
 import type { ApprovalRequest, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApproverList, Verdict } from '../../contract/approval/terms.ts';
 import type { Warning } from '../../contract/warning.ts';
+import type { Grounds } from '../../contract/call/grounds.ts';
 import type { CallRecord } from '../call/logged-call.ts';
 import type { DraftState } from '../dispatch/draft-state.ts';
 import type { ApprovalState } from './state.ts';
@@ -51,6 +52,8 @@ export interface ApprovalQuestion {
   readonly withdrawal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */
   readonly rejectedIn?: string;
+  /** For a tool call: what `because` in the subject's context means. */
+  readonly grounds?: Grounds;
   /** The earlier request in which people approved the same call, if an outage kept it from running. */
   readonly approvedIn?: string;
   /** The end of the gap of which approvers are told. */

@@ -1,5 +1,8 @@
 import type { Action } from '../../contract/action.ts';
 import type { ApprovalStatus, ApprovalTerms, Approver, Decision, Verdict } from '../../contract/approval/terms.ts';
+import type { ActionError } from '../../contract/dispatch/error-cause.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import { isLegacyTakeBack } from '../legacy-sentences.ts';
 
 /** The state of a question as plain JSON. */
 export interface ApprovalState {
@@ -27,6 +30,8 @@ export interface ApprovalState {
   /** The valid approvals in order. */
   readonly approvals: readonly Vote[];
   readonly rejections: readonly Vote[];
+  /** The approver whose rejection took an approval back, or null. Missing in requests of 0.5.0 and earlier. */
+  readonly takenBackBy?: string | null;
   /** All decisions ever accepted, including those that an edit has removed. */
   readonly accepted: readonly AcceptedDecision[];
 }
@@ -81,16 +86,31 @@ export function mergeApprovers(...lists: readonly (readonly Approver[])[]): Appr
   return Array.from(groupsById, ([id, groups]) => ({ id, groups: [...groups] }));
 }
 
-/** Returns the rejections that a text of `rejectionReasonsText` names. */
-export function parseRejectionReasons(text: string): Pick<Vote, 'by' | 'reason'>[] {
-  const found = [...text.matchAll(/(?:^|; )Rejected by (.+?): (.*?)(?=; Rejected by |$)/gs)];
-  return found.map(([, by = '', reason = '']) => ({ by, reason }));
+/** Returns whether a rejection that counts has taken an approval back, in this request or in the one that it repeats. */
+export function takesBack({ takenBackBy }: ApprovalState, { by, reason }: Pick<Vote, 'by' | 'reason'>): boolean {
+  return takenBackBy === undefined ? isLegacyTakeBack(reason) : by === takenBackBy;
+}
+
+export function findTakeBack(approval: ApprovalState): Vote | undefined {
+  return approval.rejections.find((vote) => takesBack(approval, vote));
 }
 
 /** Describes who rejected the request and why. */
 export function rejectionReasonsText(approval: ApprovalState): string {
-  return listValidVotes(approval)
+  return toRejectionError(approval).error;
+}
+
+/** `rejectedIn` is the earlier request whose rejection this one repeats. */
+export function toRejectionError(approval: ApprovalState, rejectedIn?: string): ActionError {
+  const rejections = listValidVotes(approval)
     .filter(({ verdict }) => verdict === 'reject')
-    .map(({ by, reason }) => `Rejected by ${by}: ${reason ?? 'no reason given'}`)
-    .join('; ');
+    .map(({ by, reason = 'no reason given' }) => ({ by, reason }));
+  const error = rejections.map(formatRejection).join('; ');
+  if (rejectedIn !== undefined) return { error, errorCause: { code: 'rejected_earlier', rejections, rejectedIn } };
+  const takenBackBy = findTakeBack(approval)?.by;
+  return { error, errorCause: { code: 'rejected', rejections, ...omitUndefined({ takenBackBy }) } };
+}
+
+export function formatRejection({ by, reason }: { readonly by: string; readonly reason: string }): string {
+  return `Rejected by ${by}: ${reason}`;
 }

@@ -7,7 +7,8 @@ import { ownValue } from '../../values/own-value.ts';
 import { isRedacted } from '../../values/secrets.ts';
 import { citeRejection } from '../approval/earlier-rejection.ts';
 import { TAKEN_BACK } from '../approval/state.ts';
-import { describeCopiedVote } from '../request-decisions.ts';
+import { isLegacyTakeBack } from '../legacy-sentences.ts';
+import { describeTakeBack, describeVerdict } from '../request-decisions.ts';
 import { REMOVED } from '../retention.ts';
 import { isErasedEntry, type RecordedRequest, type RequestEntry } from './recorded-request.ts';
 import type { RecordedTime, RowCheck } from './row-check.ts';
@@ -73,7 +74,8 @@ function copyRejections(earlier: RecordedRequest): RecordedDecision[] {
     const { verdict, reason } = rejection;
     const stored =
       verdict === 'take_back' ? [TAKEN_BACK, reason].filter((each) => each !== undefined).join(': ') : reason;
-    const copy = describeCopiedVote('reject', citeRejection(stored, earlier.id));
+    const cited = citeRejection(stored, earlier.id);
+    const copy = verdict === 'take_back' ? describeTakeBack(cited) : describeVerdict(verdict, cited);
     return { ...rejection, ...copy, isCopied: true, erasedCopy: citeRejection(REMOVED, earlier.id) };
   });
 }
@@ -99,7 +101,7 @@ export function compareDecisions(
 ): void {
   // The report orders decisions by their times, which are compared one by one.
   const [inReport, inLedger] = [sortByPerson(reported), sortByPerson(recorded)];
-  // Only its reason marks a take-back. Erasure can lose that mark in a copy, and up to 0.3.0 it always did.
+  // Up to 0.5.0, only its reason marked a take-back. Erasure can lose that mark in a copy, and up to 0.3.0 it always did.
   const mergesRejections = isErased || inLedger.some(({ erasedCopy }) => erasedCopy !== undefined);
   const [said, expected] = [inReport, inLedger].map((votes) => describeVotes(votes, mergesRejections));
   check.expectSame('decisions', said, expected, excuse);
@@ -143,7 +145,7 @@ function compareEdits(
 
 function compareReason(
   check: RowCheck,
-  { reason = '' }: RowDecision,
+  { verdict, reason = '' }: RowDecision,
   known: RecordedDecision,
   { isErased, excuse }: Circumstances,
 ): void {
@@ -155,7 +157,10 @@ function compareReason(
   if (known.isErased && !isErased) return check.skip(column, 'erased');
   // In the report, redaction can also swallow the words that a copy adds to the reason.
   const isRedactedCopy = known.isCopied === true && isRedacted(known.reason);
-  check.expectSame(column, reason, known.reason, excuse ?? (isRedactedCopy ? 'redacted' : undefined));
+  // Up to 0.5.0, the copy of a rejection counted as a take-back if its reason began like one.
+  const isMistaken = verdict === 'take_back' && known.verdict === 'reject' && isLegacyTakeBack(known.reason);
+  const recorded = isMistaken ? describeTakeBack(known.reason).reason : known.reason;
+  check.expectSame(column, reason, recorded, excuse ?? (isRedactedCopy ? 'redacted' : undefined));
 }
 
 function sortByPerson<Decision extends { readonly by: string }>(decisions: readonly Decision[]): Decision[] {

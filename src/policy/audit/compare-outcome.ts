@@ -1,15 +1,14 @@
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { RequestOutcome } from '../../contract/request-table.ts';
 import type { UncheckedReason } from '../../contract/verification.ts';
-import { UNSTARTED } from '../call/unstarted.ts';
+import { isLegacyUnstarted } from '../legacy-sentences.ts';
 import { isErasedEntry, type RecordedRequest } from './recorded-request.ts';
 import type { RowCheck } from './row-check.ts';
 
 export function compareOutcome(check: RowCheck, reported: RequestOutcome, request: RecordedRequest): void {
   const recorded = findRecordedOutcome(request);
-  // Up to 0.4.0, only the error told a tool that was never started from one that failed.
   const settled = request.isOld && recorded === 'failed' ? request.last('effect.settled') : undefined;
-  if (reported === 'not_run' && settled?.body.error === UNSTARTED) return;
+  if (reported === 'not_run' && settled !== undefined && isLegacyUnstarted(settled.body)) return;
   if (reported === 'not_run' && settled !== undefined && isErasedEntry(settled)) return check.skip('outcome', 'erased');
   check.expectSame('outcome', reported, recorded, findExcuse(reported, recorded, request));
 }

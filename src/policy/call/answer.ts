@@ -117,7 +117,7 @@ function toWaiting({ requestId: id, draft }: CallRequest, waitsFor: 'person' | '
 /** Returns why an action has ended without a result, as whole sentences. */
 export function explainActionEnd(request: CallRequest): string {
   const { error = '' } = request.draft;
-  return ensureEndPunctuation(error === REMOVED ? explainErasedError(request) : error);
+  return ensureEndPunctuation(isErased(request.draft.call) && error === REMOVED ? explainErasedError(request) : error);
 }
 
 /** Returns the answer to a call whose key belongs to an action with other arguments. */

@@ -1,3 +1,4 @@
+import type { VerdictReason } from '../../contract/call/grounds.ts';
 import type { Platform } from '../../contract/platform.ts';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
@@ -70,7 +71,7 @@ interface CallOrigin {
 }
 
 /** What the rules said about the call. */
-interface CallJudgement {
+interface CallJudgement extends VerdictReason {
   readonly rule: string;
   /** The number of the line that decided. Built-in rules and defaults have none. */
   readonly line?: number | undefined;
@@ -93,7 +94,6 @@ interface CallJudgement {
   /** The tool's second name, whose lines restrict the call too. */
   readonly alias?: string | undefined;
   readonly hookTerms?: HookTerms | undefined;
-  readonly because: string;
   readonly question: CallQuestion;
   /** Why people decide even if a standing approval covers the call. Read these with `listConcerns`. */
   readonly concerns?: readonly Warning[] | undefined;

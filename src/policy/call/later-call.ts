@@ -40,8 +40,6 @@ export interface LaterContent {
 export type Ending = LaterOutcome['status'];
 
 const KEEP_TURN_MS = 300_000;
-// The error that both libraries report, including the released ones.
-const MISSING_TOOL = /has no (?:governed )?tool /;
 
 /** Returns what a poller must do for a call: run it (`approved`), deliver its outcome, or nothing. */
 export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number): 'approved' | Ending | undefined {
@@ -74,8 +72,8 @@ export function findDueWork(later: LaterCall, action: CallRequest, nowMs: number
  * Returns until when a call that a poller has failed to run holds up the later ones. A brief outage must not change their
  * order, and a fault that needs a new deployment must not block them for days.
  */
-export function planTurnEndMs(error: string, nowMs: number): number {
-  return MISSING_TOOL.test(error) ? nowMs : nowMs + KEEP_TURN_MS;
+export function planTurnEndMs(isToolMissing: boolean, nowMs: number): number {
+  return isToolMissing ? nowMs : nowMs + KEEP_TURN_MS;
 }
 
 /** Returns whether a call keeps another approved call of its session from starting. */

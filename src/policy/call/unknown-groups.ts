@@ -1,4 +1,7 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import type { ActionError, StoredError } from '../../contract/dispatch/error-cause.ts';
+import { toActionError } from '../dispatch/action-error.ts';
+import { readErrorCause } from '../legacy-sentences.ts';
 
 /** Unknown outcomes with the same agent, tool and error, which a person can settle together. */
 export interface UnknownGroup {
@@ -13,18 +16,17 @@ export interface UnknownGroup {
   readonly advice?: string | undefined;
 }
 
-const OVERDUE = 'The agent did not report the outcome within';
-
-export function describeOverdue(timeoutSeconds: number): string {
-  return `${OVERDUE} ${timeoutSeconds} seconds.`;
+export function describeOverdue(timeoutSeconds: number): ActionError {
+  return toActionError('report_overdue', `The agent did not report the outcome within ${timeoutSeconds} seconds.`);
 }
 
 /** Returns the option that would have avoided the unknown outcome of a call. */
-export function adviseOnUnknown(error: string, isFromMcp: boolean): string | undefined {
-  if (error.startsWith('The database was restored')) return undefined;
+export function adviseOnUnknown(stored: StoredError, isFromMcp: boolean): string | undefined {
+  const { code } = readErrorCause(stored);
+  if (code === 'restored') return undefined;
   const reversible = 'If the tool can be undone, add "irreversible: false" to its line.';
-  if (isFromMcp) return error.startsWith(OVERDUE) ? undefined : reversible;
-  return error.startsWith(OVERDUE)
+  if (isFromMcp) return code === 'report_overdue' ? undefined : reversible;
+  return code === 'report_overdue'
     ? 'If the tool needs longer, raise the option timeoutSeconds of govern. The option lookUp finds lost results.'
     : `If this error proves that nothing happened, accept it in the option nothingHappened of govern. ${reversible}`;
 }

@@ -1,3 +1,5 @@
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { ActionError, ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import { subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Deferral, DispatchOutcome, DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
@@ -8,9 +10,10 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
-import type { RequestChanges } from '../approval/request-state.ts';
+import type { RequestChanges, ApprovalQuestion } from '../approval/request-state.ts';
 import { objectionSuffix } from '../approval/objection.ts';
-import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
+import { toRejectionError, type ApprovalState } from '../approval/state.ts';
+import { toActionError } from './action-error.ts';
 import {
   currentDigest,
   draftIdentity,
@@ -81,7 +84,7 @@ export class DraftLifecycle {
   }
 
   /** Applies the end of the request to the draft. */
-  applyRequestEnd(approval: ApprovalState): void {
+  applyRequestEnd({ approval, rejectedIn }: ApprovalQuestion): void {
     const applied = omitUndefined({ default: approval.default });
     switch (approval.status) {
       case 'approved':
@@ -94,18 +97,27 @@ export class DraftLifecycle {
           });
         return this.endWithoutExecution(
           'expired',
-          `No approver decided about the action before the deadline.${objectionSuffix(approval)} Propose the action again if you still need it.`,
+          toActionError(
+            'undecided',
+            `No approver decided about the action before the deadline.${objectionSuffix(approval)} Propose the action again if you still need it.`,
+          ),
           applied,
         );
       case 'rejected':
-        return this.endWithoutExecution('rejected', rejectionReasonsText(approval));
+        return this.endWithoutExecution('rejected', toRejectionError(approval, rejectedIn));
       case 'superseded':
         return this.endWithoutExecution(
           'cancelled',
-          `Another request replaced request ${this.name.id}. Find the new request with: mandate inbox`,
+          toActionError(
+            'superseded',
+            `Another request replaced request ${this.name.id}. Find the new request with: mandate inbox`,
+          ),
         );
       case 'cancelled':
-        return this.endWithoutExecution('cancelled', `Request ${this.name.id} was cancelled before a decision.`);
+        return this.endWithoutExecution(
+          'cancelled',
+          toActionError('cancelled_undecided', `Request ${this.name.id} was cancelled before a decision.`),
+        );
       case 'pending':
       case 'suspended':
         return;
@@ -113,18 +125,22 @@ export class DraftLifecycle {
   }
 
   /** Rejects an action that the approval rules or its kind do not allow. People are not asked. */
-  rejectInvalidDraft(reason: string): void {
-    this.setStatus('rejected', { error: reason });
-    this.addFact('draft.ended', { status: 'rejected', outcome: 'InvalidRequest', reason });
+  rejectInvalidDraft(reason: string, errorCause: ErrorCause = { code: 'other' }): void {
+    this.setStatus('rejected', { error: reason, errorCause });
+    this.addFact('draft.ended', { status: 'rejected', outcome: 'InvalidRequest', reason }, errorCause);
   }
 
   /** Ends a draft that was never executed. */
-  endWithoutExecution(status: DraftStatus, reason: string, changes: Partial<DraftState> = {}): void {
+  endWithoutExecution(
+    status: DraftStatus,
+    { error: reason, errorCause }: ActionError,
+    changes: Partial<DraftState> = {},
+  ): void {
     // Operators are notified of approved actions that are not executed, except after a cancellation or when another
     // draft was faster.
     const refused = this.draft.status === 'approved' && status !== 'cancelled';
-    this.setStatus(status, { ...changes, error: reason });
-    this.addFact('draft.ended', { status, reason, ...omitUndefined({ result: this.draft.result }) });
+    this.setStatus(status, { ...changes, error: reason, errorCause });
+    this.addFact('draft.ended', { status, reason, ...omitUndefined({ result: this.draft.result }) }, errorCause);
     if (!refused) return;
     const { id, kind } = this.name;
     const message = `${kind} ${id} was approved but not executed (${status}): ${reason}`;
@@ -136,13 +152,17 @@ export class DraftLifecycle {
    * standing approval may cover the draft; otherwise people are asked.
    */
   reopenUncoveredDraft(reason: string): void {
-    this.addFact('draft.deferred', { result: 'not_covered', reason });
+    this.addFact('draft.deferred', { result: 'not_covered', reason }, { code: 'other' });
     const { mandate = '', approvedBy: _by, deferred: _deferred, notCoveredBy = [], ...draft } = this.draft;
     this.draft = { ...draft, status: 'pending', notCoveredBy: [...notCoveredBy, mandate] };
   }
 
   /** Schedules another attempt. The draft stays approved. */
-  deferExecution({ result, error: reason, retryInSeconds }: Deferral, nowMs: number): void {
+  deferExecution(
+    { result, error: reason, retryInSeconds }: Deferral,
+    nowMs: number,
+    cause: ErrorCause = { code: 'other' },
+  ): void {
     const dated = retryInSeconds !== undefined;
     const waits = dated ? 0 : this.draft.waits + 1;
     const waitMs = dated ? retryInSeconds * 1_000 : Math.min(FIRST_WAIT_MS * 2 ** (waits - 1), MAX_WAIT_MS);
@@ -150,7 +170,7 @@ export class DraftLifecycle {
     // Repeated refusals because of the same pause are recorded once.
     const again = this.draft.deferred?.result === result && !dated;
     this.draft = { ...this.draft, waits, deferred: { result, untilMs, reason } };
-    if (!again) this.addFact('draft.deferred', { result, reason, until: new Date(untilMs).toISOString() });
+    if (!again) this.addFact('draft.deferred', { result, reason, until: new Date(untilMs).toISOString() }, cause);
   }
 
   /** Defers a draft that may have happened after a restored backup, and asks operators once. */
@@ -159,13 +179,14 @@ export class DraftLifecycle {
     const error = `The backup of ${restoredFrom} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
     if (this.draft.deferred?.reason !== error)
       this.addNotification('effect_unknown', id, `${kind} ${id} waits. ${error}`, { kind, error });
-    this.deferExecution({ result: 'frozen', error }, nowMs);
-    this.draft = { ...this.draft, restoredFrom, error };
+    const errorCause = { code: 'restored' } as const;
+    this.deferExecution({ result: 'frozen', error }, nowMs, errorCause);
+    this.draft = { ...this.draft, restoredFrom, error, errorCause };
   }
 
   /** Allows the claim of a held draft, because an operator has found that it did not happen. */
   confirmNotExecuted(by: string, reason: string | undefined, confirmedGapUntil?: string): void {
-    const { restoredFrom, deferred: _deferred, error: _error, ...draft } = this.draft;
+    const { restoredFrom, deferred: _deferred, error: _error, errorCause: _cause, ...draft } = this.draft;
     this.draft = { ...draft, ...omitUndefined({ confirmedGapUntil }), waits: 0 };
     this.addFact('draft.confirmed', { by, ...omitUndefined({ backup: restoredFrom, reason }) });
   }
@@ -176,22 +197,30 @@ export class DraftLifecycle {
     if (hasExpiredUnused(this.draft)) {
       const notification = createExpiryNotification(this.draft);
       if (notification !== undefined) this.changes.notices.push(notification);
-      this.setStatus('expired', { error: UNUSED_EXPIRY });
-      return this.addFact('draft.ended', { status: 'expired', reason: UNUSED_EXPIRY });
+      const errorCause = { code: 'approval_unused' } as const;
+      this.setStatus('expired', { error: UNUSED_EXPIRY, errorCause });
+      return this.addFact('draft.ended', { status: 'expired', reason: UNUSED_EXPIRY }, errorCause);
     }
     if (deferred === undefined || deferred.result === 'nothing_started') {
       return this.endWithoutExecution(
         'expired',
-        'The action expired before an executor started the action. If no executor runs, start one with: mandate worker --roles executor',
+        toActionError(
+          'start_overdue',
+          'The action expired before an executor started the action. If no executor runs, start one with: mandate worker --roles executor',
+        ),
       );
     }
     const { result, reason } = deferred;
-    this.endWithoutExecution('expired', `The action expired while it was waiting (${result}): ${reason}`, { result });
+    this.endWithoutExecution(
+      'expired',
+      toActionError('start_overdue', `The action expired while it was waiting (${result}): ${reason}`),
+      { result },
+    );
   }
 
-  cancelUnstarted(reason = 'The action was cancelled before an executor started it.'): void {
+  cancelUnstarted(error: string, errorCause: ErrorCause = { code: 'other' }): void {
     if (this.draft.status === 'pending' || this.draft.status === 'approved')
-      this.endWithoutExecution('cancelled', reason);
+      this.endWithoutExecution('cancelled', { error, errorCause });
   }
 
   /** Marks the draft as claimed. From now on, only its true outcome ends it. */
@@ -213,20 +242,21 @@ export class DraftLifecycle {
   }
 
   /** Marks the outcome as unknown. If it already is, schedules the next lookup. */
-  markUnknown(error: string, nowMs: number): void {
+  markUnknown({ error, errorCause }: ActionError, nowMs: number): void {
     if (isFinalStatus(this.draft.status)) return;
     if (this.draft.status !== 'executing') {
       const { lookAtMs: _last, ...draft } = this.draft;
       const looks = draft.looks + 1;
-      this.draft = { ...draft, looks, error, ...omitUndefined({ lookAtMs: nextLookupMs(looks, nowMs) }) };
+      this.draft = { ...draft, looks, error, errorCause, ...omitUndefined({ lookAtMs: nextLookupMs(looks, nowMs) }) };
       return;
     }
     this.setStatus('needs_reconciliation', {
       result: 'unknown',
       error,
+      errorCause,
       ...omitUndefined({ lookAtMs: nextLookupMs(0, nowMs) }),
     });
-    this.addFact('effect.unknown', { error });
+    this.addFact('effect.unknown', { error }, errorCause);
     const { id, kind } = this.name;
     const message = `The outcome of ${kind} ${id} is unknown: ${error} Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${id}`;
     this.addNotification('effect_unknown', id, message, { kind, error });
@@ -237,30 +267,27 @@ export class DraftLifecycle {
     if (isFinalStatus(this.draft.status) || this.draft.status === 'needs_reconciliation') return;
     if (this.draft.status === 'pending') this.setStatus('approved');
     if (this.draft.status === 'approved') this.setStatus('executing', { begunAtMs: nowMs });
-    this.setStatus('needs_reconciliation', { result: 'unknown', error });
-    this.addFact('effect.unknown', { error });
+    const errorCause = { code: 'restored' } as const;
+    this.setStatus('needs_reconciliation', { result: 'unknown', error, errorCause });
+    this.addFact('effect.unknown', { error }, errorCause);
   }
 
   recordOutcome(
     outcome: Outcome,
     evidence: { readonly source: 'attempt' | 'witness' | 'person'; readonly by: string },
   ): void {
-    const status = 'receipt' in outcome ? 'completed' : 'completed_with_error';
-    this.addFact(evidence.source === 'attempt' ? 'effect.settled' : 'effect.reconciled', {
-      status,
-      ...evidence,
-      ...outcome,
-    });
-    const { error: _error, ...draft } = this.draft;
+    const type = evidence.source === 'attempt' ? 'effect.settled' : 'effect.reconciled';
+    this.addOutcomeFact(type, outcome, evidence);
+    const { error: _error, errorCause: _cause, ...draft } = this.draft;
     // A draft that was executed after a restored backup has no claim.
     this.draft = draft.status === 'approved' ? { ...draft, status: 'executing' } : draft;
     if ('receipt' in outcome) this.setStatus('completed', { result: 'executed', receipt: outcome.receipt });
-    else this.setStatus('completed_with_error', { result: 'execute_failed', error: outcome.error });
+    else this.setStatus('completed_with_error', { result: 'execute_failed', ...outcome });
   }
 
   /** Restores the result that the draft's workflow reports, after the database was restored from an older backup. */
   restoreEnd({ status, digest, digests = [digest], result, receipt, error, mandate, ...its }: DispatchOutcome): void {
-    const { deferred: _deferred, lookAtMs: _look, error: _error, ...draft } = this.draft;
+    const { deferred: _deferred, lookAtMs: _look, error: _error, errorCause: _cause, ...draft } = this.draft;
     const details = omitUndefined({ receipt, error });
     // The report lists an allowed action by this mark.
     const wasAllowed = isEndedAfterExecution(status) && its.requestId === undefined && mandate === undefined;
@@ -268,23 +295,22 @@ export class DraftLifecycle {
       ...(wasAllowed && { approvedBy: 'policy' }),
       ...draft,
       ...details,
-      ...omitUndefined({ result, mandate, default: its.default }),
+      ...omitUndefined({ result, mandate, default: its.default, errorCause: its.errorCause }),
       status,
       digests,
       waits: 0,
     };
     const { id, kind } = this.name;
     if (isEndedAfterExecution(status))
-      this.addFact('effect.reconciled', { status, source: 'workflow', by: 'workflow', ...details });
-    else this.addFact('draft.ended', { status, reason: error ?? '', ...omitUndefined({ result }) });
+      this.addFact('effect.reconciled', { status, source: 'workflow', by: 'workflow', ...details }, its.errorCause);
+    else this.addFact('draft.ended', { status, reason: error ?? '', ...omitUndefined({ result }) }, its.errorCause);
     const message = `The restored database lacked the result of action ${id} (${kind}). The result was copied from Temporal: ${status}`;
     this.addNotification('database_set_back', id, message, { kind, status });
   }
 
   /** Records the result of an attempt after a person has settled the outcome. */
   recordLateOutcome(outcome: Outcome): void {
-    const status = 'receipt' in outcome ? 'completed' : 'completed_with_error';
-    this.addFact('effect.late_truth', { status, ...outcome });
+    this.addOutcomeFact('effect.late_truth', outcome);
   }
 
   addLimitAlertNotifications(alerts: readonly LimitAlert[]): void {
@@ -312,9 +338,16 @@ export class DraftLifecycle {
     return draftIdentity(this.draft);
   }
 
-  private addFact(type: LedgerEntryType, body: JsonObject): void {
+  private addOutcomeFact(type: LedgerEntryType, outcome: Outcome, evidence: JsonObject = {}): void {
+    if ('receipt' in outcome) this.addFact(type, { status: 'completed', ...evidence, ...outcome });
+    else this.addFact(type, { status: 'completed_with_error', ...evidence, error: outcome.error }, outcome.errorCause);
+  }
+
+  private addFact(type: LedgerEntryType, body: JsonObject, cause?: ErrorCause): void {
     const { id: draftId, kind, run, agent } = this.name;
-    this.changes.facts.push({ type, run, agent, body: { draftId, kind, ...body } });
+    // Only entries about tool calls have an erasable part, so values would stay in any other for good.
+    const errorCause = kind === TOOL_CALL ? cause : cause && { code: cause.code };
+    this.changes.facts.push({ type, run, agent, body: { draftId, kind, ...body, ...omitUndefined({ errorCause }) } });
   }
 
   private addNotification(

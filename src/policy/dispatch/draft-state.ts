@@ -8,6 +8,7 @@ import type {
   DraftStatus,
 } from '../../contract/dispatch/dispatch.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
+import type { ActionError, ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { CallState } from '../call/call-state.ts';
@@ -32,6 +33,8 @@ export interface DraftState {
   readonly result?: DispatchResult;
   readonly receipt?: JsonObject;
   readonly error?: string;
+  /** Written with every `error`. Read it with `readErrorCause`, because rows of 0.5.0 and earlier have none. */
+  readonly errorCause?: ErrorCause;
   /** Set while the approved draft has to wait. */
   readonly deferred?: {
     readonly result: Deferral['result'];
@@ -54,7 +57,12 @@ export interface DraftState {
   readonly confirmedGapUntil?: string;
 }
 
-export type Outcome = { readonly receipt: JsonObject } | { readonly error: string };
+export type Outcome = { readonly receipt: JsonObject } | ActionError;
+
+/** Returns what a claim stores of an outcome. */
+export function toSettled(outcome: Outcome): { readonly receipt: JsonObject } | { readonly error: string } {
+  return 'receipt' in outcome ? outcome : { error: outcome.error };
+}
 
 export function createDraft(request: DispatchInput, createdAtMs: number): DraftState {
   return {
@@ -93,7 +101,7 @@ function countAttempts({ failedAttempts, retryAtMs }: CallState): number | undef
 
 /** Returns the result of the workflow `action`. */
 export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean): DispatchOutcome {
-  const { request, digests, edited, deferred, mandate, result, receipt, error } = draft;
+  const { request, digests, edited, deferred, mandate, result, receipt, error, errorCause } = draft;
   const { draftId, action, run, agent } = request;
   return {
     draftId,
@@ -105,7 +113,7 @@ export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean
     digest: currentDigest(draft),
     ...(digests.length === 1 ? {} : { digests }),
     ...(hasApprovalRequest ? { requestId: draftId } : {}),
-    ...omitUndefined({ edited, mandate, default: draft.default, result, receipt, error }),
+    ...omitUndefined({ edited, mandate, default: draft.default, result, receipt, error, errorCause }),
     ...omitUndefined({ isInterrupted: draft.call?.isInterrupted, attempt: draft.call && countAttempts(draft.call) }),
     ...(deferred === undefined || deferred.result === 'nothing_started'
       ? {}

@@ -1,5 +1,8 @@
 import { readRequestedChanges } from '../../contract/agent/rounds.ts';
+import type { StoredError } from '../../contract/dispatch/error-cause.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
+import { formatRejection } from '../approval/state.ts';
+import { readErrorCause } from '../legacy-sentences.ts';
 
 interface Vote {
   readonly verdict: DecisionRecord['verdict'];
@@ -23,13 +26,15 @@ export function hasRequestedChanges(votes: readonly Vote[]): boolean {
 }
 
 /** Returns whether the error of an action repeats the decisions of its approvers. */
-export function repeatsDecision(error: string): boolean {
-  return error.startsWith('Rejected by ');
+export function repeatsDecision(stored: StoredError): boolean {
+  const { code } = readErrorCause(stored);
+  return code === 'rejected' || code === 'rejected_earlier';
 }
 
 /** Rewords the error of a rejected action as `by NAME: TEXT`. Returns undefined unless changes were requested. */
-export function readChangesInError(error = ''): string | undefined {
-  const [, by, reason = ''] = /^Rejected (by .+?): (.*)$/s.exec(error) ?? [];
-  const changes = readRequestedChanges(reason);
-  return changes && `${by}: ${changes}`;
+export function readChangesInError(stored: StoredError): string | undefined {
+  const [first, ...others] = readErrorCause(stored).rejections ?? [];
+  if (first === undefined) return undefined;
+  const changes = readRequestedChanges(first.reason);
+  return changes && [`by ${first.by}: ${changes}`, ...others.map(formatRejection)].join('; ');
 }

@@ -1,4 +1,5 @@
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { StoredError } from '../../contract/dispatch/error-cause.ts';
 import type { RunReport } from '../../contract/run/run.ts';
 import { actionStatusText } from '../dispatch/status-text.ts';
 import { toEscapedJson } from '../../values/plain-text.ts';
@@ -57,10 +58,10 @@ export function createReportTables(report: RunReport, timeText = (iso: string): 
     {
       title: 'Effects',
       head: ['action', 'effect'],
-      rows: effects.map(({ draftId, kind, status, error, digests, mandate, receipt }) => [
+      rows: effects.map(({ draftId, kind, status, error, errorCause, digests, mandate, receipt }) => [
         draftId,
         joinParts(
-          `${kind}: ${effectStatusText(status, error)}`,
+          `${kind}: ${effectStatusText(status, { error, errorCause })}`,
           describeEdits(digests),
           mandate && `under standing approval ${mandate}`,
           typeof receipt?.['url'] === 'string' ? `at ${receipt['url']}` : receipt && toEscapedJson(receipt),
@@ -93,8 +94,9 @@ function decisionText(decision: RunReport['approvals'][number]['decisions'][numb
   return `${decision.by}${does}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
-function effectStatusText(status: DraftStatus, error: string | undefined): string {
-  const changes = readChangesInError(error);
+function effectStatusText(status: DraftStatus, stored: StoredError): string {
+  const { error } = stored;
+  const changes = readChangesInError(stored);
   if (changes !== undefined) return `changes requested ${changes}`;
   const text = actionStatusText(status);
   return error === undefined ? text : `${text} (${error})`;

@@ -1,3 +1,4 @@
+import type { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunEvent } from '../../contract/run/event.ts';
@@ -127,21 +128,22 @@ export function buildReport(entries: readonly LedgerEntry[]): RunReport {
         return updateExistingEntry(effects, body.draftId, {
           status: 'needs_reconciliation',
           result: 'unknown',
-          ...omitUndefined({ error: body.error }),
+          ...omitUndefined({ error: body.error, errorCause: body.errorCause }),
         });
       case 'effect.settled':
       case 'effect.reconciled': {
-        const { draftId, status, receipt, error } = body;
-        const { error: _unknown, ...effect } = effects.get(draftId) ?? { draftId, kind: body.kind };
+        const { draftId, status, receipt, error, errorCause } = body;
+        const { error: _unknown, errorCause: _cause, ...effect } = effects.get(draftId) ?? { draftId, kind: body.kind };
         const result = status === 'completed' ? 'executed' : 'execute_failed';
-        effects.set(draftId, { ...effect, status, result, ...omitUndefined({ receipt, error }) });
+        effects.set(draftId, { ...effect, status, result, ...omitUndefined({ receipt, error, errorCause }) });
         return;
       }
       case 'draft.ended': {
         const { status, result, reason } = body;
+        const errorCause = addRejections(body.errorCause, approvals.get(body.draftId));
         return updateExistingEntry(effects, body.draftId, {
           status,
-          ...omitUndefined({ result, error: reason || undefined }),
+          ...omitUndefined({ result, error: reason || undefined, errorCause }),
         });
       }
       default:
@@ -208,4 +210,11 @@ export function shortenReport(report: RunReport): RunReport {
     artifacts: limitList(artifacts),
   };
   return leftOut === 0 ? report : { ...short, leftOut };
+}
+
+/** The entry about an action's end may only have the code, but earlier entries have the decisions. */
+function addRejections(cause: ErrorCause | undefined, request: ApprovalRecord | undefined): ErrorCause | undefined {
+  if (cause?.code !== 'rejected' || request === undefined) return cause;
+  const votes = request.decisions.filter(({ verdict }) => verdict === 'reject');
+  return { rejections: votes.map(({ by, reason = 'no reason given' }) => ({ by, reason })), ...cause };
 }

@@ -36,7 +36,7 @@ export async function showCallRequest(
   return {
     call: showCall({ ...record, context: facts?.context }, judging?.rules, audience),
     warnings: [...duplicates, ...listStoredWarnings(item, state, audience.zone, judging?.show)],
-    why: addOtherReasons(judging?.explain() ?? explainByReason(item), state, judging?.rules),
+    why: addOtherReasons(judging?.explain() ?? explainByReason(item, state), state, judging?.rules),
   };
 }
 
@@ -65,8 +65,9 @@ function addOtherReasons(why: string, { question, draft }: RequestState, rules: 
   return [why, ...others.map((reason) => ensureEndPunctuation(capitalizeFirstLetter(reason)))].join(' ');
 }
 
-function explainByReason(item: InboxItem): string {
-  const because = rewordReason(asText(item.context['because']) || 'the rules require approval for this');
+function explainByReason(item: InboxItem, { question }: RequestState): string {
+  const stored = asText(item.context['because']) || 'the rules require approval for this';
+  const because = rewordReason({ because: stored, grounds: question?.grounds });
   const command = readCodingAgentCall(item)?.command;
   if (command === undefined) return ensureEndPunctuation(capitalizeFirstLetter(because));
   // The reason starts with the command that it's about, which adds nothing if that is the whole call.

@@ -1,8 +1,10 @@
 import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import type { CopyUpdate } from '../../contract/agent/team-copy.ts';
 import { LateDenial, type HookAnswer, type HookMessage } from '../../contract/agent/team-hook.ts';
+import { redactReason } from '../../judge/grounds.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
 import { DEFAULT_RULES } from '../../coding-judge/rule-set.ts';
+import { readGrounds } from '../../policy/legacy-sentences.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { toLaptopRules } from '../../rules/laptop-rules.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
@@ -92,6 +94,6 @@ function readDenial(agent: string, given: unknown): RecordedCall[] {
   const session = data.sessionId.slice(data.sessionId.indexOf('/') + 1);
   // A clock that is ahead would keep the session active, and out of retention.
   const time = new Date(Math.min(Date.parse(data.time), Date.now())).toISOString();
-  const texts = { call: redactSecrets(data.call), because: redactSecrets(data.because) };
+  const texts = { call: redactSecrets(data.call), ...redactReason({ ...data, grounds: readGrounds(data) }) };
   return [{ ...data, ...texts, sessionId: toSessionId({ client: 'claude', agent, session }), time, result: 'denied' }];
 }

@@ -6,12 +6,16 @@ import { judgeExampleCalls, type ExampleCall } from '../../coding-judge/corpus.t
 import type { RuleDecision } from '../../coding-judge/hook/decide.ts';
 import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
 import type { HookSession } from '../../coding-judge/hook/message.ts';
+import { prefixReason } from '../../judge/grounds.ts';
 import type { LoadedRules, RuleSet } from '../../judge/loaded-rules.ts';
 import { combineTerms, listApproverSets } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { inferPlatform } from '../../coding-judge/windows/paths.ts';
+import { readGrounds } from '../../policy/legacy-sentences.ts';
 import { selectServerRules } from '../../rules/laptop-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
+
+const ON_SERVER = "on your team's server, ";
 
 type TeamCall = NonNullable<HookMessage['call']> & { readonly client?: AgentClient };
 
@@ -63,8 +67,8 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
   const hook = { ...readDecision(call), ...(call.line !== undefined && { line: call.line, source }) };
   if (!hasInput(call)) return hook;
   if (loaded.faults !== undefined) {
-    const { rule, because } = judgeTool(call, loaded);
-    return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
+    const invalid = judgeTool(call, loaded);
+    return { verdict: 'deny', rule: invalid.rule, ...prefixReason(ON_SERVER, invalid), isFinal: true };
   }
   const hasCopy = call.ofProject !== undefined;
   const rules = selectServerRules(loaded.rules, hasCopy);
@@ -94,6 +98,7 @@ function toExampleCall({ tool, input, client, folder, platform = inferPlatform(f
 function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): HookDecision {
   return {
     ...decision,
+    grounds: readGrounds(decision),
     ...(terms && { terms: combineTerms([terms].flat()) }),
     ...(budget && { budget: [budget].flat() }),
   };
@@ -102,7 +107,7 @@ function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): H
 /** Returns the decision that keeps both restrictions. A budget must not let a call pass the other side's line. */
 function pickStricter(hook: HookDecision, own: HookDecision): HookDecision {
   if (hook.verdict === 'ask' && hook.budget === undefined) return hook;
-  const { budget, ...asking } = { ...own, verdict: 'ask', because: `on your team's server, ${own.because}` } as const;
+  const { budget, ...asking } = { ...own, verdict: 'ask', ...prefixReason(ON_SERVER, own) } as const;
   if (budget === undefined) return asking;
   // A laptop that has the server's lines has measured their budgets too.
   const others = (hook.budget ?? []).filter((use) => !budget.some((each) => isDeepStrictEqual(each, use)));
@@ -120,5 +125,5 @@ function findDenial(call: TeamCall, rules: RuleSet): RuleDecision | undefined {
   const [own] = judgeExampleCalls([toExampleCall(call)], { ...rules, lines: written });
   if (own?.verdict !== 'deny') return undefined;
   const isFinal = written.some(({ kind, line }) => line === own.line && kind !== 'rule');
-  return { ...own, because: `on your team's server, ${own.because}`, ...(isFinal && { isFinal }) };
+  return { ...own, ...prefixReason(ON_SERVER, own), ...(isFinal && { isFinal }) };
 }

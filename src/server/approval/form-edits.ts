@@ -1,4 +1,5 @@
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
+import type { CodedReason } from '../../contract/call/grounds.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
 import { ownValue } from '../../values/own-value.ts';
@@ -63,10 +64,14 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
 }
 
 /** Places a refusal at the field that it starts with, as in `amount: …`, or else at the first edited one. */
-export function placeEditRefusal(reason: string, { fields, typed }: FormEdits): FieldError | string {
+export function placeEditRefusal(
+  { because: reason, grounds }: CodedReason,
+  { fields, typed }: FormEdits,
+): FieldError | string {
   const edited = fields.filter((field) => field.name !== ALLOWED_FOR && isTouched(field, typed.get(field.name)));
   const named = edited.find(({ name }) => reason.startsWith(`${name}: `));
-  const text = explainEditRefusal(named === undefined ? reason : reason.slice(`${named.name}: `.length));
+  const because = named === undefined ? reason : reason.slice(`${named.name}: `.length);
+  const text = explainEditRefusal({ because, grounds });
   // Most rules limit the amount.
   const field = named ?? edited.find(({ kind }) => kind === 'money') ?? edited[0];
   return field === undefined ? text : { field: `edit.${field.name}`, text };

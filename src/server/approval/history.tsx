@@ -10,7 +10,7 @@ import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text
 import { Fold } from '../frame/fold.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { explainStoredError } from '../record/outcome-reason.ts';
+import { explainOtherError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
 import type { EditSetting } from './edit-fields.ts';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
@@ -76,7 +76,7 @@ export function DecisionHistory({ item, state, viewer: { clock }, setting, attem
 }
 
 function AttemptError({ error }: { error: string }): Html {
-  const { reason, detail } = explainStoredError(error);
+  const { reason, detail } = explainOtherError(error);
   return (
     <>
       {reason !== undefined && <>: {escapeMisleadingCharacters(reason)}</>}

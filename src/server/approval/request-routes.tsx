@@ -2,9 +2,10 @@ import type { Context } from 'hono';
 import { refuseCallEdit } from '../../activities/approval/call-edit.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
-import { readEditRefusal } from '../../judge/display/refused-edit.ts';
+import type { CodedReason } from '../../contract/call/grounds.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
 import { isCall } from '../../policy/call/call-request.ts';
+import { readRefusedEdit } from '../../policy/legacy-sentences.ts';
 import { findNewDuplicates, listDuplicateWarnings } from '../../rules/display/duplicate-warnings.ts';
 import { toAudience } from '../frame/clock.ts';
 import type { FieldError } from '../frame/field-error.tsx';
@@ -84,10 +85,10 @@ async function confirm(submission: Submission): Promise<Response> {
 async function findEditRefusal(
   { options, found: { item, state } }: Submission,
   { edits, digest }: IncomingDecision,
-): Promise<string | undefined> {
+): Promise<CodedReason | undefined> {
   if (edits === undefined || digest !== item.digest) return undefined;
   const facts = await options.store.callLog.getFacts(item.requestId);
-  return refuseCallEdit(state.draft, applyEditsToPayload(item.action, edits), facts?.context);
+  return refuseCallEdit(state.draft, applyEditsToPayload(item.action, edits), facts?.context)?.cause;
 }
 
 async function decide(submission: Submission): Promise<Response> {
@@ -129,7 +130,7 @@ async function decide(submission: Submission): Promise<Response> {
     options.mandate,
   );
   if (answer?.outcome !== 'accepted') {
-    const refusal = answer?.outcome === 'Invalid' ? readEditRefusal(answer.message ?? '') : undefined;
+    const refusal = answer?.outcome === 'Invalid' ? readRefusedEdit(answer) : undefined;
     if (refusal !== undefined) return showProblem(submission, placeEditRefusal(refusal, typed), 409);
     const notice = (
       <Notice isBad={answer?.outcome !== 'Recorded'} action={detail !== undefined && <Fold>{detail}</Fold>}>

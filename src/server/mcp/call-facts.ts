@@ -142,6 +142,7 @@ export class CallFacts {
       result: 'denied',
       rule: 'context',
       because: `${what}: ${cause}`,
+      grounds: { code: 'other' },
     });
     return new NotRead(`Not done, because ${isPrivate ? what : `${what}: ${cause}`}. ${advice}`);
   }

@@ -1,4 +1,5 @@
 import type { ShownCall } from '../../contract/call/shown-call.ts';
+import { ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { formatDateValue } from '../../values/date-text.ts';
 import { ownValue, asText } from '../../values/own-value.ts';
@@ -13,8 +14,8 @@ import type { Html } from '../frame/icon.tsx';
 import type { ResultKind } from '../frame/result.tsx';
 import { explainRemoval, findPermission, findRequestId } from './entry-approval.ts';
 import { ENTRY_SENTENCES, PLAIN_SENTENCES } from './entry-templates.ts';
-import { explainStoredError } from './outcome-reason.ts';
-import { explainVerdict, type CallsById } from './recorded-calls.ts';
+import { explainStoredError, explainOtherError, explainStageError } from './outcome-reason.ts';
+import { explainRecordedVerdict, type CallsById } from './recorded-calls.ts';
 
 /** Names that entries only refer to. */
 export interface EntryNames {
@@ -150,11 +151,16 @@ function findDetail(entry: LedgerEntry, texts: ReadonlyMap<string, string>, read
 }
 
 function explainEntry({ type, body }: LedgerEntry, texts: ReadonlyMap<string, string>): string | undefined {
-  if (texts.has('because')) return explainVerdict(asText(body['rule']), asText(body['because']));
+  if (texts.has('because')) return explainRecordedVerdict(body);
   const isTyped = texts.has('by') && !type.startsWith('effect.');
   if (isTyped) return texts.get('reason');
   const field = ['reason', 'error'].find((name) => texts.has(name));
-  return field && explainStoredError(asText(body[field]) ?? '').reason;
+  if (field === undefined) return undefined;
+  const text = asText(body[field]) ?? '';
+  if (type === 'stage.ended') return explainStageError(text, asText(body['errorCode'])).reason;
+  const isAboutAction = type.startsWith('draft.') || type.startsWith('effect.');
+  if (!isAboutAction) return explainOtherError(text).reason;
+  return explainStoredError(text, ErrorCause.safeParse(body['errorCause']).data).reason;
 }
 
 interface SentencePart {

@@ -1,6 +1,9 @@
 import type { Deferral } from '../../contract/dispatch/dispatch.ts';
+import type { ActionErrorCode, ErrorCause } from '../../contract/dispatch/error-cause.ts';
 import { rewordReason } from '../../judge/display/reword.ts';
+import { hideEarlierRequest } from '../../policy/approval/earlier-rejection.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { readErrorCause } from '../../policy/legacy-sentences.ts';
 
 /** Why an action ended or waits. */
 export interface OutcomeReason {
@@ -10,30 +13,33 @@ export interface OutcomeReason {
   readonly detail?: string;
 }
 
-/** Stored texts that these phrases replace completely. */
-const REPLACED: readonly (readonly [RegExp, string])[] = [
-  [/^The approval expired before the agent/, "it was approved, but the agent didn't carry it out in time"],
-  [/^Another request replaced request /, 'a newer request replaces it'],
-  [/^Request .* was cancelled before a decision/, 'it was cancelled before anyone decided'],
-  [/^The action was cancelled before an executor/, 'it was cancelled before it started'],
-  [/^The action was not executed, because run /, 'its run ended first'],
-  [/^The facts of this call have changed/, 'the facts changed, so a new request replaces it'],
-  [/^A reworded call has started/, 'a possible duplicate started after the approval, so a new request replaces it'],
-  [/^The rules now have other terms/, 'the rules changed, so a new request replaces it'],
-  [/^Action \S+ has executed the same arguments/, 'the same thing was already done in another request'],
-];
+type Phrases = Readonly<Partial<Record<ActionErrorCode, string>>>;
 
-/** Stored texts that these phrases only summarize. */
-const SUMMARIZED: readonly (readonly [RegExp, string])[] = [
-  [/^No approver decided/, 'no decision before the deadline'],
-  [/^The action expired/, "it didn't start in time"],
-  [/^The workflow of request /, 'it was stopped before it started'],
-  [/^Mandate could not reach its Temporal|^The tool was not started/, 'Mandate was unavailable'],
-  [/^The agent did not report the outcome/, "the agent didn't report back in time"],
-  [
-    /^The (?:backup of|database was restored)/,
-    'Mandate was restored from a backup, and this may already have happened',
-  ],
+/** These replace the stored text completely. */
+const REPLACEMENTS: Phrases = {
+  approval_unused: "it was approved, but the agent didn't carry it out in time",
+  superseded: 'a newer request replaces it',
+  cancelled_undecided: 'it was cancelled before anyone decided',
+  cancelled_unstarted: 'it was cancelled before it started',
+  run_ended: 'its run ended first',
+  facts_changed: 'the facts changed, so a new request replaces it',
+  overtaken: 'a possible duplicate started after the approval, so a new request replaces it',
+  rules_changed: 'the rules changed, so a new request replaces it',
+  already_done: 'the same thing was already done in another request',
+};
+
+/** These only summarize it. */
+const SUMMARIES: Phrases = {
+  rejected_earlier: 'the same thing was rejected earlier',
+  undecided: 'no decision before the deadline',
+  start_overdue: "it didn't start in time",
+  workflow_terminated: 'it was stopped before it started',
+  unstarted: 'Mandate was unavailable',
+  report_overdue: "the agent didn't report back in time",
+  restored: 'Mandate was restored from a backup, and this may already have happened',
+};
+
+const NETWORK_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/\bE(?:SOCKET)?TIMEDOUT\b/, "the other service didn't answer in time"],
   [/\bE(?:CONN[A-Z]+|NOTFOUND|AI_AGAIN|PIPE|HOSTUNREACH)\b/, 'the connection to the other service failed'],
 ];
@@ -50,15 +56,28 @@ const WAITS: Readonly<Record<Deferral['result'], string>> = {
 const TECHNICAL =
   /(?:^|HTTP |status |code )[45]\d\d\b|\b[A-Z]{5,}\b|\w(?:Error|Exception)\b|[{}\n=_]|\w\(|:\/\/|[\w-]{20,}|Temporal|\b(?:worker|workflow|executor|schema)|\bmandate [a-z]|\bline \d/;
 
-/** Rewords an action's stored error. A tool's own error stays in sight if it reads like "the card was declined". */
-export function explainStoredError(stored: string): OutcomeReason {
-  if (/^(?:Rejected|Changes requested|Withdrawn) by /.test(stored)) return { reason: removeRequestIds(stored) };
-  const [, because] = /^Rule .*? now denies this call: (.*)$/s.exec(stored) ?? [];
-  if (because !== undefined) return { reason: `it's no longer allowed (${rewordReason(because)})`, detail: stored };
+/** Rewords an action's stored error. Only those of 0.5.0 and earlier have no cause. */
+export function explainStoredError(error: string, errorCause?: ErrorCause): OutcomeReason {
+  const { code, rejectedIn, denial } = readErrorCause({ error, errorCause });
+  if (code === 'rejected' || code === 'withdrawn') return { reason: error };
+  if (rejectedIn !== undefined) return { reason: hideEarlierRequest(error, rejectedIn) };
+  if (denial !== undefined) return { reason: `it's no longer allowed (${rewordReason(denial)})`, detail: error };
 
-  const replacement = REPLACED.find(([pattern]) => pattern.test(stored));
-  if (replacement !== undefined) return { reason: replacement[1] };
-  const summary = SUMMARIZED.find(([pattern]) => pattern.test(stored));
+  const replacement = REPLACEMENTS[code];
+  if (replacement !== undefined) return { reason: replacement };
+  const summary = SUMMARIES[code];
+  return summary === undefined ? explainOtherError(error) : { reason: summary, detail: error };
+}
+
+/** Rewords the error of a stage, which can be an agent's own words. */
+export function explainStageError(error: string, errorCode: string | undefined): OutcomeReason {
+  if (errorCode === undefined) return explainStoredError(error);
+  return explainStoredError(error, { code: errorCode === 'expired' ? 'undecided' : 'other' });
+}
+
+/** A text that may be anyone's, such as a tool's error, stays in sight if it reads like "the card was declined". */
+export function explainOtherError(stored: string): OutcomeReason {
+  const summary = NETWORK_ERRORS.find(([pattern]) => pattern.test(stored));
   if (summary !== undefined) return { reason: summary[1], detail: stored };
   return TECHNICAL.test(stored) || mayQuoteCents(stored) ? { detail: stored } : { reason: stored };
 }
@@ -70,10 +89,4 @@ export function explainDeferral({ result, reason }: NonNullable<DraftState['defe
 function mayQuoteCents(error: string): boolean {
   const isAboutMoney = /amount|balance|limit|total|exceed|refund|pay|charge|cents|max|funds/i.test(error);
   return isAboutMoney && /(?<![\w#-]|order |invoice )\d{3,}/i.test(error);
-}
-
-function removeRequestIds(rejection: string): string {
-  return rejection
-    .replaceAll(/\(in request [\w-]+\)/g, '(in an earlier request)')
-    .replace(/, with: mandate ask-again \S+$/, '.');
 }

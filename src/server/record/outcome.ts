@@ -1,12 +1,14 @@
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { ErrorCause, StoredError } from '../../contract/dispatch/error-cause.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
+import { readErrorCause } from '../../policy/legacy-sentences.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { describeAttempt } from '../../policy/call/retry.ts';
 import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
-import { rejectionReasonsText } from '../../policy/approval/state.ts';
+import { toRejectionError } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { explainDeferral, explainStoredError, type OutcomeReason } from './outcome-reason.ts';
 
@@ -17,6 +19,13 @@ export interface ShownOutcome extends OutcomeReason {
   readonly group: OutcomeGroup;
   /** One to three words, such as `Failed`. */
   readonly text: string;
+  /** Set if the reason says who ended the action, as in `Rejected by ana: too much`. */
+  readonly namesAuthor?: true;
+}
+
+/** With `cause`, the reason is still the stored error. */
+interface StoredOutcome extends ShownOutcome {
+  readonly cause?: ErrorCause;
 }
 
 const CHANGES: ShownOutcome = { group: 'rejected', text: 'Changes requested' };
@@ -48,30 +57,35 @@ export function needsAttention(group: OutcomeGroup): boolean {
   return group === 'failed' || group === 'unknown';
 }
 
-interface EndedDraft {
+interface EndedDraft extends StoredError {
   readonly status: DraftStatus;
   /** The timeout option that was applied, if the deadline passed without a decision. */
   readonly default?: string | undefined;
-  readonly error?: string | undefined;
 }
 
 export function getDraftOutcome(draft: EndedDraft): ShownOutcome {
   return rewordOutcome(readDraftOutcome(draft));
 }
 
-function rewordOutcome({ reason, ...outcome }: ShownOutcome): ShownOutcome {
-  return reason === undefined ? outcome : { ...outcome, ...explainStoredError(reason) };
+function rewordOutcome({ cause, ...outcome }: StoredOutcome): ShownOutcome {
+  const { reason, ...result } = outcome;
+  return reason === undefined || cause === undefined ? outcome : { ...result, ...explainStoredError(reason, cause) };
 }
 
-function readDraftOutcome({ status, default: applied, error }: EndedDraft): ShownOutcome {
+function readDraftOutcome(draft: EndedDraft): StoredOutcome {
+  const { status, default: applied } = draft;
   if (status === 'expired' && applied !== undefined) return getApprovalOutcome({ status });
-  return withReason({ group: GROUPS[status], text: actionLabel(status) }, error);
+  return withReason({ group: GROUPS[status], text: actionLabel(status) }, draft);
 }
 
-function withReason(outcome: ShownOutcome, reason: string | undefined): ShownOutcome {
-  const changes = readChangesInError(reason);
-  if (changes !== undefined) return { ...CHANGES, reason: `${CHANGES.text} ${changes}` };
-  return { ...outcome, ...omitUndefined({ reason }) };
+function withReason(outcome: ShownOutcome, stored: StoredError): StoredOutcome {
+  if (stored.error === undefined) return outcome;
+  const cause = readErrorCause(stored);
+  const changes = readChangesInError(stored);
+  if (changes !== undefined) return { ...CHANGES, reason: `${CHANGES.text} ${changes}`, cause, namesAuthor: true };
+  const isRejection = outcome.group === 'rejected' && (cause.code === 'rejected' || cause.rejectedIn !== undefined);
+  const isWithdrawal = outcome.group === 'idle' && cause.code === 'withdrawn';
+  return { ...outcome, reason: stored.error, cause, ...((isRejection || isWithdrawal) && { namesAuthor: true }) };
 }
 
 export function getApprovalOutcome({
@@ -95,23 +109,31 @@ export function getRequestOutcome(state: RequestState): ShownOutcome {
   const { draft } = state;
   const outcome = readRequestOutcome(state);
   if (draft?.call === undefined || draft.status !== 'approved') return rewordOutcome(outcome);
-  if (draft.restoredFrom !== undefined) return rewordOutcome({ ...outcome, text: STATUS_LABELS.approved });
+  if (draft.restoredFrom !== undefined) {
+    // A pause can also delay a held action.
+    const cause: ErrorCause = { code: draft.deferred?.reason === draft.error ? 'restored' : 'other' };
+    return rewordOutcome({ ...outcome, text: STATUS_LABELS.approved, cause });
+  }
   return { ...outcome, text: STATUS_LABELS.waits_for_agent, ...(draft.deferred && explainDeferral(draft.deferred)) };
 }
 
 /** Returns the same with its stored error. CSV exports contain these texts, so they must not change. */
-export function readRequestOutcome({ question, draft }: RequestState): ShownOutcome {
+export function readRequestOutcome({ question, draft }: RequestState): StoredOutcome {
   const asked = question && getApprovalOutcome(question.approval);
   if (draft?.call !== undefined && draft.status === 'approved')
-    return withReason({ group: 'open', text: 'Approved, waits for the agent' }, draft.deferred?.reason);
+    return {
+      group: 'open',
+      text: 'Approved, waits for the agent',
+      ...omitUndefined({ reason: draft.deferred?.reason }),
+    };
   if (draft?.call?.isInterrupted && draft.call.isWithdrawnByAgent)
     return { group: 'idle', text: STATUS_LABELS.cancelled };
   if (draft?.call?.retryAtMs !== undefined) {
     const text = `${STATUS_LABELS.failed_temporarily} (${describeAttempt(draft.call.failedAttempts)})`;
-    return withReason({ group: 'failed', text }, draft.error);
+    return withReason({ group: 'failed', text }, draft);
   }
   if (draft?.call?.isInterrupted)
-    return withReason({ group: GROUPS[draft.status], text: STATUS_LABELS.interrupted }, draft.error);
+    return withReason({ group: GROUPS[draft.status], text: STATUS_LABELS.interrupted }, draft);
   // A hook only lets a call pass. The client may still refuse it.
   if (draft?.status === 'completed' && isHookCall(draft.request.action))
     return { group: 'done', text: STATUS_LABELS.allowed };
@@ -120,8 +142,8 @@ export function readRequestOutcome({ question, draft }: RequestState): ShownOutc
     return draft.status === 'pending' && asked !== undefined ? asked : readDraftOutcome(draft);
   }
   if (asked === undefined || question === undefined) return getDraftOutcome({ status: 'pending' });
-  const reason = rejectionReasonsText(question.approval);
-  return reason === '' || question.approval.status !== 'rejected' ? asked : withReason(asked, reason);
+  const rejection = toRejectionError(question.approval, question.rejectedIn);
+  return rejection.error === '' || question.approval.status !== 'rejected' ? asked : withReason(asked, rejection);
 }
 
 /** Returns who approved or rejected a request: people, a standing approval, or rules that need no approval. */

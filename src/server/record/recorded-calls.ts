@@ -1,9 +1,12 @@
+import { Grounds, type VerdictReason } from '../../contract/call/grounds.ts';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { rewordReason } from '../../judge/display/reword.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCallToShow, readLoggedCall, type CallToShow } from '../../policy/call/call-to-show.ts';
 import { getLoggedCallId } from '../../policy/call/logged-call.ts';
+import { readGrounds } from '../../policy/legacy-sentences.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import { showCalls, showStoredCalls, type DisplayStore } from '../../rules/display/show-calls.ts';
 import type { Store } from '../../store/open.ts';
@@ -73,13 +76,17 @@ export function readCallAtEntry({ type, body }: LedgerEntry, state: RequestState
   return { ...current, input: payload ?? current.input, title: title ?? current.title };
 }
 
-// These only repeat the result.
-const DEFAULT_REASONS = ['the rules file allows this call', 'the rules file requires an approval for this call'];
-
 /** Says why a call got its verdict. The stored reason for missing facts can quote a line number and a server's error. */
-export function explainVerdict(rule: string | undefined, because = ''): string {
-  if (because === REMOVED || DEFAULT_REASONS.includes(because)) return '';
-  return rule === 'context' ? "the facts for this call couldn't be looked up" : rewordReason(because);
+export function explainVerdict(rule: string | undefined, reason: VerdictReason): string {
+  const { code, prefix = '' } = readGrounds(reason);
+  const repeatsResult = prefix === '' && (code === 'rule_allows' || code === 'rule_asks');
+  if (reason.because === REMOVED || repeatsResult) return '';
+  return rule === 'context' ? "the facts for this call couldn't be looked up" : rewordReason(reason);
+}
+
+/** Does the same for the body of a ledger entry. */
+export function explainRecordedVerdict({ rule, because, grounds }: JsonObject): string {
+  return explainVerdict(asText(rule), { because: asText(because) ?? '', grounds: Grounds.safeParse(grounds).data });
 }
 
 function readCallTitle({ type, body }: LedgerEntry): string | undefined {

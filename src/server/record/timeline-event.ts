@@ -20,7 +20,7 @@ import type { ResultKind } from '../frame/result.tsx';
 import { findUrlInReceipt } from './agent-actions.ts';
 import { actionTitle } from './action-title.ts';
 import { decisionSourceText, getApprovalOutcome, getDraftOutcome, getRequestOutcome } from './outcome.ts';
-import { explainVerdict, showRecordedCalls } from './recorded-calls.ts';
+import { explainVerdict, showRecordedCalls, explainRecordedVerdict } from './recorded-calls.ts';
 
 /** The texts and links of one row of a timeline. */
 export interface TimelineEvent {
@@ -60,7 +60,7 @@ function toEvent({ at, entry, state, answer }: TimelineItem, shown: ShownCall | 
   const call = entry === undefined ? state && describeCallAction(state, at) : toSessionCall(entry, state, answer);
   if (call === undefined) return undefined;
 
-  const why = explainVerdict(call.rule, call.because);
+  const why = explainVerdict(call.rule, call);
   const outcomeNotes = state === undefined ? [] : listOutcomeNotes(state, hasRow(state));
   // A reason can start with the command that it's about.
   const notes = dropEmpty([shown.namedBy === 'command' ? why : capitalizeFirstLetter(why), ...outcomeNotes]);
@@ -115,7 +115,7 @@ function describeStageCall({ time: at, run: runId, body }: LedgerEntry, subject:
   const { data: call } = EvidenceCall.safeParse(body);
   if (call === undefined) return undefined;
   const [kind, result] = call.verdict === 'deny' ? (['rejected', 'Denied'] as const) : (['done', 'Allowed'] as const);
-  const notes = dropEmpty([explainVerdict(call.rule, call.because)]);
+  const notes = dropEmpty([explainRecordedVerdict(body)]);
   return { at, subject, kind, result, notes, details: dropEmpty([ruleText(call)]), runId };
 }
 
@@ -137,12 +137,10 @@ function describeAction(at: string, state: RequestState): TimelineEvent {
 }
 
 function listOutcomeNotes(state: RequestState, namesDecider: boolean): string[] {
-  const { text, reason = '' } = getRequestOutcome(state);
-  // The reason for a rejection already names the approver.
-  const isNamed = reason.startsWith(`${text} by `);
+  const { reason = '', namesAuthor } = getRequestOutcome(state);
   return dropEmpty([
     capitalizeFirstLetter(redactSecrets(reason)),
-    namesDecider && !isNamed ? decidedByText(state) : undefined,
+    namesDecider && !namesAuthor ? decidedByText(state) : undefined,
   ]);
 }
 

@@ -88,7 +88,7 @@ export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
 function Result({ result }: { result: TrialVerdict }): Html {
   const { verdict, rule, line, because, hasBudget, notes = [], isAmbiguous } = result;
   // Whoever tests a rule needs its exact reason, such as which fact is missing.
-  const reason = rule === '' ? rewordReason(because) : because;
+  const reason = rule === '' ? rewordReason(result) : because;
   const why = hasBudget ? 'allowed while the budget lasts. After that, it needs approval' : reason;
   return (
     <p class="rule-result" role="status">

@@ -8,6 +8,7 @@ import { explainCall, explainTool, formatLineNotes } from '../../coding-judge/ex
 import { listFetchable } from '../../judge/facts/source.ts';
 import { createLocalContext } from '../../coding-judge/local-context.ts';
 import { judgeCall } from '../../coding-judge/rule-set.ts';
+import { toCodedReason } from '../../judge/grounds.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeServerCall } from '../../coding-judge/server-call.ts';
 import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
@@ -17,7 +18,7 @@ import type { ShownRules } from './rule-sets.ts';
 /** The fields of the form, as typed. */
 export type TrialCall = Readonly<Record<'tool' | 'input' | 'facts', string>>;
 
-export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'because'> {
+export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'because' | 'grounds'> {
   readonly verdict: Permission;
   /** Whether the call is only allowed while a budget lasts. */
   readonly hasBudget: boolean;
@@ -89,8 +90,8 @@ function parseField(text: string, name: string): JsonObject | string | undefined
   }
 }
 
-function toVerdict({ verdict, rule, line, because, budget }: Omit<ToolJudgement, 'terms'>): TrialVerdict {
+function toVerdict({ verdict, rule, line, because, grounds, budget }: Omit<ToolJudgement, 'terms'>): TrialVerdict {
   const decided = { rule, ...(line !== undefined && { line }), hasBudget: budget !== undefined };
   if (budget !== undefined) return { ...decided, verdict: 'allow', because: '' };
-  return { ...decided, verdict: verdict === 'unmatched' ? 'ask' : verdict, because };
+  return { ...decided, verdict: verdict === 'unmatched' ? 'ask' : verdict, ...toCodedReason({ because, grounds }) };
 }

@@ -1,5 +1,6 @@
 import { sql, type Kysely, type RawBuilder, type Transaction } from 'kysely';
 import type { AgentSession, AgentSessionCall } from '../../contract/agent/session.ts';
+import type { VerdictReason } from '../../contract/call/grounds.ts';
 import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
 import { codingAgentSessionLedgerRun, toAnswerId } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
@@ -20,7 +21,7 @@ import { addToTally } from '../overview/tallies.ts';
 export type AllowedCalls = Pick<AgentSession, 'sessionId' | 'folder' | 'startedAt' | 'lastCallAt' | 'allowed'>;
 
 /** A call that a rule denied, that needed an approval, or that ran with an approval. */
-export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
+export interface RecordedCall extends Omit<AgentSessionCall, 'status' | 'grounds'>, VerdictReason {
   readonly sessionId: string;
   readonly folder: string;
   /** Unique in its session. A repeated id is recorded once. */
@@ -196,8 +197,8 @@ async function recordCallOnce(database: Database, tx: Transaction<Tables>, recor
 export function toCallFact(recorded: RecordedCall): LedgerFact {
   const { sessionId, id, result, time, folder, call, rule, because, requestId: request, line, rulesVersion } = recorded;
   const run = codingAgentSessionLedgerRun(sessionId);
-  const { lines, contextDigest, askedIn, hasRun } = recorded;
-  const details = omitUndefined({ request, line, lines, rulesVersion, contextDigest, askedIn, hasRun });
+  const { lines, grounds, contextDigest, askedIn, hasRun } = recorded;
+  const details = omitUndefined({ request, line, lines, rulesVersion, grounds, contextDigest, askedIn, hasRun });
   const body = { call, folder, rule, because, ...details };
   if (hasRun !== undefined)
     return { entryId: toAnswerId(`${run}/${id}`), run, agent: null, type: 'call.answered', time, body };

@@ -133,8 +133,9 @@ export function createLaterCalls(database: Database) {
     },
 
     /** Ends the lease of a poller, unless another one has taken the call since. */
-    async release(id: string, poller: string, error: string | undefined): Promise<void> {
-      const turnEnd = error === undefined ? undefined : new Date(planTurnEndMs(error, Date.now())).toISOString();
+    async release(id: string, poller: string, error: string | undefined, isToolMissing = false): Promise<void> {
+      const turnEnd =
+        error === undefined ? undefined : new Date(planTurnEndMs(isToolMissing, Date.now())).toISOString();
       const keepsTurnUntil = turnEnd === undefined ? null : sql<string>`coalesce(keeps_turn_until, ${turnEnd})`;
       await database.write((tx) =>
         tx

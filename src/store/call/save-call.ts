@@ -73,6 +73,7 @@ export async function saveCall(
     lines: call.lines,
     rulesVersion,
     because,
+    grounds: call.grounds,
     contextDigest,
   };
 }

@@ -67,7 +67,7 @@ export function createUnknownCalls(database: Database) {
 function toUnknown({ draft, question }: RequestState, blockedAt: string | null): DispatchOutcome | undefined {
   if (draft === undefined) return undefined;
   const outcome = toDispatchOutcome(draft, question !== undefined);
-  const { call, begunAtMs, error = '' } = draft;
+  const { call, begunAtMs } = draft;
   if (call === undefined) return outcome;
   return {
     ...outcome,
@@ -76,7 +76,7 @@ function toUnknown({ draft, question }: RequestState, blockedAt: string | null):
     ...omitUndefined({
       startedAt: begunAtMs === undefined ? undefined : new Date(begunAtMs).toISOString(),
       blockedAt: blockedAt ?? undefined,
-      advice: begunAtMs === undefined ? undefined : adviseOnUnknown(error, call.folder !== ''),
+      advice: begunAtMs === undefined ? undefined : adviseOnUnknown(draft, call.folder !== ''),
     }),
   };
 }

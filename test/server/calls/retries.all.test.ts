@@ -206,12 +206,12 @@ describeOnSharedDatabases('approved calls', (useDatabase) => {
     it('wait for an earlier call that a poller has briefly failed to make', async () => {
       const [cancelId, bookId] = await approveBoth();
       const cancel = await leaseById(cancelId);
-      await cancel.release({ error: 'The database is down.' });
+      await cancel.release({ error: 'The workshop has no tool for this.', isToolMissing: false });
 
       expect(await tryLease(bookId)).toBe('not_due');
     });
 
-    it('pass a call whose tool is missing', async () => {
+    it('pass a call whose tool a library of 0.5.0 reports as missing', async () => {
       const [cancelId, bookId] = await approveBoth();
       await (await leaseById(cancelId)).release({ error: 'tools has no governed tool named cancel' });
 

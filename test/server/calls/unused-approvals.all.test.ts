@@ -12,6 +12,7 @@ import {
   type ToolCallInput,
   type Withdrawal,
 } from '../../../src/contract/call/call.ts';
+import type { ActionError } from '../../../src/contract/dispatch/error-cause.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
@@ -75,7 +76,8 @@ it.each([
   const [{ id, call }, attempt] = [await approve(), randomUUID()];
   await world.call({ ...call, attempt });
   const claimed = await findCall('support', id, world.mandate.store);
-  await markUnknown(claimed!.state, error, createCallDeps(world.mandate), marks);
+  // Earlier versions stored no cause.
+  await markUnknown(claimed!.state, { error } as ActionError, createCallDeps(world.mandate), marks);
 
   await world.report(id, { attempt, outcome: 'failed', unstarted: true });
   expect(await world.client.draft(id)).toMatchObject({ status });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { toActionError } from '../../../src/policy/dispatch/action-error.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { anAgentInput, openedAgent } from '../../support/agent-record.ts';
@@ -133,7 +134,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     await stage.record('agent.event', { event: 'message', message: 'Done' });
     await deny(store, 'claude/s1', 'git commit -n', ago(5));
     await deny(store, 'claude-2/s1', 'of another agent', ago(6));
-    const failed = { proposed: ago(30), executed: ago(10), outcome: { error: '404' } };
+    const failed = { proposed: ago(30), executed: ago(10), outcome: toActionError('other', '404') };
     await executeAction(store, { agent: 'claude', run: stage.runId }, failed);
     await deny(store, 'claude/s1', 'last month', ago(40 * 24 * 60));
 

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { citeRejection } from '../../../src/policy/approval/earlier-rejection.ts';
-import { TEMPORAL_AWAY } from '../../../src/policy/call/temporal-away.ts';
 import { UNSTARTED } from '../../../src/policy/call/unstarted.ts';
 import { explainStoredError } from '../../../src/server/record/outcome-reason.ts';
 
@@ -16,7 +15,7 @@ it.each(['amount 24900 exceeds the balance', 'TypeError: x is undefined', '{"cod
   expect(explainStoredError(error)).toEqual({ detail: error });
 });
 
-it.each([TEMPORAL_AWAY, UNSTARTED, 'connect ETIMEDOUT 192.0.2.1:443'])('summarizes and folds "%s"', (error) => {
+it.each([UNSTARTED, 'connect ETIMEDOUT 192.0.2.1:443'])('summarizes and folds "%s"', (error) => {
   expect(explainStoredError(error)).toEqual({ reason: expect.stringMatching(/^[\w' ]+$/), detail: error });
 });
 

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { toActionError } from '../../../src/policy/dispatch/action-error.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { executeAction } from '../../support/executed-action.ts';
 
@@ -11,7 +12,11 @@ describeOnEachDatabase('the actions of an agent', (fresh) => {
     const store = await openFresh(fresh);
     const late = await executeAction(store, {}, { proposed: day(1), executed: day(15), outcome: DONE });
     const waiting = await executeAction(store, {}, { proposed: day(16) });
-    const failed = await executeAction(store, {}, { proposed: day(17), executed: day(18), outcome: { error: 'no' } });
+    const failed = await executeAction(
+      store,
+      {},
+      { proposed: day(17), executed: day(18), outcome: toActionError('other', 'no') },
+    );
     await executeAction(store, {}, { proposed: day(15), executed: day(22), outcome: DONE });
     await executeAction(store, { agent: 'other' }, { proposed: day(16), executed: day(16), outcome: DONE });
 

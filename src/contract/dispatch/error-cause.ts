@@ -1,0 +1,53 @@
+import { z } from 'zod';
+import { CodedReason } from '../call/grounds.ts';
+
+const ActionErrorCode = z.enum([
+  'rejected',
+  'rejected_earlier',
+  'withdrawn',
+  'now_denied',
+  'undecided',
+  'approval_unused',
+  'start_overdue',
+  'report_overdue',
+  'superseded',
+  'facts_changed',
+  'rules_changed',
+  'overtaken',
+  'already_done',
+  'cancelled_undecided',
+  'cancelled_unstarted',
+  'run_ended',
+  'workflow_terminated',
+  'unstarted',
+  'restored',
+  // Nothing depends on the text. Every error of a tool or a kind has this code.
+  'other',
+]);
+export type ActionErrorCode = z.infer<typeof ActionErrorCode>;
+
+/** What an action's error means. It's redacted and erased with that sentence, and only `code` is ever hashed. */
+export const ErrorCause = z.object({
+  // A newer version may have more codes.
+  code: ActionErrorCode.catch('other'),
+  /** With `rejected` and `rejected_earlier`. */
+  rejections: z.array(z.object({ by: z.string(), reason: z.string() })).exactOptional(),
+  /** With `rejected`: the approver whose rejection took an approval back. */
+  takenBackBy: z.string().exactOptional(),
+  /** With `rejected_earlier`: the request whose rejection still applies. */
+  rejectedIn: z.string().exactOptional(),
+  /** With `now_denied`. */
+  denial: CodedReason.exactOptional(),
+});
+export type ErrorCause = Readonly<z.infer<typeof ErrorCause>>;
+
+export interface ActionError {
+  readonly error: string;
+  readonly errorCause: ErrorCause;
+}
+
+/** An error in a row, a ledger entry or an answer. Those of 0.5.0 and earlier have no cause. */
+export interface StoredError {
+  readonly error?: string | undefined;
+  readonly errorCause?: ErrorCause | undefined;
+}
