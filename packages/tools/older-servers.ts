@@ -13,6 +13,7 @@ const FEATURES: Readonly<Record<string, string>> = {
   contextFailed: 'the option context',
   remarks: 'the option remarks',
   temporary: 'temporary failures',
+  isToolMissing: 'reports of a missing tool',
 };
 
 /** Returns what a call waits for, from an answer without `waitsFor`. */

@@ -308,6 +308,28 @@ describe('remarks', () => {
   });
 });
 
+it('reports a missing tool in a field, and without it if the server is older', async () => {
+  await approve(await idOf(govern(aSpy(), optionsOf())({ amount: 90 })));
+  const reported: unknown[] = [];
+  const refusal = {
+    code: 400,
+    error: { message: 'no', faults: [{ path: 'isToolMissing', message: 'unknown field' }] },
+  };
+  const url = await chat.startProxy((path, body) => {
+    if (path.endsWith('/release')) reported.push([body['isToolMissing'], body['error']]);
+    return 'isToolMissing' in body ? refusal : undefined;
+  });
+
+  const { errors } = await runPass({}, { url });
+
+  const error = expect.stringContaining('has no governed tool ');
+  expect(reported).toEqual([
+    [true, error],
+    [undefined, error],
+  ]);
+  expect(errors).toHaveLength(1);
+});
+
 describe('a server of version 0.3.0', () => {
   /** Refuses what that version does not know, in its words, and passes the rest on. */
   async function startOlderServer(): Promise<string> {

@@ -53,6 +53,7 @@ class OlderServer(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         data = self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.bodies.append(json.loads(data))
         unknown = [f"{name}: unknown field" for name in self.server.new_fields if name in json.loads(data)]
         if unknown or self.path.endswith(self.server.new_routes):
             code, answer = 400 if unknown else 404, {"error": {"message": "; ".join(unknown)}}
@@ -104,6 +105,7 @@ class Case(unittest.TestCase):
         """Returns the options with which a call reaches it."""
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
         server.new_fields, server.new_routes = new_fields, new_routes
+        self.bodies = server.bodies = []
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -535,6 +537,18 @@ class TemporaryFailures(Case):
         given = (["soil-123"], "8", "2", datetime.date(2026, 1, 2))
         self.assertEqual(self.error_of(ping, *given).status, "waiting")
         self.assertEqual((self.next_outcome(ping).status, self.runs), ("done", [given] * 2))
+
+    def test_a_missing_tool_is_reported_in_a_field_unless_the_server_is_older(self):
+        ping = governed(session=self.session, later=True)(self.fail_once())
+        action_id = self.error_of(ping).action_id
+        older, other = self.start_older_server(["isToolMissing"]), governed(name="note")(self.tool)
+        errors = []
+        while not errors:
+            time.sleep(0.1)
+            errors = [each for each in run_approved(other, id, **older).errors if each.action_id == action_id]
+        reported = [each.get("isToolMissing") for each in self.bodies if "has no tool ping" in each.get("error", "")]
+        self.assertEqual((reported[-2:], len(errors)), ([True, None], 1))
+        self.assertEqual(self.next_outcome(ping).status, "done")
 
     def test_an_own_adapter_learns_of_the_delay_after_a_returned_error(self):
         options = {"session": self.session, "later": True, "nothing_happened": lambda _: "temporary"}

@@ -58,10 +58,14 @@ def find_matches(tools: Any, name: str) -> list[Match]:
     return [each for each in matches if each.runner and each.runner.is_toolset and not each.runner.options.watch]
 
 
+class MissingToolError(SetupError):
+    """The application has not passed the tool of a due call."""
+
+
 def explain_missing(tools: Any, name: str) -> Exception:
     names = sorted({_inspect_tool(each).name or type(each).__name__ for each in _list_tools(tools)})
     advice = "If it was renamed, also pass it under its former name."
-    return invalid(f"run_approved has no tool {name}. It has: {', '.join(names) or 'none'}. {advice}", SetupError)
+    return invalid(f"run_approved has no tool {name}. It has: {', '.join(names) or 'none'}. {advice}", MissingToolError)
 
 
 def _list_tools(tools: Any) -> list[Any]:

@@ -11,6 +11,7 @@ from ._texts import NOT_DONE
 # The first match counts. `remarks` is last, because a call can go on without it.
 _NEW_FIELDS = {
     r"\btemporary: unknown field": "temporary failures",
+    r"\bisToolMissing: unknown field": "reports of a missing tool",
     r"\b(later|hints|dueId): unknown field": "the option later",
     r"\b(alias|formerly): unknown field": "a tool whose name or arguments differ from those of its function",
     r"\bcontext(Failed)?: unknown field": "the option context",

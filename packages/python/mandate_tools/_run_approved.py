@@ -16,9 +16,10 @@ from ._call import CallResult
 from ._connection import Connection, Fields, to_action_path
 from ._due import DueCall, Runner
 from ._errors import AccessError, CallError, LaterError, SetupError, invalid, to_reason, to_text
-from ._find_runner import explain_missing, find_matches, is_tool_factory
+from ._find_runner import MissingToolError, explain_missing, find_matches, is_tool_factory
 from ._hosts.result_text import to_result_text
 from ._later_results import DueError, LaterOutcome, PassResult, read_outcome, read_stored_result
+from ._older_servers import TooOldError
 from ._options import Options
 from ._pass_options import LEASE_SECONDS, RunApprovedOptions, require_valid_pass
 from ._pending import finish_work, is_pending
@@ -201,7 +202,8 @@ class _Pass:
         reason = to_reason(error) if isinstance(error, CallError) else f"{type(error).__name__}: {to_text(error)}"
         self.result.errors.append(DueError(call["session"], call["tool"], call["actionId"], error))
         warn_once(f"{call['tool']} (action {call['actionId']}) stays due: {reason}")
-        await self._post(call, "release", {"error": reason[:_MAX_ERROR_LENGTH]})
+        failure = {"error": reason[:_MAX_ERROR_LENGTH], "isToolMissing": isinstance(error, MissingToolError)}
+        await self._post(call, "release", failure)
 
     async def _lease(self, call: Fields) -> Fields:
         return await self._post(call, "lease", {"seconds": self.lease_seconds})
@@ -213,6 +215,9 @@ class _Pass:
         except CallError as error:
             if error.status == "unreachable" or isinstance(error, AccessError):
                 raise
+            if isinstance(error, TooOldError) and "isToolMissing" in fields:
+                # Servers up to 0.5.0 refuse this field, and recognize a missing tool by the error's text.
+                return await self._post(call, operation, {"error": fields["error"]})
             # Mandate has refused the request for this one call.
             self.result.errors.append(DueError(call["session"], call["tool"], call["actionId"], error))
             warn_once(f"the {operation} of {call['tool']} (action {call['actionId']}) has failed: {to_reason(error)}")

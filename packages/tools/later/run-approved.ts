@@ -1,10 +1,11 @@
 import { post } from '../connection.ts';
-import { AccessError, LaterError } from '../errors.ts';
+import { AccessError, LaterError, TooOldError } from '../errors.ts';
 import { explain, OutageError } from '../outage.ts';
 import { isObject, type Fields } from '../values.ts';
 import { warn, warnOfCall, warnOnce } from '../warnings.ts';
 import { completeOutcome, type Execution, type SentOutcome } from './outcome-message.ts';
 import { runDue, type ApprovedCall, type DueCall } from './run-due.ts';
+import { MissingToolError } from './runner.ts';
 import { withTimeLimit } from './time-limit.ts';
 import type { PassResult, RunApprovedOptions } from './types.ts';
 
@@ -107,7 +108,7 @@ async function keepDue(pass: Pass, due: DueCall, error: unknown, state: string):
   const reason = explain(error).slice(0, 1_000);
   pass.errors.push({ session, tool, actionId, error });
   warnOfCall(`${tool} (action ${actionId}, session ${session}) ${state}, and stays due: ${reason}`);
-  await send(pass, due, 'release', { error: reason });
+  await send(pass, due, 'release', { error: reason, isToolMissing: error instanceof MissingToolError });
 }
 
 async function lease(pass: Pass, due: DueCall): Promise<LeaseAnswer> {
@@ -123,6 +124,9 @@ async function send(pass: Pass, due: DueCall, step: 'lease' | 'release', body: F
     return await post(pass.given, path, { poller: pass.poller, ...body });
   } catch (error) {
     if (error instanceof OutageError || error instanceof AccessError) throw error;
+    // Servers up to 0.5.0 refuse this field, and recognize a missing tool by the error's text.
+    const { isToolMissing, ...known } = body;
+    if (error instanceof TooOldError && isToolMissing !== undefined) return send(pass, due, step, known);
     pass.errors.push({ session, tool, actionId, error });
     warnOfCall(`the ${step} of ${tool} (action ${actionId}, session ${session}) has failed: ${explain(error)}`);
     return undefined;

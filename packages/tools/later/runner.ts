@@ -48,6 +48,8 @@ function readRunner(tool: unknown): Runner | undefined {
   return holders.map((each) => field(each, RUNNER)).find(isObject) as Runner | undefined;
 }
 
+export class MissingToolError extends Error {}
+
 /** Finds a tool in the option `tools` of `runApproved`, which may have ungoverned tools too. */
 export async function findTool(given: unknown, session: string, name: string): Promise<FoundTool> {
   // A governed plain function is a tool, and no function of the session.
@@ -58,7 +60,7 @@ export async function findTool(given: unknown, session: string, name: string): P
   if (runner === undefined) {
     const names = runners.map(({ tool }) => tool).join(', ') || 'none';
     const advice = 'Pass the result of govern. If you have renamed the tool, also pass it under its old name.';
-    throw new Error(`tools has no governed tool named ${name}. Its governed tools: ${names}. ${advice}`);
+    throw new MissingToolError(`tools has no governed tool named ${name}. Its governed tools: ${names}. ${advice}`);
   }
   if (other !== undefined) throw new Error(`tools has several governed tools named ${name}. Pass only one of them.`);
   if (runner.options.watch === true) throw new Error(`${name} is only watched. Govern it without the option watch.`);

@@ -9,7 +9,6 @@ import type { DueCall, State } from './state.ts';
 
 // A call that a poller has failed to run holds up the later ones for this long, unless its tool is missing.
 const KEEP_TURN_MS = 300_000;
-const MISSING_TOOL = /has no (?:governed )?tool /;
 
 export function listDue(state: State): DuePage {
   const due = state.listDue().filter((each) => !isLeased(each) && findWork(each) !== undefined);
@@ -34,14 +33,14 @@ export function lease(state: State, id: string, { poller, seconds }: Lease): Lea
 export function release(
   { dueCalls }: State,
   id: string,
-  { poller, delivered, error }: Release,
+  { poller, delivered, error, isToolMissing }: Release,
 ): { status: 'released' } {
   const due = dueCalls.get(id);
   if (due === undefined) return { status: 'released' };
   // The outcome may have been settled since it was read, and that is not delivered yet.
   if (delivered === `${id}/${due.action.id}/unknown`) due.knowsUnknown = true;
   else if (delivered === `${id}/${due.action.id}/${findWork(due)}`) dueCalls.delete(id);
-  if (due.lease?.poller === poller) endLease(due, error);
+  if (due.lease?.poller === poller) endLease(due, error, isToolMissing);
   return { status: 'released' };
 }
 
@@ -53,10 +52,10 @@ function isLeasedByOther(due: DueCall, poller: string): boolean {
   return isLeased(due) && due.lease?.poller !== poller;
 }
 
-function endLease(due: DueCall, error: string | undefined): void {
+function endLease(due: DueCall, error: string | undefined, isToolMissing = false): void {
   due.lease = undefined;
   if (error === undefined) due.keepsTurnUntilMs = undefined;
-  else due.keepsTurnUntilMs ??= Date.now() + (MISSING_TOOL.test(error) ? 0 : KEEP_TURN_MS);
+  else due.keepsTurnUntilMs ??= Date.now() + (isToolMissing ? 0 : KEEP_TURN_MS);
 }
 
 /** Returns whether the model repeats a call with `later` while an earlier one of its session has yet to finish. */

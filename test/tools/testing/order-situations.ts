@@ -80,7 +80,7 @@ export const ORDER_SITUATIONS: Situations = {
   "the tool of a session's first call is missing": [
     ...TWO_APPROVED,
     FIRST_STARTS,
-    { release: 'first', isDelivered: false, error: 'run_approved has no tool refund.', gets: 'released' },
+    { release: 'first', isDelivered: false, error: 'Where is refund?', isToolMissing: true, gets: 'released' },
     SECOND_STARTS,
   ],
   'the model repeats the second of two approved calls': [

@@ -68,7 +68,13 @@ class Game {
     if ('lease' in step) return this.lease(step.lease, step.due);
     if ('release' in step) {
       const { dueId, id: delivered } = (step.isDelivered && this.outcome) || { dueId: this.dueId, id: undefined };
-      return this.post(`/due/${dueId}/release`, { poller: this.prefix + step.release, delivered, error: step.error });
+      const { error, isToolMissing } = step;
+      return this.post(`/due/${dueId}/release`, {
+        poller: this.prefix + step.release,
+        delivered,
+        error,
+        isToolMissing,
+      });
     }
     const call = 'call' in step ? step.call : { ...this.leased, later: true, ...step.resume };
     const body = { attempt, ...this.toBody(call) };

@@ -54,7 +54,12 @@ export type Request = { readonly gets: string; readonly of?: number } & (
   | { readonly lease: string; readonly due?: number }
   /** Makes the leased call. */
   | { readonly resume: Call; readonly ends?: Ending }
-  | { readonly release: string; readonly isDelivered: boolean; readonly error?: string }
+  | {
+      readonly release: string;
+      readonly isDelivered: boolean;
+      readonly error?: string;
+      readonly isToolMissing?: boolean;
+    }
 );
 
 export type Step = Choice | Decision | Request;

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 
 from ._actions import Action, Fields, ToolCall
@@ -12,7 +11,6 @@ from ._state import DueCall, State
 
 # A call that a poller has failed to run holds up the later ones for this long, unless its tool is missing.
 _KEEP_TURN_SECONDS = 300
-_MISSING_TOOL = re.compile("has no (?:governed )?tool ")
 
 
 def list_due(state: State) -> Fields:
@@ -48,7 +46,7 @@ def release(state: State, due_id: str, body: Fields) -> Fields:
     elif body.get("delivered") == f"{due_id}/{due.action.id}/{_find_work(due)}":
         del state.due_calls[due_id]
     if due.poller == body["poller"]:
-        _end_lease(due, body.get("error"))
+        _end_lease(due, body.get("error"), body.get("isToolMissing", False))
     return {"status": "released"}
 
 
@@ -56,13 +54,13 @@ def _is_leased_by_other(due: DueCall, poller: str) -> bool:
     return due.is_leased and due.poller != poller
 
 
-def _end_lease(due: DueCall, error: str | None) -> None:
+def _end_lease(due: DueCall, error: str | None, is_tool_missing: bool = False) -> None:
     due.poller = None
     due.leased_until = 0
     if error is None:
         due.keeps_turn_until = None
     elif due.keeps_turn_until is None:
-        due.keeps_turn_until = time.time() + (0 if _MISSING_TOOL.search(error) else _KEEP_TURN_SECONDS)
+        due.keeps_turn_until = time.time() + (0 if is_tool_missing else _KEEP_TURN_SECONDS)
 
 
 def awaits_turn(state: State, action: Action, call: ToolCall) -> bool:
