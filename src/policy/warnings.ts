@@ -12,7 +12,7 @@ import type { Fact } from './approval/request-state.ts';
 import { ensureEndPunctuation, quoteIdForShell } from '../values/plain-text.ts';
 
 /** Something that operators should hear about once. */
-export interface Warning {
+export interface OperatorWarning {
   readonly type: 'limit.near' | 'pause.lasting';
   /** The same for the same limit or pause. */
   readonly key: string;
@@ -44,7 +44,7 @@ export function keyOfLimit({ scope, layer }: LimitView): string {
   return `${layer}/${scope}`;
 }
 
-export function warnOfLimit(view: LimitView): Warning[] {
+export function warnOfLimit(view: LimitView): OperatorWarning[] {
   const { scope, layer, used = 0, of = 0 } = view;
   if (!isNear(used, of)) return [];
   const name = layer === 'hourly_cap' ? 'The hourly cap' : 'The thermal cut-out';
@@ -53,7 +53,7 @@ export function warnOfLimit(view: LimitView): Warning[] {
   return [{ type: 'limit.near', key: keyOfLimit(view), message }];
 }
 
-export function warnOfStandingApproval({ id, uses, maxUses }: StandingApprovalRecord): Warning[] {
+export function warnOfStandingApproval({ id, uses, maxUses }: StandingApprovalRecord): OperatorWarning[] {
   if (!isNear(uses, maxUses)) return [];
   const message = `Standing approval ${id} is at ${uses} of ${maxUses} uses. After that, approvers are asked again. See: mandate standing`;
   return [{ type: 'limit.near', key: `standing/${id}`, message }];
@@ -111,7 +111,7 @@ export function warnOfStageBudgets({ spec, usage }: AgentRecord, after: Usage): 
   });
 }
 
-export function warnOfPause({ by, reason, since, resume }: PauseView, nowMs: number): Warning[] {
+export function warnOfPause({ by, reason, since, resume }: PauseView, nowMs: number): OperatorWarning[] {
   if (nowMs - Date.parse(since) < LASTING_MS) return [];
   const message = `The pause by ${by} has lasted since ${since}: ${ensureEndPunctuation(reason)} Resume with: ${resume}`;
   return [{ type: 'pause.lasting', key: `${since}/${resume}`, message }];

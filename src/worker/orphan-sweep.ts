@@ -19,7 +19,7 @@ import type { LimitTerms } from '../store/dispatch/permits.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
-import { restartStageCommand } from '../policy/run/stage-end.ts';
+import { RESTART_HINT, restartStageCommand } from '../policy/run/stage-end.ts';
 
 export interface SweepOptions {
   readonly workflows: WorkflowClient;
@@ -215,7 +215,7 @@ async function endOrphanedStage(
   await endAgent(
     workflowId,
     {
-      error: `The agent's Temporal workflow was terminated or timed out. Start the stage again with: ${restartStageCommand(agent.spec.runId)}`,
+      error: `The agent's Temporal workflow was terminated or timed out. ${RESTART_HINT} ${restartStageCommand(agent.spec.runId)}`,
     },
     store,
     0,

@@ -76,7 +76,7 @@ export async function runRequest(
 const OPEN_REQUESTS = { description: 'lists this request with its digest, while it waits for a decision' };
 const DECIDE = {
   description:
-    'decides the request and returns the answer: {by, verdict, reason?, digest?, decisionId?, group?, edits?, proof?}',
+    'decides the request and returns the answer: {by, verdict, reason?, digest?, decisionId?, group?, edits?, despite?, proof?}',
 };
 const RECONCILE = {
   description: 'settles an unknown outcome: {by, outcome: happened | did_not_happen, url?, reason?}',

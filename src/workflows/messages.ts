@@ -10,7 +10,7 @@ export type { OpenRequest } from '../contract/approval/request-progress.ts';
 
 /**
  * Approves a request. Sent to the `workflowId` of the request, or to its `governedRun`. The payload is
- * `{by, requestId?, reason?, digest?, decisionId?, group?, edits?, proof?}`, or the id of the approver.
+ * `{by, requestId?, reason?, digest?, decisionId?, group?, edits?, despite?, proof?}`, or the id of the approver.
  */
 export const approveSignal = defineSignal<[unknown]>('approve');
 /** Rejects a request, with the same payload. */

@@ -3,7 +3,7 @@ import { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApproverSet } from '../../contract/approval/terms.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { listConcerns } from '../../policy/approval/warnings.ts';
-import { readLegacyWarnings } from '../../policy/legacy-warnings.ts';
+import { readLegacyWarnings } from '../../policy/legacy-sentences.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { tightenTerms } from '../../policy/approval/call-terms.ts';

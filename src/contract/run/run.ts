@@ -53,7 +53,7 @@ export const StageResult = z.object({
   /** The agent's phase, once it has started. */
   phase: z.string().exactOptional(),
   error: z.string().exactOptional(),
-  /** `expired` for a gate whose request has expired. */
+  /** `expired` or `rejected` for a gate's request, and otherwise `other`. Missing in runs of 0.5.0 and earlier. */
   errorCode: z.string().exactOptional(),
   /** The result of a condition, or a note about a stage that did not fail. */
   note: z.string().exactOptional(),

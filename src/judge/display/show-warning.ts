@@ -3,7 +3,7 @@ import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { Warning } from '../../contract/warning.ts';
 import { splitConcern } from '../../policy/approval/agent-call-request.ts';
-import { classifyLegacyWarning, rewordLegacyWarning } from '../../policy/legacy-warnings.ts';
+import { classifyLegacyWarning, rewordLegacyWarning } from '../../policy/legacy-sentences.ts';
 import { formatDateValue } from '../../values/date-text.ts';
 import { ownValue } from '../../values/own-value.ts';
 import type { ShowField } from '../rule-line.ts';

@@ -1,5 +1,5 @@
 import type { AgentRecord, ProgramState } from './record.ts';
-import { restartStageCommand } from '../run/stage-end.ts';
+import { RESTART_HINT, restartStageCommand } from '../run/stage-end.ts';
 
 export const UNSTARTED_PROGRAM: ProgramState = { isStarted: false, waitsFor: [] };
 
@@ -56,5 +56,5 @@ export function describeDeath(
   const failed = drafts.find(({ status }) => status !== 'completed');
   if (failed === undefined) return undefined;
   const reason = failed.error ?? `A proposal of the agent has ended with the status ${failed.status}.`;
-  return `${reason} The agent's program had already died and could not react. Start the stage again with: ${restartStageCommand(runId)}`;
+  return `${reason} The agent's program had already died and could not react. ${RESTART_HINT} ${restartStageCommand(runId)}`;
 }

@@ -2,7 +2,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { PossibleDuplicates, Warning } from '../../contract/warning.ts';
 import { asText } from '../../values/own-value.ts';
 import type { CallState } from '../call/call-state.ts';
-import { readLegacyWarnings } from '../legacy-warnings.ts';
+import { readLegacyWarnings } from '../legacy-sentences.ts';
 import type { RequestState } from './request-state.ts';
 
 /** Returns the warnings with which approvers were asked. */

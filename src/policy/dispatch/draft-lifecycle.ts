@@ -7,7 +7,7 @@ import type { LimitAlert } from '../../contract/dispatch/limits.ts';
 import type { AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
-import type { NotificationClass } from '../../contract/notification.ts';
+import type { AlertWording, NotificationClass } from '../../contract/notification.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestChanges, ApprovalQuestion } from '../approval/request-state.ts';
@@ -144,7 +144,8 @@ export class DraftLifecycle {
     if (!refused) return;
     const { id, kind } = this.name;
     const message = `${kind} ${id} was approved but not executed (${status}): ${reason}`;
-    this.addNotification('effect_refused', id, message, { kind, status, reason });
+    const named = ['', ` was approved but didn't run: ${reason}`] as const;
+    this.addNotification('effect_refused', id, message, { kind, status, reason }, { named });
   }
 
   /**
@@ -178,7 +179,13 @@ export class DraftLifecycle {
     const { id, kind } = this.name;
     const error = `The backup of ${restoredFrom} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
     if (this.draft.deferred?.reason !== error)
-      this.addNotification('effect_unknown', id, `${kind} ${id} waits. ${error}`, { kind, error });
+      this.addNotification(
+        'effect_unknown',
+        id,
+        `${kind} ${id} waits. ${error}`,
+        { kind, error },
+        { named: ['', ` waits. ${error}`] },
+      );
     const errorCause = { code: 'restored' } as const;
     this.deferExecution({ result: 'frozen', error }, nowMs, errorCause);
     this.draft = { ...this.draft, restoredFrom, error, errorCause };
@@ -258,8 +265,10 @@ export class DraftLifecycle {
     });
     this.addFact('effect.unknown', { error }, errorCause);
     const { id, kind } = this.name;
-    const message = `The outcome of ${kind} ${id} is unknown: ${error} Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${id}`;
-    this.addNotification('effect_unknown', id, message, { kind, error });
+    const advice = `Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${id}`;
+    const message = `The outcome of ${kind} ${id} is unknown: ${error} ${advice}`;
+    const named = ['The outcome of ', ` is unknown. ${advice}`] as const;
+    this.addNotification('effect_unknown', id, message, { kind, error }, { named, omitsError: true });
   }
 
   /** Marks the outcome as unknown, since a restored database lost the claim. The caller notifies operators. */
@@ -355,6 +364,7 @@ export class DraftLifecycle {
     subject: string,
     message: string,
     details: JsonObject,
+    wording: AlertWording = {},
   ): void {
     const { run, agent } = this.name;
     const severity =
@@ -366,6 +376,7 @@ export class DraftLifecycle {
       agent,
       subject,
       message: truncate(message, 2_000),
+      wording,
       details,
     });
   }

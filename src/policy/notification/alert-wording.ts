@@ -1,6 +1,6 @@
 import type { AlertWording, Notification } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
-import { inferAlertWording } from '../legacy-alerts.ts';
+import { inferAlertWording } from '../legacy-sentences.ts';
 import { describeStatusToApprover } from './request-progress.ts';
 
 export function readWording(notification: Notification): AlertWording & { readonly text: string } {

@@ -68,7 +68,12 @@ export type StageEnd =
       readonly outputs?: JsonObject;
       readonly note?: string;
     }
-  | { readonly status: 'failed'; readonly run: RunFailure; readonly error: string; readonly errorCode?: 'expired' };
+  | {
+      readonly status: 'failed';
+      readonly run: RunFailure;
+      readonly error: string;
+      readonly errorCode?: string | undefined;
+    };
 
 /** The validated request of a new run. */
 export interface Admitted {

@@ -54,7 +54,7 @@ export function buildReport(entries: readonly LedgerEntry[]): RunReport {
         return updateExistingEntry(stages, body.path, {
           status: body.status,
           endedAt: time,
-          ...omitUndefined({ error: body.error, note: body.note }),
+          ...omitUndefined({ error: body.error, errorCode: body.errorCode, note: body.note }),
         });
       case 'agent.event': {
         const usage = body['event'] === 'usage' ? StageUsage.safeParse(body).data : undefined;

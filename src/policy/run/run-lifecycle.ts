@@ -260,10 +260,9 @@ export class RunLifecycle {
       this.replaceStage({ ...ended, artifacts: end.artifacts ?? [], outputs: end.outputs ?? {}, ...note });
       this.addFact('stage.ended', { path, name, status, ...note });
     } else {
-      const { error, run: endsRun } = end;
-      const code = omitUndefined({ errorCode: end.errorCode });
-      this.replaceStage({ ...ended, error, ...code, endsRun });
-      this.addFact('stage.ended', { path, name, status, error, ...code });
+      const { error, errorCode = 'other', run: endsRun } = end;
+      this.replaceStage({ ...ended, error, errorCode, endsRun });
+      this.addFact('stage.ended', { path, name, status, error, errorCode });
       this.skipPendingStages((other) => isInsideStage(other.path, path) || followsStage(other.path, path));
     }
   }

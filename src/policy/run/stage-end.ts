@@ -38,7 +38,7 @@ export function toRequestStageEnd(endedApproval: ApprovalState | undefined, erro
     case 'approved':
       return { status: 'completed' };
     case 'rejected':
-      return createFailedEnd('rejected', rejectionReasonsText(endedApproval));
+      return { status: 'failed', run: 'rejected', error: rejectionReasonsText(endedApproval), errorCode: 'rejected' };
     case 'expired':
       if (endedApproval.default === 'approve') return { status: 'completed' };
       return {

@@ -72,7 +72,8 @@ export function explainStoredError(error: string, errorCause?: ErrorCause): Outc
 /** Rewords the error of a stage, which can be an agent's own words. */
 export function explainStageError(error: string, errorCode: string | undefined): OutcomeReason {
   if (errorCode === undefined) return explainStoredError(error);
-  return explainStoredError(error, { code: errorCode === 'expired' ? 'undecided' : 'other' });
+  if (errorCode === 'expired') return explainStoredError(error, { code: 'undecided' });
+  return errorCode === 'rejected' ? { reason: error } : explainOtherError(error);
 }
 
 /** A text that may be anyone's, such as a tool's error, stays in sight if it reads like "the card was declined". */

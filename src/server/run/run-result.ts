@@ -1,6 +1,6 @@
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunState, RunStatus, StageStatus } from '../../contract/run/run.ts';
-import { saysGateExpired } from '../../policy/legacy-alerts.ts';
+import { hasGateExpired } from '../../policy/legacy-sentences.ts';
 import type { ResultKind } from '../frame/result.tsx';
 import { getDraftOutcome } from '../record/outcome.ts';
 import { runStatusText } from './run-text.ts';
@@ -52,6 +52,6 @@ function hasExpired({ stages }: ShownRun, actions: readonly DraftStatus[]): bool
   if (actions.includes('rejected')) return false;
   const failed = stages.filter(({ status }) => status === 'failed');
   return failed.some(({ error, errorCode, agentId }) =>
-    agentId === undefined ? errorCode === 'expired' || saysGateExpired(error) : actions.includes('expired'),
+    agentId === undefined ? hasGateExpired(errorCode, error) : actions.includes('expired'),
   );
 }

@@ -4,7 +4,7 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Fold } from '../frame/fold.tsx';
 import { isOnlyApprover, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { explainStoredError } from '../record/outcome-reason.ts';
+import { explainStageError } from '../record/outcome-reason.ts';
 
 /** Splits a stage's error into the reason that the agent or a person gave, and how the program ended. */
 export function splitStageError(error: string): { readonly reason: string; readonly details: string } {
@@ -14,9 +14,9 @@ export function splitStageError(error: string): { readonly reason: string; reado
 
 /** Says why a stage ended, without error codes, IDs or commands. */
 export function summarizeStageError(error: string, errorCode: string | undefined): string {
-  if (errorCode === 'expired') return 'No decision before the deadline';
   const withoutCommand = removeRestartHint(error);
-  const { reason = "The work wasn't finished." } = explainStoredError(splitStageError(withoutCommand).reason);
+  const { reason: text } = splitStageError(withoutCommand);
+  const { reason = "The work wasn't finished." } = explainStageError(text, errorCode);
   return capitalizeFirstLetter(reason);
 }
 

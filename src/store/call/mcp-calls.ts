@@ -1,7 +1,7 @@
 import { sql, type Kysely, type Selectable } from 'kysely';
 import type { Warning } from '../../contract/warning.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
-import { readLegacyWarnings } from '../../policy/legacy-warnings.ts';
+import { readLegacyWarnings } from '../../policy/legacy-sentences.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
