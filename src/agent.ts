@@ -85,6 +85,14 @@ export interface Decision {
   receipt?: JsonObject;
   /** The action as an approver changed it. The outcome is about this action, not about the proposed one. */
   edited?: Proposal['action'];
+  /** Set if the proposal was refused because its ID belongs to a different action from before a restart. */
+  earlier?: {
+    actionId: string;
+    action: Proposal['action'];
+    status: 'pending' | 'approved' | 'executing' | Exclude<Decision['outcome'], 'refused'>;
+    receipt?: JsonObject;
+    reason?: string;
+  };
   note?: string;
   correction?: JsonObject;
   /** New instructions that an operator gave during this turn. */

@@ -4,7 +4,7 @@ import { isAgentClosed } from '../../policy/agent/record.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
 import { getNextAgentStep, ensureAgent, applyPendingRevocation } from '../../agent-runtime/agent-record.ts';
-import { startActionWorkflow } from './turn/drafts.ts';
+import { startUnopenedActions } from './turn/drafts.ts';
 
 /**
  * Continues an agent whose machine was lost during a turn, based on its recorded program state. Its proposals stay
@@ -24,10 +24,7 @@ export async function recoverInterruptedTurn(
     const mayStart = program?.isStarted === false && !spec.stage.agent.repeatable;
     return { do: mayStart ? 'take it again' : 'fail' };
   }
-  for (const draftId of waitsFor) {
-    const isAsked = (await store.requests.get(draftId)) !== undefined;
-    if (!isAsked) await startActionWorkflow(draftId, spec.runId, spec.stage.agent.id);
-  }
+  await startUnopenedActions(waitsFor, spec, store);
   const after = await store.agents.update(id, (changing) => changing.endTurnAfterProgramDeath(waitsFor, error));
   return getNextAgentStep(id, after, store);
 }

@@ -25,6 +25,7 @@ import { isCall } from '../../policy/call/call-request.ts';
 import { findCallPath } from './call-path.ts';
 import { explainLowConfidence, explainRoutingUpdateApproval, explainApprovalRuleViolation } from './approval-rules.ts';
 import { askOperators } from './ask-operators.ts';
+import { askAboutDuplicates } from './duplicate-path.ts';
 import { findRejection } from './earlier-rejections.ts';
 import { askAboutGap } from './gap-path.ts';
 import { isRunRequesterTrusted, explainMissingProof } from './requester.ts';
@@ -46,7 +47,11 @@ export function findApprovalPath(
   nowMs: number,
   options: ApprovalPathOptions,
 ): Promise<ApprovalPath> {
-  return askAboutGap(deps.store, (mustAsk) => choosePath(input, mustAsk, deps, nowMs, options));
+  return askAboutGap(deps.store, (isInGap) =>
+    askAboutDuplicates(input, deps.store, (mayBeDuplicate) =>
+      choosePath(input, isInGap || mayBeDuplicate, deps, nowMs, options),
+    ),
+  );
 }
 
 async function choosePath(

@@ -176,6 +176,16 @@ export const ProposalOutcome = z.enum([
 ]);
 export type ProposalOutcome = z.infer<typeof ProposalOutcome>;
 
+/** An action that the agent proposed before it was restarted. */
+export const EarlierAction = z.strictObject({
+  actionId: z.string(),
+  action: Action.describe("includes an approver's edits"),
+  status: DraftStatus,
+  receipt: JsonObject.optional(),
+  reason: z.string().optional(),
+});
+export type EarlierAction = z.infer<typeof EarlierAction>;
+
 /** The answer to a proposal. */
 export const DecisionLine = z.strictObject({
   type: z.literal('decision'),
@@ -184,6 +194,7 @@ export const DecisionLine = z.strictObject({
   reason: z.string().optional(),
   receipt: JsonObject.optional(),
   edited: Action.optional().describe('the action as edited by an approver; the outcome refers to this version'),
+  earlier: EarlierAction.optional().describe('the action that already has the ID of this refused proposal'),
   note: z.string().optional().describe('a concern about the action, which was executed anyway'),
   correction: JsonObject.optional().describe(
     'sent in place of a result when nothing was executed: the reason and what to do',

@@ -1,5 +1,5 @@
 import type { Action } from '../../contract/action.ts';
-import type { ProposalEvent } from '../../contract/agent/protocol.ts';
+import type { EarlierAction, ProposalEvent } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -14,7 +14,14 @@ import type { ViolationType } from './violation.ts';
 
 /** The answer to a proposal: accepted as a draft, or refused without asking people. */
 export type ProposalAnswer =
-  | { readonly outcome: 'accepted'; readonly draftId: string; readonly note?: string; readonly correction?: JsonObject }
+  | {
+      readonly outcome: 'accepted';
+      readonly draftId: string;
+      readonly note?: string;
+      readonly correction?: JsonObject;
+      /** The drafts of earlier attempts that this one may duplicate. */
+      readonly duplicateOf?: readonly string[];
+    }
   | {
       readonly outcome: 'refused';
       readonly reason: string;
@@ -24,6 +31,8 @@ export type ProposalAnswer =
       readonly endsTurn?: boolean;
       /** Another action already uses this proposal id. */
       readonly isNameTaken?: boolean;
+      /** That action, unless it was refused. */
+      readonly earlier?: EarlierAction;
       readonly correction?: JsonObject;
     };
 

@@ -2,7 +2,7 @@ import type { Gap } from '../../contract/global-stop.ts';
 import { toValidTitle } from '../../contract/text.ts';
 import type { Warning } from '../../contract/warning.ts';
 import type { ApprovalQuestion, RequestState } from '../approval/request-state.ts';
-import { listRequestWarnings } from '../approval/warnings.ts';
+import { prependWarning } from '../approval/warnings.ts';
 import type { DraftState } from './draft-state.ts';
 
 export const CLOSE_GAP = 'mandate restored --close-gap --reason TEXT';
@@ -43,14 +43,8 @@ export function wasToldOfGap({ question, draft }: RequestState, { until }: Gap):
 
 /** Adds a warning to the title, which each channel shows, and its cause to the concerns. */
 export function warnApprovers(question: ApprovalQuestion, cause: Warning, draft?: DraftState): ApprovalQuestion {
-  const { title, context } = question.subject;
-  const { concern: other } = context;
-  const subject = {
-    ...question.subject,
-    title: addGapWarning(title),
-    context: { ...context, concern: typeof other === 'string' ? `${cause.text} ${other}` : cause.text },
-  };
-  return { ...question, subject, warnings: [cause, ...listRequestWarnings({ question, ...(draft && { draft }) })] };
+  const subject = { ...question.subject, title: addGapWarning(question.subject.title) };
+  return prependWarning({ ...question, subject }, cause, draft);
 }
 
 export function removeGapWarning(title: string): string {

@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { Transaction } from 'kysely';
-import type { ProposalEvent } from '../../contract/agent/protocol.ts';
+import type { EarlierAction, ProposalEvent } from '../../contract/agent/protocol.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
+import type { AgentAttempt } from '../../policy/agent/earlier-actions.ts';
 import { markWaitingForOutcome } from '../../policy/agent/program.ts';
 import type { JudgedProposal, ProposalAnswer } from '../../policy/agent/proposal.ts';
 import { hasAgentEnded, type AgentRecord, type ProposedDraft } from '../../policy/agent/record.ts';
@@ -16,6 +17,7 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { addToTally, tallyAgentChange } from '../overview/tallies.ts';
 import { createAgentActionQueries } from './actions.ts';
+import { markPossibleDuplicate, readDuplicatedActions, refuseTakenId } from './earlier-actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
 
@@ -74,7 +76,7 @@ export function createAgents(database: Database) {
 
     /**
      * Judges a proposal and saves the answer. A repeated proposal id gets the saved answer. `judgeProposal` may run more
-     * than once, so it must not have side effects.
+     * than once, so it must not have side effects. With `attempt`, the proposal is compared with earlier attempts.
      */
     judgeProposalOnce: (
       id: string,
@@ -84,19 +86,22 @@ export function createAgents(database: Database) {
         earlierProposals: number,
         trust: AgentTrust,
       ) => JudgedProposal & { readonly changed?: AgentLifecycle },
+      attempt?: AgentAttempt,
     ): Promise<ProposalAnswer> =>
       database.write(async (tx) => {
         const current = await requireAgentRow(database, tx, id);
         const digest = digestOf(proposal.action);
         const existing = await tx
           .selectFrom('proposals')
-          .select(['digest', 'answer'])
+          .select(['digest', 'answer', 'draftId'])
           .where('agentId', '=', id)
           .where('name', '=', proposal.id)
           .executeTakeFirst();
         if (existing !== undefined) {
           const answer =
-            existing.digest === digest ? (JSON.parse(existing.answer) as ProposalAnswer) : PROPOSAL_ID_TAKEN;
+            existing.digest === digest
+              ? (JSON.parse(existing.answer) as ProposalAnswer)
+              : await refuseTakenId(tx, existing.draftId);
           await saveAgent(database, tx, id, current, markAwaitingOutcome(new AgentLifecycle(current.agent), answer));
           return answer;
         }
@@ -106,8 +111,9 @@ export function createAgents(database: Database) {
           .where('agentId', '=', id)
           .executeTakeFirstOrThrow();
         const trust = await readTrust(tx, current.agent.spec.stage.agent.id);
-        const { answer, request, changed } = judgeProposal(current.agent, Number(before), trust);
-        if (changed === undefined) return answer;
+        const { answer: judged, request, changed } = judgeProposal(current.agent, Number(before), trust);
+        if (changed === undefined) return judged;
+        const answer = await markPossibleDuplicate(tx, id, proposal.action, judged, attempt);
         await tx
           .insertInto('proposals')
           .values({
@@ -122,6 +128,9 @@ export function createAgents(database: Database) {
         await saveAgent(database, tx, id, current, markAwaitingOutcome(changed, answer));
         return answer;
       }),
+
+    listDuplicatedActions: (draftId: string): Promise<EarlierAction[]> =>
+      database.read((db) => readDuplicatedActions(db, draftId)),
 
     async get(id: string): Promise<AgentRecord | undefined> {
       const row = await database.read((db) =>
@@ -203,12 +212,6 @@ function markAwaitingOutcome(lifecycle: AgentLifecycle, answer: ProposalAnswer):
   if (answer.outcome === 'accepted') lifecycle.agent = markWaitingForOutcome(lifecycle.agent, answer.draftId);
   return lifecycle;
 }
-
-const PROPOSAL_ID_TAKEN: ProposalAnswer = {
-  outcome: 'refused',
-  isNameTaken: true,
-  reason: 'Another action was already proposed with this id. Use a new id for each proposal.',
-};
 
 interface StoredAgent {
   readonly agent: AgentRecord;

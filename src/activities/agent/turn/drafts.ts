@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { WorkflowNotFoundError, type WorkflowClient, type WorkflowExecutionStatusName } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
+import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import type { DraftStatus } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../../../contract/ids.ts';
 import type { ProposedDraft } from '../../../policy/agent/record.ts';
@@ -30,6 +31,18 @@ export async function startActionWorkflow(draftId: string, run: string, agent: s
       { key: MandateAgent, value: agent },
     ],
   });
+}
+
+/** Starts the actions whose worker died after it had accepted their proposals. */
+export async function startUnopenedActions(
+  draftIds: readonly string[],
+  { runId, stage }: AgentRunInput,
+  { requests }: Pick<Store, 'requests'>,
+): Promise<void> {
+  for (const draftId of draftIds) {
+    const isOpened = (await requests.get(draftId)) !== undefined;
+    if (!isOpened) await startActionWorkflow(draftId, runId, stage.agent.id);
+  }
 }
 
 const FIRST_LOOK_MS = 100;

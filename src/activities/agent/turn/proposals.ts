@@ -7,6 +7,8 @@ import type { DispatchOutcome } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../../../contract/ids.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
 import { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
+import { isDelivery } from '../../../policy/agent/delivery.ts';
+import type { AgentAttempt } from '../../../policy/agent/earlier-actions.ts';
 import { processProposal, createProposalRefusal, type ProposalAnswer } from '../../../policy/agent/proposal.ts';
 import { pickLowerTier, findScopeViolation } from '../../../policy/agent/tier.ts';
 import type { DraftState } from '../../../policy/dispatch/draft-state.ts';
@@ -18,6 +20,7 @@ import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
 import { toRevocation } from '../../../agent-runtime/agent-record.ts';
 import { startActionWorkflow } from './drafts.ts';
+import { listStagePredecessors } from './predecessors.ts';
 
 // More proposals than this would only flood approvers.
 const MAX_PROPOSALS = 200;
@@ -49,13 +52,18 @@ export async function judgeProposal(
   proposal: ProposalEvent,
   draftId: string,
   deps: EnforcementDeps & Pick<AgentDeps, 'tierRules'>,
+  proposed: AgentAttempt['proposed'] = new Map(),
 ): Promise<ProposalAnswer> {
   const { id: proposalId, action } = proposal;
   const tooLarge = validateActionSize(action);
   // Detectors may call other systems, so they run outside the transaction.
   const judged =
     tooLarge === undefined ? await judgeWithDetectors({ id: workflowId, spec, proposal }, deps) : undefined;
-  return deps.store.agents.judgeProposalOnce(workflowId, proposal, (agent, before, trust) => {
+  // Mandate writes deliveries itself, and each round pushes to the same branch on purpose.
+  const attempt = isDelivery(spec, action)
+    ? undefined
+    : { proposed, predecessors: await listStagePredecessors(spec, deps.store) };
+  const judge: Parameters<Store['agents']['judgeProposalOnce']>[2] = (agent, before, trust) => {
     if (before >= MAX_PROPOSALS)
       return createProposalRefusal(
         `A stage allows at most ${MAX_PROPOSALS} proposals. Divide the work into more stages.`,
@@ -70,7 +78,8 @@ export async function judgeProposal(
     }
     changed.addFact('proposal.refused', { proposalId, kind: action.kind, outcome: 'TooLarge', reason: tooLarge });
     return { ...createProposalRefusal(tooLarge), changed };
-  });
+  };
+  return deps.store.agents.judgeProposalOnce(workflowId, proposal, judge, attempt);
 }
 
 // The row of a draft is written within this time, unless the database was restored since.

@@ -1,6 +1,7 @@
 import { Context } from '@temporalio/activity';
 import type { Plan } from '../../../contract/agent/plan.ts';
 import type { DecisionLine, OutputEvent, ProposalEvent } from '../../../contract/agent/protocol.ts';
+import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { LedgerEntryType } from '../../../contract/ledger.ts';
 import { omitUndefined } from '../../../values/omit-undefined.ts';
@@ -47,6 +48,7 @@ export class TurnEvents {
   private readonly stopper = new AbortController();
   private readonly outputs: string[] = [];
   private readonly drafts = new Map<string, string>();
+  private readonly proposed = new Map<string, string>();
   private recorded = 0;
 
   constructor(options: TurnEventsOptions) {
@@ -156,14 +158,18 @@ export class TurnEvents {
     const { id, agent, secret = Context.current().info.workflowExecution?.runId, planId, deps, gone } = this.options;
     const { store } = deps;
     const { leavesActionsToWorkflow = false } = this.options;
-    const submitProposalWithId = (proposalId: string): Promise<ProposalAnswer> =>
-      (leavesActionsToWorkflow ? judgeProposal : submitProposal)(
+    const submitProposalWithId = (proposalId: string): Promise<ProposalAnswer> => {
+      // Noted before the first wait, because proposals that arrive together are judged in any order.
+      this.proposed.set(proposalId, digestOf(proposal.action));
+      return (leavesActionsToWorkflow ? judgeProposal : submitProposal)(
         id,
         agent.spec,
         { ...proposal, id: proposalId },
         deriveDraftId(id, proposalId, secret ?? newId()),
         deps,
+        this.proposed,
       );
+    };
     // Programs number their proposals from 1 in each turn, and propose different actions after new instructions and in
     // each round. Earlier rounds come first, so that an action that is proposed again keeps its outcome.
     const rounds = Array.from({ length: (agent.round ?? 1) - 1 }, (_, index) => `round-${index + 2}`);
@@ -182,11 +188,17 @@ export class TurnEvents {
       if (decision?.outcome === 'rejected' && hasRounds(agent)) await this.returnWork(answer.draftId);
       return decision;
     }
-    const { reason, revoked = false, endsTurn = false, correction } = answer;
+    const { reason, revoked = false, endsTurn = false, correction, earlier } = answer;
     // A proposal that ended an earlier turn gets the same answer again, but must not end this turn too.
     const isKnown = agent.deferred?.some(({ proposalId }) => proposalId === proposal.id) ?? false;
     if (revoked || (endsTurn && !isKnown)) this.stopTurn();
-    return { type: 'decision', proposal: proposal.id, outcome: 'refused', reason, ...omitUndefined({ correction }) };
+    return {
+      type: 'decision',
+      proposal: proposal.id,
+      outcome: 'refused',
+      reason,
+      ...omitUndefined({ correction, earlier }),
+    };
   }
 }
 

@@ -31,6 +31,7 @@ import type { RetryIfUnavailable } from '../../../agent-runtime/turn-recorder.ts
 import { prepareAgentForTurn, type PriorQuestion } from '../../../agent-runtime/begin-turn.ts';
 import type { AgentWork } from './agent-work.ts';
 import { findLatestPlanForAgent, Redirections } from '../../../agent-runtime/clarified-plans.ts';
+import { startUnopenedActions } from './drafts.ts';
 import { consultOverseer } from './overseer.ts';
 import { runAgentProgram } from '../../../agent-runtime/run-agent-program.ts';
 import { withStoredLog } from '../../../agent-runtime/stored-log.ts';
@@ -57,6 +58,9 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
   // The agent has ended, or an earlier attempt completed the turn and only its result was lost.
   if (!isAgentWorking(agent) || agent.phase !== phase || agent.hasWorked) return agent;
   if (findSpentBudget(agent) !== undefined) return retrying(() => store.agents.update(id, askAboutBudget));
+  // A program that rewords such a proposal is told that the earlier one is open, so it has to be.
+  if (agent.spec.stage.agent.adapter === 'command')
+    await retrying(() => startUnopenedActions(agent.program?.waitsFor ?? [], agent.spec, store));
   const redirections = new Redirections(agent, store, head?.position);
   const { outcome, plan, error } = await runTurnProgram(
     id,

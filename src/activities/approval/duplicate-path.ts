@@ -1,0 +1,43 @@
+import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
+import { describeEarlierStatus } from '../../policy/agent/earlier-actions.ts';
+import { prependWarning } from '../../policy/approval/warnings.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import type { Store } from '../../store/open.ts';
+import { redactSecrets } from '../../values/secrets.ts';
+import { checkActionForApproval } from '../dispatch/admission.ts';
+import type { ApprovalPath } from './request-deps.ts';
+
+const MAX_NAMED = 3;
+
+/** Returns the path that `choose` finds. A restarted agent's possible duplicate needs an approver, who is warned. */
+export async function askAboutDuplicates(
+  { draftId, stage }: DispatchInput,
+  { agents }: Pick<Store, 'agents'>,
+  choose: (mustAsk: boolean) => Promise<ApprovalPath>,
+): Promise<ApprovalPath> {
+  const earlier = stage === undefined ? [] : await agents.listDuplicatedActions(draftId);
+  const path = await choose(earlier.length > 0);
+  if (earlier.length === 0) return path;
+  const named = nameDuplicates(earlier);
+  if (path.kind === 'refused')
+    return { ...path, reason: `${named} It needs approval, which can't be requested. ${path.reason}` };
+  if (path.kind !== 'asked') return path;
+  const text = `${named} The agent has been restarted since, and may not know that. If you approve this one, it runs as well.`;
+  return { ...path, question: prependWarning(path.question, { code: 'similar_action', text }) };
+}
+
+function nameDuplicates(earlier: readonly EarlierAction[]): string {
+  const completedFirst = earlier.toSorted(
+    (a, b) => Number(b.status === 'completed') - Number(a.status === 'completed'),
+  );
+  const sentences = completedFirst.slice(0, MAX_NAMED).map(({ actionId, action, status }) => {
+    // The kind's summary says what the action does, whatever the agent called it.
+    const admitted = checkActionForApproval(action);
+    const name = admitted.ok ? redactSecrets(admitted.summary) : action.kind;
+    return `Possible duplicate of “${name}”, which ${describeEarlierStatus(status)} (action ${actionId}).`;
+  });
+  const more = earlier.length - sentences.length;
+  if (more > 0) sentences.push(`This stage has ${countText(more, 'more similar action')}.`);
+  return sentences.join(' ');
+}

@@ -1,0 +1,54 @@
+import type { Action } from '../../contract/action.ts';
+import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import { truncate } from '../../contract/text.ts';
+import { isFinalStatus } from '../dispatch/draft-state.ts';
+
+// A restarted model rarely repeats itself word for word, and its framework may choose new IDs. Mandate can't tell such a
+// retry from a second action on the same target, so a person decides.
+
+const MAX_QUOTE_LENGTH = 1_000;
+
+/** One start of an agent's program, whether after a crash, for a new round or with new instructions. */
+export interface AgentAttempt {
+  /** The digest of each action that the program has proposed since it started, by proposal ID. */
+  readonly proposed: ReadonlyMap<string, string>;
+  /** The workflow IDs of the same stage in the runs that this run restarts. */
+  readonly predecessors: readonly string[];
+}
+
+export function mayDuplicate({ kind, target }: Action, { action, status }: EarlierAction): boolean {
+  return mayTakeEffect(status) && action.kind === kind && digestOf(action.target) === digestOf(target);
+}
+
+function mayTakeEffect(status: DraftStatus): boolean {
+  return status === 'completed' || !isFinalStatus(status);
+}
+
+/** Completes a sentence about an earlier action, for models and for approvers. */
+export function describeEarlierStatus(status: DraftStatus): string {
+  if (status === 'completed') return 'already ran';
+  if (status === 'executing') return 'has already started';
+  if (status === 'needs_reconciliation') return 'may already have run';
+  if (status === 'rejected') return 'was rejected';
+  if (status === 'completed_with_error') return 'failed';
+  return isFinalStatus(status) ? 'ended without running' : 'may still run';
+}
+
+/** Many programs pass only the reason on to their model, so it repeats the details. */
+export function explainTakenId({ action, status, receipt, reason }: EarlierAction): string {
+  const sentences = [
+    `Another action was already proposed with this id. It ${describeEarlierStatus(status)}: ${quoteJson(action)}.`,
+    ...(receipt === undefined ? [] : [`Receipt: ${quoteJson(receipt)}.`]),
+    ...(reason === undefined ? [] : [`Reason: ${quoteJson(reason)}.`]),
+    mayTakeEffect(status) || status === 'rejected'
+      ? "If you meant that action, don't propose it again. Use a new id only for a different action."
+      : 'Use a new id for this proposal.',
+  ];
+  return sentences.join(' ');
+}
+
+function quoteJson(value: unknown): string {
+  return truncate(JSON.stringify(value), MAX_QUOTE_LENGTH);
+}

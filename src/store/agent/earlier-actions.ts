@@ -1,0 +1,73 @@
+import type { Kysely } from 'kysely';
+import type { Action } from '../../contract/action.ts';
+import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
+import { explainTakenId, mayDuplicate, type AgentAttempt } from '../../policy/agent/earlier-actions.ts';
+import type { ProposalAnswer } from '../../policy/agent/proposal.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
+import type { Tables } from '../database/tables.ts';
+
+/** Answers a proposal whose ID belongs to another one. `draftId` is null if that one was refused. */
+export async function refuseTakenId(db: Kysely<Tables>, draftId: string | null): Promise<ProposalAnswer> {
+  const [earlier] = draftId === null ? [] : await readEarlierActions(db, [draftId]);
+  const reason =
+    earlier === undefined
+      ? 'Another action was already proposed with this id. Use a new id for each proposal.'
+      : explainTakenId(earlier);
+  return { outcome: 'refused', isNameTaken: true, reason, ...omitUndefined({ earlier }) };
+}
+
+/** Adds the actions of earlier attempts that a new proposal may duplicate to its answer. */
+export async function markPossibleDuplicate(
+  db: Kysely<Tables>,
+  id: string,
+  action: Action,
+  answer: ProposalAnswer,
+  attempt: AgentAttempt | undefined,
+): Promise<ProposalAnswer> {
+  if (answer.outcome !== 'accepted' || attempt === undefined) return answer;
+  const rows = await db
+    .selectFrom('proposals')
+    .select(['agentId', 'name', 'digest', 'draftId'])
+    .where('agentId', 'in', [id, ...attempt.predecessors])
+    .execute();
+  // A program that repeats a proposal gets its outcome, so it knows about that action. In a new run, it doesn't.
+  const unrepeated = rows.filter(
+    ({ agentId, name, digest }) => agentId !== id || attempt.proposed.get(name) !== digest,
+  );
+  const draftIds = unrepeated.flatMap(({ draftId }) => draftId ?? []);
+  const earlier = await readEarlierActions(db, draftIds);
+  const duplicateOf = earlier.filter((each) => mayDuplicate(action, each)).map(({ actionId }) => actionId);
+  return duplicateOf.length === 0 ? answer : { ...answer, duplicateOf };
+}
+
+/** Returns the actions that a draft may duplicate, in their current state. */
+export async function readDuplicatedActions(db: Kysely<Tables>, draftId: string): Promise<EarlierAction[]> {
+  const row = await db.selectFrom('proposals').select('answer').where('draftId', '=', draftId).executeTakeFirst();
+  const answer = row && (JSON.parse(row.answer) as ProposalAnswer);
+  return answer?.outcome === 'accepted' ? readEarlierActions(db, answer.duplicateOf ?? []) : [];
+}
+
+async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<EarlierAction[]> {
+  if (draftIds.length === 0) return [];
+  const rows = await db
+    .selectFrom('proposals')
+    .leftJoin('requests', 'requests.id', 'proposals.draftId')
+    .select(['proposals.request', 'requests.state'])
+    .where('proposals.draftId', 'in', draftIds)
+    .orderBy('requests.createdAt', 'desc')
+    .execute();
+  return rows.flatMap(({ request, state }): EarlierAction[] => {
+    const draft = state === null ? undefined : (JSON.parse(state) as RequestState).draft;
+    if (draft !== undefined) {
+      const details = omitUndefined({ receipt: draft.receipt, reason: draft.error });
+      return [{ actionId: draft.request.draftId, action: currentAction(draft), status: draft.status, ...details }];
+    }
+    if (request === null) return [];
+    // The action's workflow hasn't stored its request yet.
+    const { draftId, action } = JSON.parse(request) as DispatchRequest;
+    return [{ actionId: draftId, action, status: 'pending' }];
+  });
+}
