@@ -79,7 +79,7 @@ async function isStillPaused(
   { store }: CallDeps,
 ): Promise<boolean> {
   if (attemptDigest !== undefined || given.waitSeconds > 0 || draft.deferred?.result !== 'frozen') return false;
-  const stop = await store.claims.findStopOfEffects(draft.request);
+  const stop = await store.claims.findStopOfEffects({ ...draft.request, ...currentAction(draft) });
   return stop !== undefined && stop.kind !== 'revoked';
 }
 

@@ -245,9 +245,10 @@ export function createEffectClaimQueries(database: Database) {
       return row && toClaim(row);
     },
 
-    /** Returns what prevents the effects of an agent in a run. Every claim checks it again. */
-    findStopOfEffects: (subject: { readonly run: string; readonly agent: string }): Promise<Stop | undefined> =>
-      database.read((db) => findEffectStop(db, subject)),
+    /** Returns what prevents the effects of an agent in a run. Only with the action does it find a tool's pause. */
+    findStopOfEffects: (
+      subject: { readonly run: string; readonly agent: string } & Partial<Aimed>,
+    ): Promise<Stop | undefined> => database.read((db) => findEffectStop(db, subject)),
 
     /** Returns running effects and unknown outcomes, the oldest first. */
     async listUnsettled(): Promise<Claim[]> {
