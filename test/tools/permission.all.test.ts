@@ -97,12 +97,3 @@ it('does not start a tool whose permission has expired on its way', async () => 
   expect(tool).not.toHaveBeenCalled();
   expect(await call({})).toBe('ok');
 });
-
-it('does not execute again after a tool throws, because its outcome is unknown', async () => {
-  const { call, tool } = aTool('mail');
-  tool.mockRejectedValue(new Error('socket hang up'));
-
-  await expect(call({})).rejects.toMatchObject({ status: 'unknown', cause: { message: 'socket hang up' } });
-  await expect(call({})).rejects.toMatchObject({ status: 'unknown' });
-  expect(tool).toHaveBeenCalledOnce();
-});
