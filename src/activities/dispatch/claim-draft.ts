@@ -177,6 +177,7 @@ function applyRefusal(draft: DraftLifecycle, { result, error, errorCause = { cod
       return draft.expireDraft();
     case 'revoked':
     case 'run_ended':
+    case 'replaced':
       return draft.endWithoutExecution('cancelled', { error, errorCause });
     case 'rejected':
       return draft.endWithoutExecution('rejected', { error, errorCause });

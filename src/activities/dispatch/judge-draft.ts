@@ -31,7 +31,14 @@ export interface ExecutableDraft {
 /** The reason why a draft cannot be executed as approved. Nothing was used up. */
 export interface DraftRefusal {
   readonly result:
-    'verify_failed' | 'expired' | 'refused_non_delegable' | 'revoked' | 'run_ended' | 'not_covered' | 'rejected';
+    | 'verify_failed'
+    | 'expired'
+    | 'refused_non_delegable'
+    | 'revoked'
+    | 'run_ended'
+    | 'replaced'
+    | 'not_covered'
+    | 'rejected';
   readonly error: string;
   readonly errorCause?: ErrorCause;
 }
@@ -84,16 +91,29 @@ async function judgeWithCheck(
   return { ok: true, action, attestations: lifted.attestations };
 }
 
-/** Refuses an action whose governed run has ended. A standalone action may name any run, so it isn't checked. */
+/**
+ * Refuses an action whose governed run has ended, or has approved a possible duplicate in its place. A standalone action
+ * may name any run, so it isn't checked.
+ */
 export async function checkProposingRun(draftId: string, deps: ExecutorDeps): Promise<DraftRefusal | undefined> {
   const proposer = await deps.store.agents.findProposingAgent(draftId);
   if (proposer === undefined) return undefined;
   const { runId } = proposer.spec;
-  if (!(await deps.hasRunEnded(runId))) return undefined;
+  if (!(await deps.hasRunEnded(runId))) return checkReplacement(draftId, deps);
   return {
     result: 'run_ended',
     error: `The action was not executed, because run ${runId} has ended. Start a new run.`,
     errorCause: { code: 'run_ended' },
+  };
+}
+
+async function checkReplacement(draftId: string, { store }: ExecutorDeps): Promise<DraftRefusal | undefined> {
+  const id = await store.agents.findReplacementId(draftId);
+  if (id === undefined) return undefined;
+  return {
+    result: 'replaced',
+    error: `The action was not executed, because a possible duplicate (action ${id}) was approved first, and this request didn't warn of it.`,
+    errorCause: { code: 'duplicate_approved' },
   };
 }
 

@@ -15,6 +15,7 @@ const ActionErrorCode = z.enum([
   'rules_changed',
   'overtaken',
   'already_done',
+  'duplicate_approved',
   'cancelled_undecided',
   'cancelled_unstarted',
   'run_ended',

@@ -3,6 +3,7 @@ import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { truncate } from '../../contract/text.ts';
+import type { RequestState } from '../approval/request-state.ts';
 import { isFinalStatus } from '../dispatch/draft-state.ts';
 
 // A restarted model rarely repeats itself word for word, and its framework may choose new IDs. Mandate can't tell such a
@@ -20,6 +21,19 @@ export interface AgentAttempt {
 
 export function mayDuplicate({ kind, target }: Action, { action, status }: EarlierAction): boolean {
   return mayTakeEffect(status) && action.kind === kind && digestOf(action.target) === digestOf(target);
+}
+
+/**
+ * Returns whether a possible duplicate was approved while the original still waited. Only the duplicate's request has a
+ * warning, so only its approvers can agree to both.
+ */
+export function takesPlaceOf(duplicate: RequestState, original: RequestState): boolean {
+  const [warned, unwarned] = [duplicate.question?.approval, original.question?.approval];
+  if (warned?.status !== 'approved' || unwarned === undefined) return false;
+  if (duplicate.draft === undefined || !mayTakeEffect(duplicate.draft.status)) return false;
+  if ((warned.endedAtMs ?? 0) > (unwarned.endedAtMs ?? Infinity)) return false;
+  const warnedIds = warned.approvals.map(({ by }) => by);
+  return unwarned.status !== 'approved' || unwarned.approvals.some(({ by }) => !warnedIds.includes(by));
 }
 
 function mayTakeEffect(status: DraftStatus): boolean {

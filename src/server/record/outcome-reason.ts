@@ -31,6 +31,7 @@ const REPLACEMENTS: Phrases = {
 /** These only summarize it. */
 const SUMMARIES: Phrases = {
   rejected_earlier: 'the same thing was rejected earlier',
+  duplicate_approved: 'a possible duplicate was approved first',
   undecided: 'no decision before the deadline',
   start_overdue: "it didn't start in time",
   workflow_terminated: 'it was stopped before it started',

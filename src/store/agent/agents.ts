@@ -17,7 +17,7 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { addToTally, tallyAgentChange } from '../overview/tallies.ts';
 import { createAgentActionQueries } from './actions.ts';
-import { markPossibleDuplicate, readDuplicatedActions, refuseTakenId } from './earlier-actions.ts';
+import { markPossibleDuplicate, readDuplicatedActions, readReplacementId, refuseTakenId } from './earlier-actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
 
@@ -131,6 +131,9 @@ export function createAgents(database: Database) {
 
     listDuplicatedActions: (draftId: string): Promise<EarlierAction[]> =>
       database.read((db) => readDuplicatedActions(db, draftId)),
+
+    findReplacementId: (draftId: string): Promise<string | undefined> =>
+      database.read((db) => readReplacementId(db, draftId)),
 
     async get(id: string): Promise<AgentRecord | undefined> {
       const row = await database.read((db) =>

@@ -2,7 +2,7 @@ import type { Kysely } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import type { EarlierAction } from '../../contract/agent/protocol.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
-import { explainTakenId, mayDuplicate, type AgentAttempt } from '../../policy/agent/earlier-actions.ts';
+import { explainTakenId, mayDuplicate, takesPlaceOf, type AgentAttempt } from '../../policy/agent/earlier-actions.ts';
 import type { ProposalAnswer } from '../../policy/agent/proposal.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
@@ -48,6 +48,30 @@ export async function readDuplicatedActions(db: Kysely<Tables>, draftId: string)
   const row = await db.selectFrom('proposals').select('answer').where('draftId', '=', draftId).executeTakeFirst();
   const answer = row && (JSON.parse(row.answer) as ProposalAnswer);
   return answer?.outcome === 'accepted' ? readEarlierActions(db, answer.duplicateOf ?? []) : [];
+}
+
+/** Returns the ID of a possible duplicate that has taken the place of an approved draft. */
+export async function readReplacementId(db: Kysely<Tables>, draftId: string): Promise<string | undefined> {
+  const proposals = await db
+    .selectFrom('proposals')
+    .select('answer')
+    .where('agentId', '=', db.selectFrom('proposals').select('agentId').where('draftId', '=', draftId))
+    .execute();
+  const duplicateIds = proposals
+    .map(({ answer }) => JSON.parse(answer) as ProposalAnswer)
+    .flatMap((answer) =>
+      answer.outcome === 'accepted' && answer.duplicateOf?.includes(draftId) ? answer.draftId : [],
+    );
+  if (duplicateIds.length === 0) return undefined;
+
+  const rows = await db
+    .selectFrom('requests')
+    .select('state')
+    .where('id', 'in', [draftId, ...duplicateIds])
+    .execute();
+  const states = rows.map(({ state }) => JSON.parse(state) as RequestState);
+  const original = states.find(({ requestId }) => requestId === draftId);
+  return original && states.find((state) => state !== original && takesPlaceOf(state, original))?.requestId;
 }
 
 async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<EarlierAction[]> {

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import type { InboxItem } from '../../../src/contract/approval/request.ts';
-import { agentWorkflowId } from '../../../src/contract/ids.ts';
+import { actionWorkflowId, agentWorkflowId } from '../../../src/contract/ids.ts';
 import { replaceConfiguredKinds } from '../../../src/kinds/table.ts';
 import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import { processProposal } from '../../../src/policy/agent/proposal.ts';
@@ -217,6 +217,23 @@ describe('a possible duplicate', () => {
       { onTimeout: 'approve' },
       { onTimeout: 'reject' },
     ]);
+  });
+
+  it.each([
+    { by: 'ben', status: 'cancelled', paid: [40] },
+    { by: 'ana', status: 'completed', paid: [40, 40] },
+  ])('that ana approves first leaves the original $status if $by approves it', async ({ by, status, paid }) => {
+    const agent = await Refunder.start({ approval: { approvers: [{ id: 'ana' }, { id: 'ben' }] } });
+    await agent.refund('call-1', 'wet box');
+    const { requestId } = await agent.request();
+    await agent.restart();
+    await agent.refund('call-2', 'damaged items');
+    await castVote(client, (await agent.request(requestId)).requestId, { by: 'ana', verdict: 'approve' });
+    await agent.decision('call-2');
+    await castVote(client, requestId, { by, verdict: 'approve' });
+
+    expect(await mandate.client.workflow.getHandle(actionWorkflowId(requestId)).result()).toMatchObject({ status });
+    expect(agent.paid).toEqual(paid);
   });
 
   it('is never covered by a standing approval', async () => {
