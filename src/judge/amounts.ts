@@ -1,10 +1,11 @@
 import type { JsonObject } from '../contract/json.ts';
 import type { RequestRow } from '../contract/request-table.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
+import { findFormats, UNREAD_FACTS } from './display/formats.ts';
 import type { ShowField } from './rule-line.ts';
 import type { RuleSet } from './loaded-rules.ts';
 import { findCurrency, formatField, hasOtherCurrency } from './show.ts';
-import { findShow, listToolLines } from './tool-rules.ts';
+import { listToolLines } from './tool-rules.ts';
 
 export type RowAmounts = Pick<RequestRow, 'amount' | 'requestedAmount' | 'currency'>;
 
@@ -19,9 +20,9 @@ export interface ReportedCall {
 }
 
 /** Returns the amounts in a call's row. Reads no facts, not even a currency, because they stay out of exports. */
-export function findAmounts({ tool, requested, approved, line }: ReportedCall, rules: RuleSet): RowAmounts {
-  const show = findShow({ tool, input: requested }, rules, line);
-  const field = findMoneyField(show) ?? findSharedMoneyField(tool, approved, rules);
+export function findAmounts(call: ReportedCall, rules: RuleSet): RowAmounts {
+  const { requested, approved } = call;
+  const field = findAmountField(call, rules);
   if (field === undefined) return {};
   const [before, after] = [
     formatField(field, { input: requested }, 'UTC'),
@@ -41,15 +42,15 @@ function findMoneyField(show: readonly ShowField[] = []): ShowField | undefined 
   return show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
 }
 
-/**
- * `show` is written for approvers, so it is often only on a rule that a small, allowed payment doesn't match. If the
- * tool's rules disagree about the argument or its unit, no amount is better than a wrong one.
- */
-function findSharedMoneyField(tool: string, input: JsonObject, rules: RuleSet): ShowField | undefined {
-  const [first, ...others] = listToolLines(tool, rules).flatMap(({ show }) => findMoneyField(show) ?? []);
-  const agrees = ({ path, currency, isInCents }: ShowField): boolean =>
-    path === first?.path && currency === first?.currency && isInCents === first?.isInCents;
-  return first !== undefined && others.every(agrees) && !hasOtherCurrency(first, input) ? first : undefined;
+function findAmountField({ tool, requested, approved, line }: ReportedCall, rules: RuleSet): ShowField | undefined {
+  const formats = findFormats({ tool, input: requested, context: UNREAD_FACTS }, rules, line);
+  const own = findMoneyField(formats.filter(({ isShared }) => !isShared));
+  if (own !== undefined) return own;
+
+  // If the rules disagree about which argument is the amount, a fee could end up in the total.
+  const paths = new Set(listToolLines(tool, rules).flatMap(({ show }) => findMoneyField(show)?.path ?? []));
+  if (paths.size !== 1) return undefined;
+  return findMoneyField(formats.filter((field) => paths.has(field.path ?? '') && !hasOtherCurrency(field, approved)));
 }
 
 /** A row has one currency, so it omits the requested amount if approvers have changed that too. */

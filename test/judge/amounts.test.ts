@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { findAmounts } from '../../src/judge/amounts.ts';
-import { loadRulesText, RULES_FILE } from '../../src/rules/file.ts';
+import { loadRulesText, parseCodingAgentRules, RULES_FILE } from '../../src/rules/file.ts';
 
 const IN_CENTS = '{ money: input.amount, currency: EUR, cents: true }';
 
@@ -26,4 +26,43 @@ allow:
   );
 
   expect(amounts).toEqual(expected);
+});
+
+const EUROS = { amount: '0.80', currency: 'EUR' };
+
+function reportRefund(rules: string, line: number) {
+  const input = { region: 'us', amount: 80 };
+  const text = `version: 2\nallow: [{ tool: refund }]\nask:\n${rules}`;
+  return findAmounts(
+    { tool: 'refund', requested: input, approved: input, line },
+    parseCodingAgentRules(RULES_FILE, text),
+  );
+}
+
+const askIf = (when: string, field = IN_CENTS) => `  - { tool: refund, when: '${when}', show: { Amount: ${field} } }\n`;
+
+it.each([
+  ['input.region == "eu"', {}],
+  ['input.region == "eu" && input.amount > 100', {}],
+  ['input.region == "us" && input.amount > 100', EUROS],
+  ['context.region == "eu"', {}],
+  ['!has(context.state) && input.amount > 100', {}],
+  ['context.isNew || input.amount > 100', EUROS],
+  ['input.amount > context.limit', EUROS],
+  ['input.region == "eu" && input.amount > context.limit', {}],
+  ['now < timestamp("2020-01-01T00:00:00Z")', EUROS],
+  ['input.region == "eu" && now < timestamp("2020-01-01T00:00:00Z")', {}],
+])('reports an allowed US refund beside a rule for %s as %j', (when, expected) => {
+  expect(reportRefund(askIf(when), 2)).toEqual(expected);
+});
+
+it('takes the unit from the rule that decided, even if it reads facts', () => {
+  expect(reportRefund(askIf('context.region == "eu"'), 4)).toEqual(EUROS);
+});
+
+it("ignores another unit only if its rule certainly doesn't match", () => {
+  const dollars = askIf('input.amount > 100', '{ money: input.amount, currency: USD }');
+
+  expect(reportRefund(askIf('input.region == "eu"') + dollars, 2)).toEqual({ amount: '80.00', currency: 'USD' });
+  expect(reportRefund(askIf('context.region == "eu"') + dollars, 2)).toEqual({});
 });
