@@ -211,6 +211,17 @@ describeOnSharedDatabases('the waiting calls of a session', (useDatabase) => {
       expect(await readStatus(id)).toBe('cancelled');
     });
 
+    it("hide the first session's arguments from one that has taken the action over", async () => {
+      const key = randomUUID();
+      const { id } = await refund(900, { key, session: randomUUID(), later: false, context: undefined });
+      await decide(id, { edits: { amount: 90 } });
+      expect(await refund(90, { key, later: false, context: undefined })).toMatchObject({ status: 'run', id });
+
+      const { continuing } = await withdraw({ actionId: id });
+
+      expect(continuing).toEqual([{ actionId: id, tool: 'refund', callId: '' }]);
+    });
+
     it('show each session only its own arguments, and still run for the one that stays', async () => {
       const [key, other] = [randomUUID(), randomUUID()];
       const { id } = await refund(900, { key, session: other, context: undefined });
