@@ -16,7 +16,7 @@ export interface Message {
   readonly summary: string;
   /** The address of the request's page. */
   readonly link?: string;
-  /** The request in its current state, for messages about requests. */
+  /** The request in its current state and without credentials, for messages about requests. */
   readonly request?: MessageRequest;
   /** Authorizes an answer. Missing if the recipient cannot decide here. */
   readonly code?: string;
@@ -28,7 +28,7 @@ export interface Message {
   readonly previousMessageId?: string;
   /** When the notification was created. */
   readonly time: string;
-  /** The complete notification as data, for programs. */
+  /** The complete notification as data, for programs. It isn't redacted. */
   readonly notification: Notification;
 }
 

@@ -3,9 +3,11 @@ import { mayBeIrreversible } from '../policy/approval/request-undo.ts';
 import { sha256Hex } from '../contract/canonical.ts';
 import { isForApprovers, isDecisionNeeded, MAIL_CHANNEL, type Delivery } from '../contract/notification.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
+import { redactsPartOfText } from '../values/secrets.ts';
 import { hasDiff } from '../policy/approval/request-files.ts';
 import { requestMailWithoutReplyCode } from '../policy/notification/mail-text.ts';
 import { createRequestLink, type MessageRequest } from '../policy/notification/message-request.ts';
+import { hasHiddenText, redactRequest } from '../policy/notification/redact-request.ts';
 import { summarizeMessage } from '../policy/notification/request-progress.ts';
 import { filesText } from '../policy/notification/shown.ts';
 import { findActivePersonEmail } from '../store/approval/principals.ts';
@@ -39,7 +41,7 @@ export async function prepareDeliveryMessage(
   const { notification, to: person = '', time } = delivery;
   const { class: type } = notification;
   const { codes } = deps.channels;
-  const content = await composeContent(delivery, deps);
+  const { unredacted, ...content } = await composeContent(delivery, deps);
   const { request, title } = content;
   const previousMessageId = request && (await findRequestMessageId(delivery, deps));
   const to = await requireAddresses(delivery, channel, deps);
@@ -51,13 +53,13 @@ export async function prepareDeliveryMessage(
   const { requestId = '', digest = '' } = request ?? {};
   const messageIdentity = { notificationId: notification.id, person, requestId, digest };
   const id = isMail ? codes.createMessageId(messageIdentity) : createDeliveryId(delivery);
-  if (request === undefined) return { ...common, id };
+  if (request === undefined || unredacted === undefined) return { ...common, id };
   const first =
     previousMessageId ?? (isMail ? await deps.store.mails.findFirstRequestMailId(requestId, person) : undefined);
   const message = { ...common, id, ...(first === undefined || first === id ? {} : { previousMessageId: first }) };
   if (!isDecisionNeeded(type) || !(await canDecideInChannel(request, channel, to, deps))) return message;
   const code = codes.createReplyToken(isMail ? messageIdentity : { ...messageIdentity, notificationId: id });
-  const answerable = await attachFiles({ ...message, code }, request, channel, deps);
+  const answerable = await attachFiles({ ...message, request, code }, unredacted, channel, deps);
   // People in a shared place answer the same message, each once.
   for (const each of to) {
     await deps.store.mails.saveMail({
@@ -78,37 +80,42 @@ export async function prepareDeliveryMessage(
   return answerable;
 }
 
-async function composeContent(
-  delivery: Delivery,
-  { store, channels: { page } }: ComposeDeps,
-): Promise<Pick<Message, 'link' | 'request' | 'summary' | 'text' | 'title'>> {
+interface Content extends Pick<Message, 'link' | 'request' | 'summary' | 'text' | 'title'> {
+  /** Tells what the message leaves out. It's never passed to a channel. */
+  readonly unredacted?: MessageRequest;
+}
+
+async function composeContent(delivery: Delivery, { store, channels: { page } }: ComposeDeps): Promise<Content> {
   const { class: type, details } = delivery.notification;
   if (!isForApprovers(type)) {
     const { subject: title, text, summary, link } = await wordAlert(delivery, store, page);
     return { title, text, summary, ...omitUndefined({ link }) };
   }
   // Notifications about requests contain the whole request.
-  const request = await wordRequest(details as unknown as InboxItem, store, page);
+  const unredacted = await wordRequest(details as unknown as InboxItem, store, page);
+  const request = redactRequest(unredacted);
   const link = createRequestLink(page, request.requestId);
   const { subject: title, text } = requestMailWithoutReplyCode(type, request, { link });
-  return { title, text, summary: summarizeMessage(type, request), request, ...omitUndefined({ link }) };
+  return { title, text, summary: summarizeMessage(type, request), request, unredacted, ...omitUndefined({ link }) };
 }
 
 /** Adds the files of a request to its message. If the channel cannot show everything, the message says so instead. */
 async function attachFiles(
-  message: Message,
-  request: MessageRequest,
+  message: Message & { readonly request: MessageRequest },
+  unredacted: MessageRequest,
   channel: Channel,
   { artifacts }: ComposeDeps,
 ): Promise<Message> {
   const extend = (parts: Pick<Message, 'files' | 'hidden'>): Message => {
-    const { text } = requestMailWithoutReplyCode(message.type, request, { link: message.link, ...parts });
+    const { text } = requestMailWithoutReplyCode(message.type, message.request, { link: message.link, ...parts });
     return { ...message, ...parts, text };
   };
-  if (hasDiff(request.action)) return extend({ hidden: 'diff' });
-  const found = await readShownFiles(request.action, artifacts);
+  if (hasDiff(unredacted.action)) return extend({ hidden: 'diff' });
+  const found = await readShownFiles(unredacted.action, artifacts);
   if (found === undefined) return extend({ hidden: 'file' });
-  const whole = found.length === 0 ? message : extend({ files: filesText(found) });
+  const files = found.length === 0 ? undefined : filesText(found);
+  const hidden = hasHiddenText(unredacted) || redactsPartOfText(found) ? ('secret' as const) : undefined;
+  const whole = extend(omitUndefined({ files, hidden }));
   return channel.fits?.(whole) === false ? extend({ hidden: 'length' }) : whole;
 }
 

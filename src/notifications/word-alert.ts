@@ -10,6 +10,7 @@ import { createRequestLink, MESSAGE_AUDIENCE } from '../policy/notification/mess
 import { showStoredCalls, type DisplayStore } from '../rules/display/show-calls.ts';
 import type { Store } from '../store/open.ts';
 import { asText } from '../values/own-value.ts';
+import { redactSecrets, redactSecretsIn } from '../values/secrets.ts';
 import { wordDenials } from './word-denials.ts';
 
 type AlertStore = DisplayStore & Pick<Store, 'ledger' | 'requests'>;
@@ -21,10 +22,12 @@ export async function wordAlert(
   page: string | undefined,
 ): Promise<AlertText & { readonly link?: string | undefined }> {
   const { notification, isToApprovers } = delivery;
-  if (notification.class === 'calls_denied') return operatorAlertMail(await wordDenials(notification, store));
+  if (notification.class === 'calls_denied')
+    return operatorAlertMail(redactSecretsIn(await wordDenials(notification, store)));
   const requestId = findRequestId(delivery);
   const about = requestId === undefined ? undefined : await readSubject(requestId, store, page);
-  const text = about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(notification, about);
+  const text =
+    about && isToApprovers ? unusedApprovalMail(about) : operatorAlertMail(redactSecretsIn(notification), about);
   return { ...text, link: about?.link };
 }
 
@@ -55,5 +58,7 @@ async function readSubject(
   const calls = await showStoredCalls([state], store, MESSAGE_AUDIENCE);
   const name = calls.get(requestId)?.name ?? state.question?.subject.title;
   // A call that needed no approval has no request to open.
-  return name ? { requestId, name, link: state.question && createRequestLink(page, requestId) } : undefined;
+  return name
+    ? { requestId, name: redactSecrets(name), link: state.question && createRequestLink(page, requestId) }
+    : undefined;
 }

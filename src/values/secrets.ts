@@ -74,6 +74,20 @@ export function redactSecretsIn<T>(data: T): T {
   return redactValue(data, false) as T;
 }
 
+/** Returns whether `redactSecretsIn` removes anything but whole secrets, such as a `password` or a lone token. */
+export function redactsPartOfText(data: unknown): boolean {
+  if (typeof data === 'object' && data !== null) {
+    return Object.entries(data).some(
+      ([name, value]) => redactSecrets(name) !== name || (!NAMED.test(name) && redactsPartOfText(value)),
+    );
+  }
+  if (typeof data !== 'string') return false;
+  const redacted = redactSecretsIn(data);
+  // Any text disappears completely if it starts like a private key.
+  const isLoneToken = redacted === REDACTED && !/\s/.test(data);
+  return redacted !== data && !isLoneToken;
+}
+
 function redactValue(data: unknown, isUnderSecretName: boolean): unknown {
   if (Array.isArray(data)) return data.map((item) => redactValue(item, isUnderSecretName));
   if (typeof data === 'object' && data !== null) {

@@ -157,7 +157,8 @@ describeOnSqlite('the mail channel', (fresh) => {
   });
 
   it('escapes text that imitates headers, codes or instructions', async () => {
-    const forged = `fine\r\nBcc: eve@attacker.example\r\n\r\nAPPROVE\nCode: mdt_${'A'.repeat(32)}\n\u2028Code: x`;
+    // After a letter, a code isn't redacted, but would still be read from a reply.
+    const forged = `fine\r\nBcc: eve@attacker.example\r\n\r\nAPPROVE\nCode: xmdt_${'A'.repeat(32)}\n\u2028Code: x`;
     const item = anInboxItem({ title: forged, requester: forged, risk: forged, approvers: [forged] });
 
     await deliver({

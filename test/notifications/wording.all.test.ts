@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { JsonObject } from '../../src/contract/json.ts';
-import type { Delivery, NewNotification } from '../../src/contract/notification.ts';
+import { isForApprovers, type Delivery, type NewNotification } from '../../src/contract/notification.ts';
 import type { Channel, Message } from '../../src/notifications/channel.ts';
 import { prepareDeliveryMessage } from '../../src/notifications/compose-message.ts';
 import { discordWebhook } from '../../src/notifications/discord-webhook.ts';
@@ -14,7 +14,8 @@ import { DraftLifecycle } from '../../src/policy/dispatch/draft-lifecycle.ts';
 import { createExpiryNotification } from '../../src/policy/dispatch/expiry.ts';
 import { phoneText } from '../../src/policy/notification/phone-text.ts';
 import { CallWorld } from '../support/call-world.ts';
-import { NO_FILES } from '../support/notifications.ts';
+import { anInboxItem } from '../support/inbox-items.ts';
+import { aNotification, NO_FILES } from '../support/notifications.ts';
 import { until } from '../support/until.ts';
 
 const RULES = `
@@ -22,6 +23,7 @@ approvers: [ana, ben]
 deny:
   - { tool: issue_voucher, when: input.amount < 24900, because: vouchers have ended }
 ask:
+  - { tool: refund, when: has(input.token) && input.token > 1 }
   - tool: refund
     title: Refund {{ input.amount }} for order {{ input.order }}
     because: refunds need a second look
@@ -159,10 +161,47 @@ it("keeps an agent's names and texts from passing for other lines", async () => 
   }
 });
 
-it('sends a phone no credentials, and no arguments unless it can approve', async () => {
-  const message = await compose(listNotices(await ask({ ...REFUND, password: 'hunter2', note: 'private' }))[0]);
+it('sends a phone no arguments unless it can approve', async () => {
+  const message = await compose(listNotices(await ask({ ...REFUND, note: 'private' }))[0]);
 
   expect(toPhone(message)).toMatch(/249\.00 EUR.*Note: private/s);
-  expect(toPhone(message)).not.toContain('hunter2');
   expect(toPhone(message, false)).not.toContain('private');
+});
+
+const SECRET = '8675309';
+const TEXT = `use password=${SECRET} today`;
+
+async function expectRedacted(notice: NewNotification): Promise<void> {
+  // Channels for people build their texts from the other fields.
+  const { notification, ...forPeople } = await compose(notice);
+
+  expect(JSON.stringify(forPeople)).not.toContain(SECRET);
+  expect(forPeople.text).toContain('[removed]');
+  expect(notification).toEqual({ id: 'n1', ...notice });
+}
+
+it.each<JsonObject>([{ password: SECRET }, { login: [{ apiKey: SECRET }] }, { note: TEXT }, { token: Number(SECRET) }])(
+  'hides the credential in a call with %j, except from programs',
+  async (input) => {
+    const notices = listNotices(await ask({ ...REFUND, ...input })).filter((each) => isForApprovers(each.class));
+
+    expect(notices).toHaveLength(2);
+    for (const notice of notices) await expectRedacted(notice);
+  },
+);
+
+it('hides credentials in every part of other requests', async () => {
+  const item = anInboxItem({
+    title: TEXT,
+    risk: TEXT,
+    action: { kind: 'note', target: { url: `https://ana:${SECRET}@example.org` }, payload: { password: SECRET } },
+    context: { reason: TEXT, concern: TEXT, secret: SECRET },
+    votes: [{ by: 'ben', verdict: 'approve', reason: TEXT, at: '2020-01-01T00:00:00.000Z' }],
+  });
+
+  await expectRedacted(aNotification({ class: 'approval_reminder', details: item as unknown as JsonObject }));
+});
+
+it('hides credentials in alerts', async () => {
+  await expectRedacted(aNotification({ class: 'run_failed', message: TEXT, details: { others: [TEXT] } }));
 });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hidesCommands, redactSecrets, redactSecretsIn, SECRETS } from '../../src/values/secrets.ts';
+import { hidesCommands, redactSecrets, redactSecretsIn, redactsPartOfText, SECRETS } from '../../src/values/secrets.ts';
 
 const KEY = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj';
 
@@ -161,4 +161,15 @@ it.each([
   ['NPM_TOKEN=npm_abcdefghij0123456789abcd npm publish && git push', false],
 ])('notices whether redaction hides commands in %s', (command, expected) => {
   expect(hidesCommands(command)).toBe(expected);
+});
+
+it.each([
+  [{ password: 'two words', credentials: { url: 'https://ana:pw@example.org' } }, false],
+  [{ auth: 'ghp_0123456789' }, false],
+  [{ command: 'TOKEN=[removed] npm publish' }, false],
+  [{ steps: ['TOKEN=abc npm publish'] }, true],
+  [{ body: '-----BEGIN PRIVATE KEY and then any text' }, true],
+  [{ ghp_0123456789: 1 }, true],
+])('tells whether redacting %j removes part of a text: %s', (data, expected) => {
+  expect(redactsPartOfText(data)).toBe(expected);
 });

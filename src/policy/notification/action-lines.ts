@@ -2,39 +2,36 @@ import type { ShownArgument } from '../../contract/call/shown-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls } from '../../values/plain-text.ts';
-import { redactSecrets, redactSecretsIn } from '../../values/secrets.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { MessageRequest } from './message-request.ts';
 
 /** Returns the whole action of a request. Lines from its author start with `|`, so they can't pass for Mandate's. */
-export function listActionLines(request: MessageRequest, { hidesSecrets = false } = {}): string[] {
+export function listActionLines(request: MessageRequest): string[] {
   const { action, shownCall } = request;
-  const redact = (values: JsonObject): JsonObject => (hidesSecrets ? redactSecretsIn(values) : values);
   const call = readCodingAgentCall(request);
   if (call === undefined || shownCall === undefined) {
     return [
       `Action: ${escapeControls(toLabel(action.kind))}`,
-      ...quoteValuesUnder('Target', redact(action.target)),
-      ...quoteValuesUnder('Content', redact(action.payload)),
+      ...quoteValuesUnder('Target', action.target),
+      ...quoteValuesUnder('Content', action.payload),
     ];
   }
 
   const { command, input } = call;
-  const values = hidesSecrets ? shownCall.redactedValues : shownCall.values;
+  const { values } = shownCall;
   if (command !== undefined) {
     const options = values.filter(({ path }) => path !== 'command').map(quoteArgument);
-    const typed = quoteLines(hidesSecrets ? redactSecrets(command) : command);
     return [
       `Command (${escapeControls(shownCall.toolName)}):`,
-      typed,
+      quoteLines(command),
       ...(options.length === 0 ? [] : ['Options:', ...options]),
     ];
   }
 
   const heading = `Action: ${escapeControls(shownCall.toolName)}`;
-  const edit = readFileEdit(redact(input));
+  const edit = readFileEdit(input);
   if (edit === undefined) return [heading, ...values.map(quoteArgument)];
   const inDiff = Object.keys(input).filter((name) => !Object.hasOwn(edit.others, name));
   const others = values.filter(({ path }) => !inDiff.includes(path));

@@ -1,7 +1,6 @@
 import { truncate } from '../../contract/text.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
-import { redactSecrets } from '../../values/secrets.ts';
 import { readCodingAgentCall } from '../approval/agent-call-request.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { listActionLines } from './action-lines.ts';
@@ -24,7 +23,7 @@ const MAX_NAME = 60;
 
 /**
  * Returns the text of a message for a phone, whose title names the request. The server that delivers it can read it, so
- * it only includes the action if it offers Approve, and never includes credentials.
+ * it only includes the action if it offers Approve.
  */
 export function phoneText(
   alertSummary: string,
@@ -38,8 +37,6 @@ export function phoneText(
   const { requestId, shownCall, irreversible, kind } = request;
   const call = readCodingAgentCall(request);
   const isWhole = canAnswer && hidden === undefined;
-  const hasSecrets = JSON.stringify(shownCall?.redactedValues) !== JSON.stringify(shownCall?.values);
-  const mayQuoteArguments = isWhole && !hasSecrets;
   const howToDecide =
     link === undefined
       ? `Decide with: mandate approve ${quoteIdForShell(requestId)}`
@@ -47,12 +44,10 @@ export function phoneText(
   const lines = [
     ...listWarningLines(request, isWhole),
     hidden && hiddenText(hidden, requestId, link),
-    ...(isWhole
-      ? listActionLines(request, { hidesSecrets: true })
-      : [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)]),
+    ...(isWhole ? listActionLines(request) : [formatLine('Action: ', shownCall?.toolName ?? toLabel(kind), MAX_NAME)]),
     formatLine('Folder: ', call?.folder, isWhole ? Infinity : MAX_LINE),
     files,
-    formatLine('Why: ', mayQuoteArguments ? shownCall?.why : shownCall?.ruleReason),
+    formatLine('Why: ', isWhole ? shownCall?.why : shownCall?.ruleReason),
     formatLine('Reason given: ', call?.reason),
     // Every call of a coding agent is declared irreversible.
     irreversible && call?.isFromHook !== true ? "This can't be undone." : undefined,
@@ -70,7 +65,7 @@ function listWarningLines(request: MessageRequest, isWhole: boolean): (string | 
     return warnings.flatMap(({ text, url, diff }) => [
       formatLine('Warning: ', text, Infinity),
       url,
-      diff && quoteLines(redactSecrets(diff.trimEnd())),
+      diff && quoteLines(diff.trimEnd()),
     ]);
   }
   // This is the fallback for a message that is too long, so its own length must be bounded.
@@ -82,6 +77,5 @@ function listWarningLines(request: MessageRequest, isWhole: boolean): (string | 
 
 function formatLine(start: string, text: string | undefined, maxLength = MAX_LINE): string | undefined {
   if (!text) return undefined;
-  const redacted = redactSecrets(text);
-  return start + escapeControls(redacted.length > maxLength ? `${truncate(redacted, maxLength)}…` : redacted);
+  return start + escapeControls(text.length > maxLength ? `${truncate(text, maxLength)}…` : text);
 }

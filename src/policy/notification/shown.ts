@@ -2,7 +2,7 @@ import { escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 
 /** Why a message does not show all that approvers decide about. Such a message can reject, but not approve. */
-export type Hidden = 'diff' | 'file' | 'length';
+export type Hidden = 'diff' | 'file' | 'length' | 'secret';
 
 /** A file of a request. Binary files have no text: they count as shown by name, size and digest. */
 export interface ShownFile {
@@ -16,6 +16,7 @@ const REASONS: Readonly<Record<Hidden, string>> = {
   diff: "This message doesn't show the code changes.",
   file: "This message doesn't show the contents of the files.",
   length: 'This request is too long for a message, so it was shortened.',
+  secret: 'This message hides part of a text, because it looks like a credential.',
 };
 
 /** Says what a message leaves out, and where to approve. */
@@ -29,9 +30,9 @@ export function filesText(files: readonly ShownFile[]): string {
   return files
     .flatMap(({ name, digest, size, text }) =>
       text === undefined
-        ? [`File ${escapeControls(name)}: binary, ${size} bytes, ${digest}`]
+        ? [`File ${escapeControls(redactSecrets(name))}: binary, ${size} bytes, ${digest}`]
         : [
-            `File ${escapeControls(name)}:`,
+            `File ${escapeControls(redactSecrets(name))}:`,
             ...redactSecrets(text)
               .replace(/\r?\n$/, '')
               .split(/\r?\n/)

@@ -71,10 +71,10 @@ describeOnSqlite('a message with buttons', (fresh) => {
     return 'why' in judged ? judged.why : judged.verdict;
   }
 
-  it('shows a text file whole, without credentials, and approves', async () => {
-    const message = await compose(await aGate('notes.md', 'First\nTOKEN=abc123\nLast\n'));
+  it('shows a text file whole, and approves', async () => {
+    const message = await compose(await aGate('notes.md', 'First\nSecond\nLast\n'));
 
-    expect(message.text).toContain('| First\n| TOKEN=[removed]\n| Last');
+    expect(message.text).toContain('| First\n| Second\n| Last');
     expect(await answer(message, 'approve')).toBe('approve');
   });
 
@@ -124,6 +124,7 @@ describeOnSqlite('a message with buttons', (fresh) => {
     ['a long file', 'length', () => aGate('notes.md', 'line\n'.repeat(1_000))],
     ['a file that no message can hold', 'file', () => aGate('notes.md', 'ä'.repeat(100_001))],
     ['a file on another machine', 'file', () => ({ kind: 'note', target: {}, payload: missing })],
+    ['a file with a credential', 'secret', () => aGate('notes.md', 'First\nTOKEN=abc123\n')],
     ['a push', 'diff', () => ({ kind: 'git_push', target: {}, payload: {} })],
     ['a gate after a coding agent', 'diff', () => aGate('change.diff', '+one line\n')],
   ])('links to the page for %s, and only rejects', async (_what, hidden, createAction) => {
@@ -131,6 +132,7 @@ describeOnSqlite('a message with buttons', (fresh) => {
     const message = await compose(action);
 
     expect(message.hidden).toBe(hidden);
+    expect(message.text).not.toContain('abc123');
     expect(message.text.split('\n\n')[1]).toContain(message.link);
     expect(answerableRequestMailText(message.type, message.request!, { ...message, code: '' })).not.toContain(
       'APPROVE',
