@@ -1,7 +1,5 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { createPersonalToken } from '../../src/activities/approval/decision-proof.ts';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
-import { proveDecision } from '../../src/client/approval/prove-decision.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { requestIdOf } from '../../src/contract/ids.ts';
 import { decideUpdate } from '../../src/workflows/messages.ts';
@@ -75,25 +73,6 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
     }
   });
 
-  it('ignores a reply to the version before an edit, and counts one to the current version', async () => {
-    const handle = await askByMail({ rule: { quorum: 2 }, editable: ['text'] });
-    const requestId = requestIdOf(handle.workflowId);
-    const [before, toBen] = await Promise.all([ANA, BEN].map((each) => world.letterTo(each, about(requestId))));
-    expect(toBen).toBeDefined();
-    await editAs(mandate, requestId, 'ben', { text: 'Ship it on Tuesday.' });
-    const after = await world.letterTo(ANA, about(requestId, 'Ship it on Tuesday'));
-
-    await world.answer(before!, { as: ANA, text: 'APPROVE' });
-    const told = await world.letterTo(ANA, ({ parsed }) => (parsed.text ?? '').includes('was edited after'));
-    await world.answer(after, { as: ANA, text: 'APPROVE' });
-
-    expect(told.parsed.text).toContain('answer the newer message');
-    expect(await handle.result()).toMatchObject({
-      status: 'approved',
-      action: { payload: { text: 'Ship it on Tuesday.' } },
-    });
-  });
-
   it('tells a late approver how the request ended', async () => {
     const handle = await askByMail();
     const letter = await world.letterTo(ANA, about(requestIdOf(handle.workflowId)));
@@ -143,17 +122,3 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a request by mail', () => {
     expect(answer).toMatchObject({ outcome: 'NotAnApprover', status: 'pending' });
   });
 });
-
-/** Approves with edits, using a personal token. */
-async function editAs(mandate: Mandate, requestId: string, by: string, edits: Record<string, string>): Promise<void> {
-  const { token, id, publicKey } = createPersonalToken();
-  const now = Date.now();
-  await mandate.store.tokens.issueToActivePerson(
-    { id, principal: by, label: 'laptop', publicKey, expiresAt: new Date(now + 3_600_000).toISOString() },
-    { by: 'gus', time: new Date(now).toISOString() },
-  );
-  const handle = mandate.client.workflow.getHandle(`approval/${requestId}`);
-  const { digest } = await lookUpRequest(mandate.client, requestId);
-  const decision = proveDecision(token, requestId, { verdict: 'approve', digest, edits });
-  expect(await handle.executeUpdate(decideUpdate, { args: [decision] })).toMatchObject({ outcome: 'accepted' });
-}

@@ -171,13 +171,13 @@ it('sends a phone no arguments unless it can approve', async () => {
 const SECRET = '8675309';
 const TEXT = `use password=${SECRET} today`;
 
-async function expectRedacted(notice: NewNotification): Promise<void> {
+async function composeForPeople(notice: NewNotification): Promise<string> {
   // Channels for people build their texts from the other fields.
   const { notification, ...forPeople } = await compose(notice);
 
-  expect(JSON.stringify(forPeople)).not.toContain(SECRET);
   expect(forPeople.text).toContain('[removed]');
   expect(notification).toEqual({ id: 'n1', ...notice });
+  return JSON.stringify(forPeople);
 }
 
 it.each<JsonObject>([{ password: SECRET }, { login: [{ apiKey: SECRET }] }, { note: TEXT }, { token: Number(SECRET) }])(
@@ -186,7 +186,7 @@ it.each<JsonObject>([{ password: SECRET }, { login: [{ apiKey: SECRET }] }, { no
     const notices = listNotices(await ask({ ...REFUND, ...input })).filter((each) => isForApprovers(each.class));
 
     expect(notices).toHaveLength(2);
-    for (const notice of notices) await expectRedacted(notice);
+    for (const notice of notices) expect(await composeForPeople(notice)).not.toContain(SECRET);
   },
 );
 
@@ -199,9 +199,13 @@ it('hides credentials in every part of other requests', async () => {
     votes: [{ by: 'ben', verdict: 'approve', reason: TEXT, at: '2020-01-01T00:00:00.000Z' }],
   });
 
-  await expectRedacted(aNotification({ class: 'approval_reminder', details: item as unknown as JsonObject }));
+  expect(
+    await composeForPeople(aNotification({ class: 'approval_reminder', details: item as unknown as JsonObject })),
+  ).not.toContain(SECRET);
 });
 
 it('hides credentials in alerts', async () => {
-  await expectRedacted(aNotification({ class: 'run_failed', message: TEXT, details: { others: [TEXT] } }));
+  expect(
+    await composeForPeople(aNotification({ class: 'run_failed', message: TEXT, details: { others: [TEXT] } })),
+  ).not.toContain(SECRET);
 });

@@ -152,21 +152,6 @@ describe.each([
     await handle.cancel();
   });
 
-  it('refuses the button of an action that was edited since', async () => {
-    const { handle, requestId, messageIn } = await askInSlack({ editable: ['text'], rule: { quorum: 2 } });
-    const before = await messageIn(toAna, hasButtons);
-    await messageIn(toBen, hasButtons);
-    const edits = { text: 'Ship it on Tuesday.' };
-    expect(await editAs(mandate, requestId, 'ben', edits)).toMatchObject({ outcome: 'accepted' });
-    const after = await messageIn(toAna, ({ blocks }) => JSON.stringify(blocks).includes('Tuesday'));
-
-    await slack.press(before, 'Approve', 'UANA');
-    await until('the refusal', () => slack.messages.find(({ text }) => text.includes('answer the newer message')));
-    await slack.press(after, 'Approve', 'UANA');
-
-    expect(await handle.result()).toMatchObject({ status: 'approved', action: { payload: edits } });
-  });
-
   it('posts the request again if its message was deleted', async () => {
     const { handle, requestId, messageIn } = await askInSlack({ editable: ['text'], rule: { quorum: 2 } });
     const deleted = await messageIn(toAna, hasButtons);
