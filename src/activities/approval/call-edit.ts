@@ -1,12 +1,13 @@
 import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { withConditions } from '../../judge/conditions.ts';
+import { findFormats } from '../../judge/display/formats.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { toCodedReason } from '../../judge/grounds.ts';
 import { assumeGoodFacts, type RuleLine } from '../../judge/rule-line.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import { judgeServerCall } from '../../coding-judge/server-call.ts';
-import { findShow, judgeTool, refuseEdit, refuseDeniedEdit, type EditRefusal } from '../../judge/tool-rules.ts';
+import { judgeTool, refuseEdit, refuseDeniedEdit, type EditRefusal } from '../../judge/tool-rules.ts';
 import { findChanges, getTool } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 
@@ -22,7 +23,7 @@ export function refuseCallEdit(
   const rules = { ...stored, lines: stored.lines.flatMap(assumeGoodFacts) };
   const [tool, given] = [getTool(draft), draft.request.action.payload];
   const { serverTool, line: cited } = draft.call;
-  const show = findShow({ tool, input: given, context: facts }, JSON.parse(draft.call.rules) as RuleSet, cited);
+  const show = findFormats({ tool, input: given, context: facts }, JSON.parse(draft.call.rules) as RuleSet, cited);
   const context = facts ?? {};
   const wrongValue = refuseEditedValues(show, { input: given, context }, { input: payload, context });
   if (wrongValue !== undefined) return { reason: wrongValue, cause: toCodedReason({ because: wrongValue }) };
