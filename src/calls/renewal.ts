@@ -84,8 +84,8 @@ function findRenewal(
 ): Renewal | undefined {
   if (ruling.isOvertaken === true)
     return {
-      code: 'overtaken',
-      reason: 'A reworded call has started since the approval, so a new request asks again.',
+      code: 'duplicate_started',
+      reason: 'A reworded call has started in the meantime, so a new request asks again.',
       terms: OVERTAKEN,
     };
   if (ruling.changedFacts === undefined) return undefined;

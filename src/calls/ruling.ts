@@ -73,7 +73,7 @@ export interface Ruling extends Pick<
   readonly facts?: readonly FactPath[];
   /** Set if facts have changed on which an approval rests, or would rest. */
   readonly changedFacts?: readonly FactChange[];
-  /** Set if a possible repeat has started since people approved the call. */
+  /** Set if a possible repeat has started, and the approvers may not have known that. */
   readonly isOvertaken?: boolean;
   /** Set if reworded calls are compared. The claim checks that no other one has started since. */
   readonly seenGists?: SeenGists;

@@ -86,7 +86,7 @@ function renewRequest(state: State, call: ToolCall, action: Action, ruling: Ruli
   const changedFacts = isCompared ? listChangedFacts(action, call, ruling) : [];
   if (!isOvertaken && changedFacts.length === 0) return action;
 
-  const cause = isOvertaken ? 'A reworded call has started since the approval' : 'The facts of this call have changed';
+  const cause = isOvertaken ? 'A reworded call has started in the meantime' : 'The facts of this call have changed';
   state.withdraw(action, `${cause}, so a new request asks again.`);
   // A model that cancels flight B while the cancellation of flight A waits has made another call.
   const isOtherCall = !isOvertaken && call.dueId === undefined;

@@ -24,6 +24,7 @@ import type { ReadyAction } from '../../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import {
   checkProposingRun,
+  checkReplacement,
   judgeDraft,
   explainRevocation,
   type ExecutableDraft,
@@ -84,6 +85,8 @@ export async function claimDraft(
       };
       const judged = await judgeDraft(approved, deps, AbortSignal.timeout(JUDGE_MS));
       if (!judged.ok) return await recordRefusal(existing, judged.refusal, call, deps);
+      const replaced = draft.request.stage === undefined ? undefined : await checkReplacement(id, deps);
+      if (replaced !== undefined) return await recordRefusal(existing, replaced, call, deps);
       // Reported first, because a claim is never removed, and cannot be used without the Temporal server.
       await report(existing.version);
       const runEnded = await checkProposingRun(id, deps);

@@ -91,15 +91,12 @@ async function judgeWithCheck(
   return { ok: true, action, attestations: lifted.attestations };
 }
 
-/**
- * Refuses an action whose governed run has ended, or has approved a possible duplicate in its place. A standalone action
- * may name any run, so it isn't checked.
- */
+/** Refuses an action whose governed run has ended. A standalone action may name any run, so it isn't checked. */
 export async function checkProposingRun(draftId: string, deps: ExecutorDeps): Promise<DraftRefusal | undefined> {
   const proposer = await deps.store.agents.findProposingAgent(draftId);
   if (proposer === undefined) return undefined;
   const { runId } = proposer.spec;
-  if (!(await deps.hasRunEnded(runId))) return checkReplacement(draftId, deps);
+  if (!(await deps.hasRunEnded(runId))) return undefined;
   return {
     result: 'run_ended',
     error: `The action was not executed, because run ${runId} has ended. Start a new run.`,
@@ -107,7 +104,8 @@ export async function checkProposingRun(draftId: string, deps: ExecutorDeps): Pr
   };
 }
 
-async function checkReplacement(draftId: string, { store }: ExecutorDeps): Promise<DraftRefusal | undefined> {
+/** Refuses the action of a restarted agent if a possible duplicate was approved in its place. */
+export async function checkReplacement(draftId: string, { store }: ExecutorDeps): Promise<DraftRefusal | undefined> {
   const id = await store.agents.findReplacementId(draftId);
   if (id === undefined) return undefined;
   return {

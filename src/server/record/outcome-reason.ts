@@ -23,6 +23,7 @@ const REPLACEMENTS: Phrases = {
   cancelled_unstarted: 'it was cancelled before it started',
   run_ended: 'its run ended first',
   facts_changed: 'the facts changed, so a new request replaces it',
+  duplicate_started: 'a possible duplicate has started, so a new request with a warning replaces it',
   overtaken: 'a possible duplicate started after the approval, so a new request replaces it',
   rules_changed: 'the rules changed, so a new request replaces it',
   already_done: 'the same thing was already done in another request',

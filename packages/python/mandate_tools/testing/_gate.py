@@ -86,7 +86,7 @@ def _renew_request(state: State, call: ToolCall, action: Action, verdict: Verdic
     if not is_overtaken and not changed_facts:
         return action
 
-    cause = "A reworded call has started since the approval" if is_overtaken else "The facts of this call have changed"
+    cause = "A reworded call has started in the meantime" if is_overtaken else "The facts of this call have changed"
     state.withdraw(action, f"{cause}, so a new request asks again.")
     # A model that cancels flight B while the cancellation of flight A waits has made another call.
     is_other_call = not is_overtaken and call.due_id is None
