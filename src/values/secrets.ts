@@ -93,10 +93,13 @@ function redactValue(data: unknown, isUnderSecretName: boolean): unknown {
   if (typeof data === 'object' && data !== null) {
     const members = Object.entries(data);
     return Object.fromEntries(
-      members.map(([name, value]) => [redactSecrets(name), redactValue(value, isUnderSecretName || NAMED.test(name))]),
+      members.map(([name, value]) => {
+        const isTokenId = !isUnderSecretName && name === 'token' && typeof value === 'string' && TOKEN_ID.test(value);
+        return [redactSecrets(name), isTokenId ? value : redactValue(value, isUnderSecretName || NAMED.test(name))];
+      }),
     );
   }
   if (typeof data !== 'string') return isUnderSecretName && typeof data === 'number' ? REDACTED : data;
-  if (isUnderSecretName) return TOKEN_ID.test(data) ? data : REDACTED;
+  if (isUnderSecretName) return REDACTED;
   return ID.test(data) ? data : redactSecrets(data);
 }

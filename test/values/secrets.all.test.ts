@@ -118,6 +118,10 @@ describe('credentials in data', () => {
     });
   });
 
+  it('hides a password that looks like the ID of a token', () => {
+    expect(redactSecretsIn({ password: '0123456789abcdef' })).toEqual({ password: '[removed]' });
+  });
+
   it('are not confused with random ids', () => {
     const data = { draftId: 'ghp_16C7e42F292c6912E771', token: '0123456789abcdef' };
 
