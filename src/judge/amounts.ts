@@ -1,7 +1,7 @@
 import type { JsonObject } from '../contract/json.ts';
 import type { RequestRow } from '../contract/request-table.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
-import { findFormats, UNREAD_FACTS } from './display/formats.ts';
+import { findFormats } from './display/formats.ts';
 import type { ShowField } from './rule-line.ts';
 import type { RuleSet } from './loaded-rules.ts';
 import { findCurrency, formatField, hasOtherCurrency } from './show.ts';
@@ -17,9 +17,12 @@ export interface ReportedCall {
   readonly approved: JsonObject;
   /** The line number of the rule that decided the call. */
   readonly line?: number | undefined;
+  /** The call's facts and time select the rule that gives the unit. */
+  readonly context?: JsonObject | undefined;
+  readonly madeAtMs?: number | undefined;
 }
 
-/** Returns the amounts in a call's row. Reads no facts, not even a currency, because they stay out of exports. */
+/** Returns the amounts in a call's row. A currency that is a fact is omitted, because facts stay out of exports. */
 export function findAmounts(call: ReportedCall, rules: RuleSet): RowAmounts {
   const { requested, approved } = call;
   const field = findAmountField(call, rules);
@@ -38,12 +41,15 @@ export function findAmounts(call: ReportedCall, rules: RuleSet): RowAmounts {
   });
 }
 
-function findMoneyField(show: readonly ShowField[] = []): ShowField | undefined {
+export function findMoneyField(show: readonly ShowField[] = []): ShowField | undefined {
   return show.find(({ format, path }) => format === 'money' && path?.startsWith('input.'));
 }
 
-function findAmountField({ tool, requested, approved, line }: ReportedCall, rules: RuleSet): ShowField | undefined {
-  const formats = findFormats({ tool, input: requested, context: UNREAD_FACTS }, rules, line);
+function findAmountField(
+  { tool, requested, approved, line, context, madeAtMs }: ReportedCall,
+  rules: RuleSet,
+): ShowField | undefined {
+  const formats = findFormats({ tool, input: requested, context }, rules, line, madeAtMs);
   const own = findMoneyField(formats.filter(({ isShared }) => !isShared));
   if (own !== undefined) return own;
 

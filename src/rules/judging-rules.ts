@@ -45,7 +45,7 @@ export async function readJudgingRules(
   const input = draft?.request.action.payload ?? asked.input;
   const context = item.facts?.context;
   const call = { tool: asked.tool, input, context };
-  const show = findFormats(call, rules, typeof line === 'number' ? line : undefined);
+  const show = findFormats(call, rules, typeof line === 'number' ? line : undefined, Date.parse(item.createdAt));
   if (asked.isFromHook || typeof because !== 'string') return { text, rules, show, explain: () => undefined };
 
   // The built-in rules also judge the tools of MCP servers.

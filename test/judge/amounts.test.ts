@@ -34,7 +34,14 @@ function reportRefund(rules: string, line: number) {
   const input = { region: 'us', amount: 80 };
   const text = `version: 2\nallow: [{ tool: refund }]\nask:\n${rules}`;
   return findAmounts(
-    { tool: 'refund', requested: input, approved: input, line },
+    {
+      tool: 'refund',
+      requested: input,
+      approved: input,
+      line,
+      context: { region: 'us', state: 'NY', isNew: false, limit: 100 },
+      madeAtMs: Date.parse('2019-06-01T00:00:00Z'),
+    },
     parseCodingAgentRules(RULES_FILE, text),
   );
 }
@@ -46,6 +53,8 @@ it.each([
   ['input.region == "eu" && input.amount > 100', {}],
   ['input.region == "us" && input.amount > 100', EUROS],
   ['context.region == "eu"', {}],
+  ['!context.isNew && input.amount > 100', EUROS],
+  ['now >= timestamp("2020-01-01T00:00:00Z")', {}],
   ['!has(context.state) && input.amount > 100', {}],
   ['context.isNew || input.amount > 100', EUROS],
   ['input.amount > context.limit', EUROS],
@@ -64,5 +73,5 @@ it("ignores another unit only if its rule certainly doesn't match", () => {
   const dollars = askIf('input.amount > 100', '{ money: input.amount, currency: USD }');
 
   expect(reportRefund(askIf('input.region == "eu"') + dollars, 2)).toEqual({ amount: '80.00', currency: 'USD' });
-  expect(reportRefund(askIf('context.region == "eu"') + dollars, 2)).toEqual({});
+  expect(reportRefund(askIf('context.region == "us" && input.amount > 900') + dollars, 2)).toEqual({});
 });

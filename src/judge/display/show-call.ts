@@ -20,8 +20,8 @@ const SHORT_VALUE = 30;
 
 /** Names a call and formats its arguments. Every screen, message and prompt gets its words for a call from here. */
 export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone, seesFacts }: Audience): ShownCall {
-  const { tool, input, requested = input, context, line } = record;
-  const show = rules === undefined ? [] : findFormats({ tool, input: requested, context }, rules, line);
+  const { tool, input, requested = input, context, line, madeAtMs } = record;
+  const show = rules === undefined ? [] : findFormats({ tool, input: requested, context }, rules, line, madeAtMs);
   const visibleFacts = (seesFacts && context) || {};
   const listRows = (values: JsonObject): ShownValue[] =>
     listArgumentRows({ input: values, context: visibleFacts }, show, { zone }).filter(({ path }) => path !== undefined);

@@ -25,6 +25,7 @@ export interface CallToShow {
   readonly line?: number | undefined;
   readonly rulesVersion?: string | undefined;
   readonly requestId?: string | undefined;
+  readonly madeAtMs?: number | undefined;
   /** The facts, because a currency can be one. */
   readonly context?: JsonObject | undefined;
 }
@@ -48,22 +49,26 @@ export function readCallToShow(
     line: typeof line === 'number' ? line : undefined,
     rulesVersion: asText(rulesVersion),
     requestId: item.requestId,
+    madeAtMs: state.createdAtMs,
     context: item.facts?.context,
   };
 }
 
-function readUnaskedCall({ requestId, draft }: CallRequest): CallToShow {
+function readUnaskedCall({ requestId, draft, createdAtMs: madeAtMs }: CallRequest): CallToShow {
   const { question, line, rulesVersion } = draft.call;
   if (isErased(draft.call)) return { tool: getTool(draft), input: {}, title: question.title, isFromHook: false };
   const isFromHook = isHookCall(draft.request.action);
   const { [ALLOWED_FOR]: _scope, ...hookInput } = getArguments(draft);
   const input = isFromHook ? hookInput : getArguments(draft);
-  return { tool: getTool(draft), input, title: question.title, isFromHook, line, rulesVersion, requestId };
+  return { tool: getTool(draft), input, title: question.title, isFromHook, line, rulesVersion, requestId, madeAtMs };
 }
 
 /** A denied or watched call has no action, so only the call log has its arguments. */
-export function readLoggedCall({ tool, input, context, line, rulesVersion }: LoggedCall, title = tool): CallToShow {
-  return { tool, input, context, line, rulesVersion, title, isFromHook: false };
+export function readLoggedCall(
+  { tool, input, context, line, rulesVersion, time }: LoggedCall,
+  title = tool,
+): CallToShow {
+  return { tool, input, context, line, rulesVersion, title, isFromHook: false, madeAtMs: Date.parse(time) };
 }
 
 const MAX_NESTED = 30;

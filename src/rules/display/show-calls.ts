@@ -43,14 +43,18 @@ export function showStoredCalls(
   return showCalls(new Map(records), store, audience);
 }
 
-/** Facts cost a query for each call. They only matter if they give the currency, or select one of several `show`s. */
 async function readNeededFacts(
   { tool, requestId, context }: CallToShow,
   rules: RuleSet,
   { callLog }: DisplayStore,
 ): Promise<JsonObject | undefined> {
   if (context !== undefined || requestId === undefined) return context;
+  return needsFacts(tool, rules) ? (await callLog.getFacts(requestId))?.context : undefined;
+}
+
+/** Facts cost a query for each call. They only matter if they give the currency, or select one of several `show`s. */
+export function needsFacts(tool: string, rules: RuleSet): boolean {
   const dependsOnFacts = ({ show, when = '' }: RuleLine): boolean =>
     show !== undefined && (when.includes('context') || show.some(({ currency }) => currency?.startsWith('context.')));
-  return listToolLines(tool, rules).some(dependsOnFacts) ? (await callLog.getFacts(requestId))?.context : undefined;
+  return listToolLines(tool, rules).some(dependsOnFacts);
 }

@@ -1,24 +1,24 @@
-import { sha256Hex } from '../../contract/canonical.ts';
+import { digestOf, sha256Hex } from '../../contract/canonical.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ReportComparison } from '../../contract/verification.ts';
-import { findAmounts } from '../../judge/amounts.ts';
+import { findAmounts, findMoneyField } from '../../judge/amounts.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { compareRow, mustHaveRow } from '../../policy/audit/compare-row.ts';
 import type { ReportedRequest } from '../../policy/audit/comparison.ts';
 import { RowCheck } from '../../policy/audit/row-check.ts';
-import { getTool, isCall } from '../../policy/call/call-request.ts';
+import { isContentErased } from '../../policy/ledger-content.ts';
 import { hasRow, isAllowed, toRequestRow } from '../../policy/request-row.ts';
 import { REMOVED } from '../../policy/retention.ts';
-import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import { needsFacts } from '../../rules/display/show-calls.ts';
 import type { RequestEvidence } from '../../store/approval/request-evidence.ts';
 import { listKeyRows } from '../../store/approval/request-keys.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { Store } from '../../store/open.ts';
 import { PAGE, readPages } from '../../store/operations/pages.ts';
-import { completeRow } from './request-rows.ts';
+import { completeRow, readAmountSource, type AmountSource } from './request-rows.ts';
 
-export type ReportStore = Pick<Store, 'requestEvidence' | 'rules' | 'ledger'>;
+export type ReportStore = Pick<Store, 'requestEvidence' | 'rules' | 'ledger' | 'callLog'>;
 
 /** The stored text of a rules file, and what is wrong with it. */
 interface StoredRules {
@@ -27,6 +27,7 @@ interface StoredRules {
 }
 
 interface Context extends Pick<ReportedRequest, 'lastPruning'> {
+  readonly store: ReportStore;
   readonly readRules: (version: string) => Promise<StoredRules>;
 }
 
@@ -46,7 +47,7 @@ export async function compareReport(
     differences: [],
     unchecked: [],
   };
-  const context = { readRules: createRulesReader(store), lastPruning: await findLastPruning(store) };
+  const context = { store, readRules: createRulesReader(store), lastPruning: await findLastPruning(store) };
   const addDifference = (id: string, column: string, report: string): void => {
     const check = new RowCheck(id);
     check.addDifference(column, report, column === 'row' ? 'a request' : 'no such request');
@@ -76,7 +77,7 @@ export async function compareReport(
 async function compareRequest(
   check: RowCheck,
   evidence: RequestEvidence,
-  { readRules, lastPruning }: Context,
+  { store, readRules, lastPruning }: Context,
 ): Promise<void> {
   const { state, grant, request, stored } = evidence;
   if (state === undefined) throw new Error('not JSON');
@@ -89,14 +90,24 @@ async function compareRequest(
   const bare = toRequestRow(state, grant);
   const { text, fault } = bare.rulesVersion === undefined ? {} : await readRules(bare.rulesVersion);
   if (fault !== undefined) check.addDifference('rules', fault, `the text with the digest ${bare.rulesVersion}`);
-  const row = completeRow({ row: bare, state }, text);
-  const findRowAmounts: ReportedRequest['findAmounts'] = (requested, approved) => {
-    if (text === undefined || !isCall(state)) return {};
-    const call = { tool: getTool(state.draft), requested, approved, line: row.line };
-    return findAmounts(call, loadRulesText(RULES_FILE, text).rules);
-  };
+  const source = await readAmountSource(state, text, store);
+  const row = completeRow({ row: bare, state }, source);
+  const findRowAmounts: ReportedRequest['findAmounts'] = (requested, approved) =>
+    source === undefined ? {} : findAmounts({ ...source.call, requested, approved }, source.rules);
+  if (source !== undefined && !isErased(evidence)) compareFacts(check, source, evidence);
   check.expectSame('requestId', row.requestId, stored.id);
   compareRow(check, { row, state, isErased: isErased(evidence), lastPruning, findAmounts: findRowAmounts }, evidence);
+}
+
+/** Facts can select the rule that gives an amount its unit. The ledger has the digest of those that a call ran with. */
+function compareFacts(check: RowCheck, { call, rules }: AmountSource, { request }: RequestEvidence): void {
+  const hasOwnUnit = rules.lines.some(({ line, show }) => line === call.line && findMoneyField(show) !== undefined);
+  if (hasOwnUnit || !needsFacts(call.tool, rules)) return;
+  const { claimed } = request.call;
+  if (claimed === undefined) return check.skip('facts', 'not_started');
+  if (isContentErased(claimed)) return;
+  const digest = call.context && digestOf(call.context);
+  check.expectSame('facts', digest, claimed.body['contextDigest'], request.isRestored ? 'restored' : undefined);
 }
 
 /** The index follows from the row, which is itself compared with the ledger. */

@@ -1,7 +1,9 @@
 import type { RequestRow } from '../../contract/request-table.ts';
-import { findAmounts, type RowAmounts } from '../../judge/amounts.ts';
+import { findAmounts, type ReportedCall } from '../../judge/amounts.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
-import { getArguments, getTool, isCall, type CallDraft } from '../../policy/call/call-request.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { getArguments, getTool, isCall } from '../../policy/call/call-request.ts';
+import { needsFacts, type DisplayStore } from '../../rules/display/show-calls.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
@@ -11,29 +13,45 @@ import { actionTitle } from './action-title.ts';
 /** Yields the complete rows of the table of requests, the oldest first. */
 export async function* streamRequestRows(
   filter: RequestTableFilter,
-  store: Pick<Store, 'requestTable' | 'rules'>,
+  store: DisplayStore & Pick<Store, 'requestTable'>,
 ): AsyncGenerator<RequestRow, void> {
   for await (const page of store.requestTable.streamPages(filter))
     for (const { row } of await completeRows(page, store)) yield row;
 }
 
 /** Adds what the store cannot know: amounts by the rules that have judged each call, and titles by kinds of actions. */
-export async function completeRows(
-  listed: readonly ListedRequest[],
-  { rules }: Pick<Store, 'rules'>,
-): Promise<ListedRequest[]> {
-  const texts = await rules.mapTexts(listed.flatMap(({ row }) => row.rulesVersion ?? []));
+export async function completeRows(listed: readonly ListedRequest[], store: DisplayStore): Promise<ListedRequest[]> {
+  const texts = await store.rules.mapTexts(listed.flatMap(({ row }) => row.rulesVersion ?? []));
+  const completed: ListedRequest[] = [];
+  for (const each of listed) {
+    const source = await readAmountSource(each.state, texts[each.row.rulesVersion ?? ''], store);
+    completed.push({ state: each.state, row: completeRow(each, source) });
+  }
+  return completed;
+}
+
+/** What the amounts of a row follow from. */
+export interface AmountSource {
+  readonly call: ReportedCall;
+  readonly rules: RuleSet;
+}
+
+export async function readAmountSource(
+  state: RequestState,
+  rulesText: string | undefined,
+  { callLog }: Pick<Store, 'callLog'>,
+): Promise<AmountSource | undefined> {
   // The rules of a hook on another machine may not be stored.
-  return listed.map((each) => ({ state: each.state, row: completeRow(each, texts[each.row.rulesVersion ?? '']) }));
-}
-
-export function completeRow({ row, state }: ListedRequest, rulesText: string | undefined): RequestRow {
-  const hasRules = isCall(state) && rulesText !== undefined;
-  const amounts = hasRules ? findCallAmounts(state.draft, loadRulesText(RULES_FILE, rulesText).rules) : {};
-  return Object.assign({}, row, { title: row.title || redactSecrets(actionTitle(state)) }, amounts);
-}
-
-function findCallAmounts(draft: CallDraft, rules: RuleSet): RowAmounts {
+  if (!isCall(state) || rulesText === undefined) return undefined;
+  const { rules } = loadRulesText(RULES_FILE, rulesText);
+  const { requestId, draft, createdAtMs: madeAtMs } = state;
+  const tool = getTool(draft);
+  const context = needsFacts(tool, rules) ? (await callLog.getFacts(requestId))?.context : undefined;
   const [requested, approved] = [draft.request.action.payload, getArguments(draft)];
-  return findAmounts({ tool: getTool(draft), requested, approved, line: draft.call.line }, rules);
+  return { call: { tool, requested, approved, line: draft.call.line, context, madeAtMs }, rules };
+}
+
+export function completeRow({ row, state }: ListedRequest, source: AmountSource | undefined): RequestRow {
+  const amounts = source && findAmounts(source.call, source.rules);
+  return Object.assign({}, row, { title: row.title || redactSecrets(actionTitle(state)) }, amounts);
 }
