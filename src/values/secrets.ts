@@ -74,27 +74,25 @@ export function redactSecretsIn<T>(data: T): T {
   return redactValue(data, false) as T;
 }
 
-/** Returns whether `redactSecretsIn` removes anything but whole secrets, such as a `password` or a lone token. */
+/** Returns whether `redactSecretsIn` removes anything but the values of secret names, such as `password`. */
 export function redactsPartOfText(data: unknown): boolean {
   if (typeof data === 'object' && data !== null) {
     return Object.entries(data).some(
       ([name, value]) => redactSecrets(name) !== name || (!NAMED.test(name) && redactsPartOfText(value)),
     );
   }
-  if (typeof data !== 'string') return false;
-  const redacted = redactSecretsIn(data);
-  // Any text disappears completely if it starts like a private key.
-  const isLoneToken = redacted === REDACTED && !/\s/.test(data);
-  return redacted !== data && !isLoneToken;
+  return typeof data === 'string' && redactSecretsIn(data) !== data;
 }
 
 function redactValue(data: unknown, isUnderSecretName: boolean): unknown {
   if (Array.isArray(data)) return data.map((item) => redactValue(item, isUnderSecretName));
   if (typeof data === 'object' && data !== null) {
+    // Ledger entries name a token together with its owner, or as a kind of proof.
+    const namesToken = !isUnderSecretName && ('principal' in data || ('kind' in data && data.kind === 'token'));
     const members = Object.entries(data);
     return Object.fromEntries(
       members.map(([name, value]) => {
-        const isTokenId = !isUnderSecretName && name === 'token' && typeof value === 'string' && TOKEN_ID.test(value);
+        const isTokenId = namesToken && name === 'token' && typeof value === 'string' && TOKEN_ID.test(value);
         return [redactSecrets(name), isTokenId ? value : redactValue(value, isUnderSecretName || NAMED.test(name))];
       }),
     );

@@ -118,12 +118,12 @@ describe('credentials in data', () => {
     });
   });
 
-  it('hides a password that looks like the ID of a token', () => {
-    expect(redactSecretsIn({ password: '0123456789abcdef' })).toEqual({ password: '[removed]' });
+  it.each(['password', 'token'])('include a %s that only looks like the ID of a personal token', (name) => {
+    expect(redactSecretsIn({ [name]: '0123456789abcdef' })).toEqual({ [name]: '[removed]' });
   });
 
   it('are not confused with random ids', () => {
-    const data = { draftId: 'ghp_16C7e42F292c6912E771', token: '0123456789abcdef' };
+    const data = { draftId: 'ghp_16C7e42F292c6912E771', principal: 'ada', token: '0123456789abcdef' };
 
     expect(redactSecretsIn(data)).toEqual(data);
   });
@@ -169,7 +169,7 @@ it.each([
 
 it.each([
   [{ password: 'two words', credentials: { url: 'https://ana:pw@example.org' } }, false],
-  [{ auth: 'ghp_0123456789' }, false],
+  [{ cluster: 'sk-bratislava-prod-1' }, true],
   [{ command: 'TOKEN=[removed] npm publish' }, false],
   [{ steps: ['TOKEN=abc npm publish'] }, true],
   [{ body: '-----BEGIN PRIVATE KEY and then any text' }, true],
