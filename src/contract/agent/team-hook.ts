@@ -12,6 +12,13 @@ const Long = Text.max(10_000);
 const Count = z.int().min(0);
 const DenialId = z.string().regex(/^laptop-[\w-]{1,60}$/);
 
+const HookGrounds = Grounds.extend({
+  prefix: Long.exactOptional(),
+  assumed: Long.exactOptional(),
+  budget: Long.exactOptional(),
+  approvedBy: Long.exactOptional(),
+});
+
 const HookTerms = z.object({
   approvers: z
     .array(z.union([z.strictObject({ id: KnownId }), ApproverGroup]))
@@ -43,7 +50,7 @@ const HookDecision = z.object({
   verdict: z.enum(['allow', 'ask', 'deny']),
   rule: Long,
   because: Long,
-  grounds: Grounds.exactOptional(),
+  grounds: HookGrounds.exactOptional(),
   /** The agent's reason for requesting a denied call. */
   reason: Long.exactOptional(),
   isIrreversible: z.literal(true).exactOptional(),
@@ -61,7 +68,7 @@ export const LateDenial = z.object({
   call: Long,
   rule: Long,
   because: Long,
-  grounds: Grounds.exactOptional(),
+  grounds: HookGrounds.exactOptional(),
   line: Count.exactOptional(),
   rulesVersion: Short.exactOptional(),
 });

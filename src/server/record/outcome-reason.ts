@@ -31,7 +31,6 @@ const REPLACEMENTS: Phrases = {
 
 /** These only summarize it. */
 const SUMMARIES: Phrases = {
-  rejected_earlier: 'the same thing was rejected earlier',
   duplicate_approved: 'a possible duplicate was approved first',
   undecided: 'no decision before the deadline',
   start_overdue: "it didn't start in time",
@@ -61,8 +60,8 @@ const TECHNICAL =
 /** Rewords an action's stored error. Only those of 0.5.0 and earlier have no cause. */
 export function explainStoredError(error: string, errorCause?: ErrorCause): OutcomeReason {
   const { code, rejectedIn, denial } = readErrorCause({ error, errorCause });
-  if (code === 'rejected' || code === 'withdrawn') return { reason: error };
   if (rejectedIn !== undefined) return { reason: hideEarlierRequest(error, rejectedIn) };
+  if (code === 'rejected' || code === 'rejected_earlier' || code === 'withdrawn') return { reason: error };
   if (denial !== undefined) return { reason: `it's no longer allowed (${rewordReason(denial)})`, detail: error };
 
   const replacement = REPLACEMENTS[code];

@@ -115,6 +115,16 @@ it.each([
 it("erases the values beside a sentence, and a tool's error whatever it says", async () => {
   const away = 'Mandate could not reach its Temporal server, so the tool was not started.';
   await fail(away);
+  for (const reason of [IBAN, 'reworded'])
+    await world.call({ session: 'twice', tool: 'refund', input: { amount: 90, reason }, remarks: true });
+  const open = await until('both requests', async () => {
+    const rows = await world.client.inbox({ run: 'session/support/twice' });
+    return rows.length === 2 && rows;
+  });
+  for (const { requestId } of open) {
+    await castVote(world.client, requestId, { by: 'ana', verdict: 'reject', reason: 'no' });
+    await world.mandate.client.workflow.getHandle(actionWorkflowId(requestId)).result();
+  }
   const { id } = await send('refund');
   await castVote(world.client, id, { by: 'ana', verdict: 'reject', reason: `${IBAN} is wrong` });
   await world.mandate.client.workflow.getHandle(actionWorkflowId(id)).result();

@@ -261,6 +261,16 @@ describe('a possible duplicate', () => {
   });
 });
 
+it("hashes only the code of a rejected action's cause", async () => {
+  const agent = await Refunder.start({ approval: ANA });
+  await agent.refund('1', 'wet box');
+  await agent.decide('reject');
+  await agent.decision('1');
+  const [ended] = await mandate.store.ledger.listEntries({ run: agent.runId, type: 'draft.ended' });
+
+  expect(ended?.body['errorCause']).toEqual({ code: 'rejected' });
+});
+
 describe('no approval is needed', () => {
   it('for another target, or once the agent has repeated its earlier actions', async () => {
     const agent = await Refunder.start();
