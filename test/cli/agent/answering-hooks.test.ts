@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -63,8 +64,10 @@ it('searches the plugins that are enabled, and names one that it cannot find', (
   );
 });
 
-it.skipIf(process.platform === 'win32')('names an option of the client that can bring hooks', () => {
-  const client = spawn('sh', ['-c', 'read line', 'claude', '--settings={}']);
+it.skipIf(process.platform === 'win32')('names an option of the client that can bring hooks', async () => {
+  const client = spawn('sh', ['-c', 'echo; read line', 'claude', '--settings={}']);
   onTestFinished(() => void client.kill());
+  // A process has no command line until it has started.
+  await once(client.stdout, 'data');
   expect(find({}, { CLAUDE_PID: String(client.pid) })).toBe('the option --settings');
 });
