@@ -23,7 +23,10 @@ export async function askAboutDuplicates(
   if (path.kind === 'refused')
     return { ...path, reason: `${named} It needs approval, which can't be requested. ${path.reason}` };
   if (path.kind !== 'asked') return path;
-  const text = `${named} The agent has been restarted since, and may not know that. If you approve this one, it runs as well.`;
+  const consequence = earlier.some(({ status }) => status === 'pending')
+    ? 'If you approve this one, it runs. An earlier one that is still waiting by then only runs if you approve it too.'
+    : 'If you approve this one, it runs as well.';
+  const text = `${named} The agent has been restarted since, and may not know that. ${consequence}`;
   return { ...path, question: prependWarning(path.question, { code: 'similar_action', text }) };
 }
 

@@ -90,9 +90,9 @@ class Refunder extends Puppet {
     await castVote(client, (await this.request()).requestId, { by: 'ana', verdict, reason: 'checked', ...more });
   }
 
-  async rerun(): Promise<void> {
+  async rerun(of = this.runId): Promise<void> {
     await client.result(this.runId);
-    ({ runId: this.runId } = await client.start({ of: this.runId, from: 'work', requester: 'gus' }));
+    ({ runId: this.runId } = await client.start({ of, from: 'work', requester: 'gus' }));
   }
 }
 
@@ -145,6 +145,20 @@ it.each<[string, Setup, (agent: Refunder) => unknown]>([
   expect(await agent.refund('call-2', 'damaged items')).toBe('asked');
   expect(await listWarnings(await agent.request())).toEqual(['similar_action']);
   expect(agent.paid).toEqual([40]);
+});
+
+it('warns of an action from another restart of the same run', async () => {
+  const agent = await Refunder.start({ agent: { repeatable: false } });
+  const { runId: first } = agent;
+  agent.crash();
+  await agent.rerun();
+  await agent.started();
+  await agent.refund('call-1', 'wet box');
+  agent.crash();
+  await agent.rerun(first);
+  await agent.started();
+
+  expect(await agent.refund('call-2', 'damaged items')).toBe('asked');
 });
 
 describe('a reworded action with an earlier ID', () => {

@@ -1,29 +1,47 @@
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { agentWorkflowId } from '../../../contract/ids.ts';
+import type { LedgerEntry } from '../../../contract/ledger.ts';
 import { RunContinuation } from '../../../contract/run/run.ts';
 import { isInsideStage, isTopLevelStage } from '../../../policy/run/stage-paths.ts';
 import type { Store } from '../../../store/open.ts';
+import { PAGE, readPages } from '../../../store/operations/pages.ts';
 
 const Continues = RunContinuation.pick({ from: true, of: true });
 
-/** Returns the workflow IDs of a stage in the runs that its run restarts with `mandate run --of`. */
+/** Returns the workflow IDs of a stage in the runs that its run restarts with `--of`, and in their other restarts. */
 export async function listStagePredecessors(
   { runId, path, stage }: AgentRunInput,
   store: Pick<Store, 'ledger' | 'runs'>,
 ): Promise<string[]> {
-  const predecessors: string[] = [];
+  let first: string | undefined;
   for (let run = await findContinuedRun(runId, store); run !== undefined; run = await findContinuedRun(run, store)) {
     const stages = (await store.runs.get(run))?.stages ?? [];
     const topLevel = stages.filter((each) => isTopLevelStage(each.path));
     const own = topLevel.find((each) => each.path === path || isInsideStage(path, each.path));
     // Only `--from` repeats a completed stage, and whoever uses it asks for the stage's effects again.
     if (own?.status === 'completed') break;
-    predecessors.push(agentWorkflowId(run, stage.name));
+    first = run;
   }
-  return predecessors;
+  const runs = first === undefined ? [] : await listWithRestarts(first, store);
+  return runs.filter((run) => run !== runId).map((run) => agentWorkflowId(run, stage.name));
+}
+
+/** Someone who repeats `mandate run --of A` restarts A again, although the first restart may have had effects too. */
+async function listWithRestarts(first: string, { ledger }: Pick<Store, 'ledger'>): Promise<string[]> {
+  const [started] = await ledger.listEntries({ run: first, type: 'run.started' });
+  const readStarts = (last = started): Promise<LedgerEntry[]> =>
+    ledger.listEntries({ type: 'run.started', afterPosition: last?.position, limit: PAGE });
+  const runs = new Set([first]);
+  for await (const page of readPages(readStarts))
+    for (const entry of page) if (runs.has(readContinuedRun(entry) ?? '')) runs.add(entry.run);
+  return [...runs];
 }
 
 async function findContinuedRun(run: string, { ledger }: Pick<Store, 'ledger'>): Promise<string | undefined> {
   const [started] = await ledger.listEntries({ run, type: 'run.started' });
-  return Continues.safeParse(started?.body['continues']).data?.of;
+  return started && readContinuedRun(started);
+}
+
+function readContinuedRun({ body }: LedgerEntry): string | undefined {
+  return Continues.safeParse(body['continues']).data?.of;
 }
