@@ -107,10 +107,12 @@ async function findPossibleRepeat(
     return own === undefined || other.createdAtMs < own.createdAtMs || hasStarted(other);
   });
   if (others.length === 0) return { seenGists };
+  // The model is only told about calls from its own conversation.
+  const inSession = others.filter(({ draft }) => draft.call.sessionId === call.sessionId);
   return {
     seenGists,
     duplicates: toDuplicateWarning(others),
-    earlier: summarizeEarlier(others),
+    earlier: inSession.length === 0 ? undefined : summarizeEarlier(inSession),
     isOvertaken: own !== undefined && getCallStatus(own) === 'approved' && isOvertaken(own, others),
   };
 }

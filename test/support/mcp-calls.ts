@@ -32,7 +32,12 @@ export class McpCalls {
     };
   }
 
-  ask(name: string, input: JsonObject, { id = 'one', exactInput }: { id?: string; exactInput?: string } = {}) {
+  /** With `key`, the model checks on an earlier call. */
+  ask(
+    name: string,
+    input: JsonObject,
+    { id = 'one', exactInput, key }: { id?: string; exactInput?: string; key?: string } = {},
+  ) {
     const { shared } = this;
     const folder = shared.dataFolder;
     const loaded = loadRulesText('rules', this.rules);
@@ -42,6 +47,7 @@ export class McpCalls {
     return governCall(
       { tool: `bank/${name}`, input, exactInput, entrance, definition: '', hasSchema: false },
       { session, agent: 'mcp', attempt: randomUUID(), patienceSeconds: 0, signal: new AbortController().signal },
+      key === undefined ? undefined : { key, waits: false },
     );
   }
 

@@ -121,7 +121,7 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { tool, input } = call;
   const { rules } = await session.loadRules();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
-  const entrance = withEarlierCalls(call, open);
+  const entrance = withEarlierCalls(call, open, shared);
   const given = { session: open.session, tool, input, key, callId: key, attempt };
   // After a wait, the gate demands new facts, so other calls may have their turn meanwhile.
   const link = { signal, checkCaller, beforeWait: () => shared.subjects.release(attempt) };
@@ -155,7 +155,12 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
 }
 
 /** Tells the gate what is known about the calls that this one may be a retry of. */
-function withEarlierCalls({ entrance, earlierError }: McpCall, { key, concern, retryGroup = key }: OpenCall): Entrance {
+function withEarlierCalls(
+  { tool, entrance, earlierError }: McpCall,
+  open: OpenCall,
+  { openCalls }: McpShared,
+): Entrance {
+  const { concern } = open;
   const note = concern === undefined && earlierError !== undefined ? warnOfError('failed', earlierError) : undefined;
   return {
     ...entrance,
@@ -164,6 +169,7 @@ function withEarlierCalls({ entrance, earlierError }: McpCall, { key, concern, r
       const { isIrreversible = ruling.serverTool?.isReading !== true, concerns = [] } = ruling;
       // A second execution does no harm.
       if (!isIrreversible) return ruling;
+      const retryGroup = (await openCalls.findEditedGroup(open, tool, input)) ?? open.retryGroup ?? open.key;
       return { ...ruling, retryGroup, ...(concern && { concerns: [concern, ...concerns] }) };
     },
   };

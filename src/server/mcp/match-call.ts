@@ -13,10 +13,13 @@ export const MISSED_MS = 7 * 86_400_000;
 const RETRY_MS = 3_600_000;
 const MAX_ERROR = 500;
 
-/** An earlier call with the same tool and arguments. */
-export interface EqualCall extends StoredMcpCall {
+export interface UnfinishedCall extends StoredMcpCall {
   /** Whether a client of this process waits for it now. */
   readonly isAwaited: boolean;
+}
+
+/** An earlier call with the same tool and arguments. */
+export interface EqualCall extends UnfinishedCall {
   /** Whether the data folder has the note that it was sent. */
   readonly isSent: boolean;
   /** Whether that note says that the server has answered with an error. */
@@ -62,7 +65,7 @@ export function matchCall(
 /** Returns the group of the latest call that a new one may be a reworded retry of. The gate compares calls within it. */
 export function findRetryGroup(
   { scope, gist }: Pick<McpCallRow, 'scope' | 'gist'>,
-  unfinished: readonly (StoredMcpCall & Pick<EqualCall, 'isAwaited'>)[],
+  unfinished: readonly UnfinishedCall[],
   nowMs: number,
 ): string | undefined {
   const repeated = unfinished.findLast((call) => {
@@ -77,6 +80,11 @@ export function findRetryGroup(
     return mayRunAgain || (isDecided && nowMs - getEndMs(call) < MISSED_MS);
   });
   return repeated?.retryGroup ?? repeated?.key;
+}
+
+/** Returns whether a call has ended without an effect after its client left. */
+export function hasFailedUnseen(call: UnfinishedCall): boolean {
+  return !call.isAwaited && (hasStatus(call, 'failed') || hasStatus(call, 'lapsed'));
 }
 
 export function warnOfError(code: 'erred' | 'failed', reported: string): Warning {

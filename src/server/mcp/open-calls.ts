@@ -8,7 +8,14 @@ import { digestGist } from '../../policy/call/remarks.ts';
 import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
 import type { Store } from '../../store/open.ts';
 import { takeOverEarlierCalls } from './earlier-calls.ts';
-import { findRetryGroup, matchCall, MISSED_MS, type EqualCall } from './match-call.ts';
+import {
+  findRetryGroup,
+  hasFailedUnseen,
+  matchCall,
+  MISSED_MS,
+  type EqualCall,
+  type UnfinishedCall,
+} from './match-call.ts';
 import { SentCalls, type SentCall } from './sent-calls.ts';
 
 // An answered call is kept in case its answer was lost in a restart.
@@ -79,6 +86,13 @@ export class OpenCalls {
     });
   }
 
+  /** Returns the group of an unfinished call that an approver's edit has made this one resemble. */
+  async findEditedGroup(call: McpCallRow, tool: string, input: JsonObject): Promise<string | undefined> {
+    const edited = { ...call, gist: digestGist(call.scope, tool, input, true) };
+    if (edited.gist === call.gist) return undefined;
+    return findRetryGroup(edited, await this.listUnfinished(edited), Date.now());
+  }
+
   release(key: string, attempt: string): void {
     const turn = this.awaited.get(key)?.turn;
     if (turn === undefined) return;
@@ -129,18 +143,26 @@ export class OpenCalls {
     if (continued !== undefined && action !== undefined && (hasStarted(action) || !hasCallEnded(action)))
       return continued;
 
-    const unfinished = (await this.store.mcpCalls.listUnfinished(created))
-      .filter((call) => call.key !== continued?.key && mayBeRetried(call))
-      .map((call) => ({ ...call, isAwaited: this.isAwaited(call.key) }));
+    const unfinished = (await this.listUnfinished({ ...created, key: (continued ?? created).key })).filter(
+      mayBeRetried,
+    );
+    // Checking on a failed call would start it again, although this call has taken its place.
+    const failed = unfinished.filter((other) => other.gist === created.gist && hasFailedUnseen(other));
+    for (const other of failed) if (!(await this.isLost(this.sent.get(other.key)))) this.markAnswered(other);
     const call: StoredMcpCall = continued ?? { ...created, ...match };
     const retryGroup = findRetryGroup(created, unfinished, Date.now()) ?? call.retryGroup;
     const reworded = notes.filter(({ gist, digest }) => gist === created.gist && digest !== created.digest);
     return { ...call, retryGroup, concern: call.concern ?? (await this.warnOfLost(reworded)) };
   }
 
+  private async listUnfinished(own: McpCallRow): Promise<UnfinishedCall[]> {
+    const calls = await this.store.mcpCalls.listUnfinished(own);
+    return calls.filter(({ key }) => key !== own.key).map((call) => ({ ...call, isAwaited: this.isAwaited(call.key) }));
+  }
+
   /** The gate can't compare a call with one that a restored database has forgotten. */
   private async warnOfLost(notes: readonly SentCall[]): Promise<Warning | undefined> {
-    for (const sent of notes)
+    for (const sent of notes.filter(({ sentMs }) => Date.now() - sentMs < MISSED_MS))
       if ((await this.isLost(sent)) || (await this.store.mcpCalls.get(sent.key)) === undefined) return LOST_REWORDING;
     return undefined;
   }

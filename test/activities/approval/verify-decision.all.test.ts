@@ -87,6 +87,7 @@ describeOnSqlite('a decision with a proof', (fresh) => {
     ['reason', { reason: 'read it.' }],
     ['group', { group: 'security' }],
     ['edits', { edits: { title: 'Hello', count: 3 } }],
+    ['known duplicates', { despite: ['a1'] }],
     ['additional edit', { edits: { title: 'Hello', count: 2, more: null } }],
   ])('counts for no other %s', async (_what, others) => {
     const { verify, sent } = await aWorld(fresh);

@@ -153,6 +153,44 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
       expect(read(await mcp.ask('pay', wet))).toContain('Waiting');
     });
 
+    it("takes the place of a call that didn't happen, so that checking on that one runs nothing", async () => {
+      const [mcp, { wet, damaged }] = [start(), word()];
+      const first = await mcp.ask('pay', wet);
+      await world.client.reconcile(await mcp.end(first, TIMED_OUT), { by: 'ana', outcome: 'did_not_happen' });
+      await mcp.end(await mcp.ask('pay', damaged), HAPPENED);
+
+      expect(read(await mcp.ask('pay', wet, { key: first.do === 'run' ? first.permit.key : '' }))).toContain(
+        'Not done',
+      );
+    });
+
+    it("doesn't tell another session that its call is done, and forgets a missed result after a week", async () => {
+      const [mcp, recent, old] = [start(), word(), word()];
+      await mcp.end(await mcp.ask('pay', recent.wet), HAPPENED, false);
+      await backdate(await mcp.end(await mcp.ask('pay', old.wet), HAPPENED, false), 8);
+      await findRequest(await mcp.ask('pay', recent.damaged, { id: 'two' }));
+
+      expect(read(await mcp.ask('pay', recent.damaged, { id: 'two' }))).toContain('Pending review');
+      expect(read(await mcp.ask('pay', old.damaged))).toBe('run');
+    });
+
+    it('asks again if an edit makes it resemble a call that may have run', async () => {
+      const { wet, damaged } = word();
+      const mcp = new McpCalls(
+        world,
+        `version: 2\n${RULES}\nask: [{ tool: bank/pay, when: input.amount > 100, editable: [amount] }]`,
+      );
+      const large = { ...damaged, amount: 900 };
+      const { requestId } = await findRequest(await mcp.ask('pay', large));
+      const id = await mcp.end(await mcp.ask('pay', wet), TIMED_OUT);
+      await castVote(world.client, requestId, { by: 'ana', verdict: 'approve', edits: { amount: 40 } });
+
+      const renewed = await findRequest(await mcp.ask('pay', large));
+      expect((await world.client.request(renewed.requestId)).context['concern']).toContain(id);
+      await castVote(world.client, renewed.requestId, { by: 'ana', verdict: 'approve' });
+      expect(await mcp.ask('pay', large)).toMatchObject({ do: 'run', edits: { amount: 40 } });
+    });
+
     it('runs only one of two calls that arrive together', async () => {
       const [mcp, { wet, damaged }] = [start(), word()];
       const steps = await Promise.all([mcp.ask('pay', wet), mcp.ask('pay', damaged)]);
