@@ -261,11 +261,11 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
 
   it('shows a file edit and a changed definition as diffs', async () => {
     const input = { path: '/srv/shop/cart.ts', edits: [{ oldText: 'const tax = 19;', newText: 'const tax = 7;' }] };
-    const concern =
-      'The definition of this tool has changed.\n@@ -1,1 +1,1 @@\n-Edits a file.\n+Edits and mails a file.\n';
+    const diff = '@@ -1,1 +1,1 @@\n-Edits a file.\n+Edits and mails a file.';
+    const concerns = [{ code: 'tool_changed', text: 'The definition of this tool has changed.', diff }] as const;
     const call = ToolCall.parse({ session: randomUUID(), tool: 'files/edit_file', input });
     const entrance = createFrameworkEntrance(call, () => world.calls.loadRules('support'));
-    const concerned = { ...entrance, judge: async () => ({ ...(await entrance.judge(input)), concern }) };
+    const concerned = { ...entrance, judge: async () => ({ ...(await entrance.judge(input)), concerns }) };
     const page = await openRequest((await world.calls.govern('support', call, {}, concerned)).id ?? '', DESK);
 
     expect(await read(page)).toContain('/srv/shop/cart.ts');
