@@ -58,7 +58,7 @@ const FORGERIES: Record<string, Forgery> = {
     ({ question }) =>
       question.approval.approvals.push({ ...question.approval.approvals[0]!, by: 'eve', decisionId: 'x' }),
   ],
-  'a take-back': ['decisions', 'take-back', ({ question }) => (question.approval.accepted[1]!.decision.reason = 'no')],
+  'a take-back': ['decisions', 'take-back', ({ question }) => Object.assign(question.approval, { takenBackBy: null })],
   'a reason': [
     'decisions',
     'quorum',
