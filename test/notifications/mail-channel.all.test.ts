@@ -77,6 +77,7 @@ describeOnSqlite('the mail channel', (fresh) => {
       {
         messageId,
         hidden: null,
+        duplicates: null,
         notificationId: 'n1',
         requestId: 'q1',
         run: 'r1',

@@ -43,7 +43,7 @@ describeOnEachDatabase('sent messages', (fresh) => {
     await mails.saveMail(aMail({ messageId: '<b@mandate.example>', sentAt: '2025-12-31T00:00:00.000Z' }));
 
     expect(await mails.findMails(['<a@mandate.example>', '<c@mandate.example>'])).toEqual([
-      { ...aMail(), usedAt: null, usedBy: null, channel: null, hidden: null },
+      { ...aMail(), usedAt: null, usedBy: null, channel: null, hidden: null, duplicates: null },
     ]);
     expect(await mails.findMails([])).toEqual([]);
     expect(await mails.findFirstRequestMailId('q1', 'ana')).toBe('<b@mandate.example>');
