@@ -1,6 +1,7 @@
 import type { ActionErrorCode } from '../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { permitsAnyEdit } from '../judge/terms.ts';
+import { findDuplicateWarning } from '../policy/approval/warnings.ts';
 import { findEdits, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
@@ -27,8 +28,7 @@ export function findWithdrawal(call: Call, situation: PendingSituation | Approve
     return {
       do: 'withdraw',
       action,
-      code: 'rules_changed',
-      reason: NEW_TERMS,
+      ...explainNewTerms(action.state, ruling),
       terms,
       edits: findCarriedEdits(call, action.state, terms),
     };
@@ -38,6 +38,13 @@ export function findWithdrawal(call: Call, situation: PendingSituation | Approve
 
   const renewal = findRenewal(call, action.state, situation);
   return renewal && { do: 'withdraw', action, ...renewal, edits: findEdits(action.state.draft) };
+}
+
+/** A possible duplicate can't be approved for the session, so its terms change even if the rules don't. */
+function explainNewTerms({ draft }: CallRequest, { concerns = [] }: Ruling): Pick<Renewal, 'code' | 'reason'> {
+  return draft.call.offersSession && findDuplicateWarning(concerns) !== undefined
+    ? { code: 'other', reason: 'This call now has a possible duplicate, so a new request with a warning replaces it.' }
+    : { code: 'rules_changed', reason: NEW_TERMS };
 }
 
 /**

@@ -191,6 +191,17 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
       expect(await mcp.ask('pay', large)).toMatchObject({ do: 'run', edits: { amount: 40 } });
     });
 
+    it('replaces an open request that offers the session once its copy has run', async () => {
+      const [mcp, { wet, damaged }] = [new McpCalls(world, 'approvers: [ana]'), word()];
+      const first = await findRequest(await mcp.ask('pay', wet));
+      const copy = await findRequest(await mcp.ask('pay', damaged));
+      await castVote(world.client, copy.requestId, { by: 'ana', verdict: 'approve' });
+      await mcp.end(await mcp.ask('pay', damaged), HAPPENED);
+
+      expect(await findRequest(await mcp.ask('pay', wet))).toMatchObject({ warningCode: 'possible_duplicate' });
+      expect((await world.client.draft(first.requestId)).error).toContain('possible duplicate');
+    });
+
     it('runs only one of two calls that arrive together', async () => {
       const [mcp, { wet, damaged }] = [start(), word()];
       const steps = await Promise.all([mcp.ask('pay', wet), mcp.ask('pay', damaged)]);
@@ -217,11 +228,8 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
         const steps = await Promise.all([mcp.ask('pay', words.wet), mcp.ask('pay', words[wording])]);
         const [first, copy] = [await findRequest(steps[0]), await findRequest(steps[1])];
         await castVote(world.client, copy.requestId, { by: 'ben', verdict: 'approve' });
-        const retries = await Promise.all([mcp.ask('pay', words.wet), mcp.ask('pay', words[wording])]);
-        await mcp.end(
-          retries.find((step) => step.do === 'run')!,
-          HAPPENED,
-        );
+        const { key = '' } = (await world.mandate.store.mcpCalls.findByAction('["mcp","bank"]', copy.requestId)) ?? {};
+        await mcp.end(await mcp.ask('pay', words[wording], { key }), HAPPENED);
         await castVote(world.client, first.requestId, { by: 'ana', verdict: 'approve' });
 
         const renewed = await findRequest(await mcp.ask('pay', words.wet));
