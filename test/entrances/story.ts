@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { RequestState } from '../../src/policy/approval/request-state.ts';
 import { castVote } from '../support/cast-vote.ts';
 import type { Refund } from '../support/refund-bank.ts';
+import { until } from '../support/until.ts';
 import type { Entrance, Session } from './entrances.ts';
 import type { World } from './world.ts';
 
@@ -75,6 +76,8 @@ export class Story {
     await this.world.client.orderAgent({ ...order, order: 'revoke' });
     try {
       await act();
+      // The request's workflow closes it in the background.
+      await until('the end of the request', async () => (await this.findRequest()) === undefined);
     } finally {
       await this.world.client.orderAgent({ ...order, order: 'reinstate' });
     }
