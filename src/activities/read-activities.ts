@@ -3,7 +3,6 @@ import { TOOL_CALL } from '../contract/call/call.ts';
 import { listKindNames } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import { agentWorkflowId } from '../contract/ids.ts';
-import { findNewDuplicates } from '../rules/display/duplicate-warnings.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
 import { toInboxItem } from '../policy/approval/inbox-item.ts';
@@ -13,7 +12,7 @@ import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from '../agent-runtime/view-agent-session.ts';
-import { readCurrentContext, readShownFacts } from './approval/shown-facts.ts';
+import { readCurrentDuplicates, readShownFacts } from './approval/shown-facts.ts';
 import { readActivity, readReview } from './review/read-review.ts';
 import { createRunEventPoller } from './run/event-reader.ts';
 
@@ -49,8 +48,7 @@ export function createReadActivities({
       const item = question && toInboxItem(state, question);
       const review = item && (await readReview(item, store));
       const facts = item && (await readShownFacts(state, store));
-      const newDuplicates = await findNewDuplicates(state, store);
-      const context = item && (await readCurrentContext(item, state, store));
+      const duplicates = item && (await readCurrentDuplicates(item, state, store));
       const described = item && (await describeCall({ ...item, ...omitUndefined({ facts }) }, state, store));
       const unused = await store.unusedApprovals.find(state, Date.now());
       const continuedAs = (await store.toolCalls.findContinuation(state))?.requestId;
@@ -58,7 +56,7 @@ export function createReadActivities({
       return {
         workflowId,
         ...(item && {
-          item: { ...item, ...described, ...omitUndefined({ undelivered, review, facts, context, newDuplicates }) },
+          item: { ...item, ...described, ...duplicates, ...omitUndefined({ undelivered, review, facts }) },
         }),
         ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused, continuedAs }) } }),
       };

@@ -1,4 +1,5 @@
 import type { FactChange } from '../contract/approval/request.ts';
+import type { CodedReason } from '../contract/call/grounds.ts';
 import type { Warning } from '../contract/warning.ts';
 import { isOvertaken } from '../policy/call/overtaken.ts';
 import { hasOnlyRemarks } from '../policy/call/remarks.ts';
@@ -20,6 +21,15 @@ import type { Judged, Known } from './situation.ts';
 import { describeWatchedRun } from './watched-key.ts';
 
 // A concern makes people decide about a call, whatever line or standing approval would allow it.
+
+const MAY_BE_DUPLICATE: CodedReason = {
+  because: 'the rules allow this call, but it may be a repeat',
+  grounds: { code: 'possible_duplicate' },
+};
+const FACTS_CHANGED: CodedReason = {
+  because: 'the rules allow this call, but its facts have changed',
+  grounds: { code: 'facts_changed' },
+};
 
 /** Adds to a ruling what a call's history says against it. `input` has the approvers' edits. */
 export async function addConcerns(
@@ -47,19 +57,8 @@ export async function addConcerns(
     ...(concerns.length > 0 && { concerns }),
   };
   if (ruling.verdict !== 'allow') return ruling;
-  if (duplicates !== undefined)
-    return {
-      ...ruling,
-      because: 'the rules allow this call, but it may be a repeat',
-      grounds: { code: 'possible_duplicate' },
-    };
-  return changed === undefined
-    ? ruling
-    : {
-        ...ruling,
-        because: 'the rules allow this call, but its facts have changed',
-        grounds: { code: 'facts_changed' },
-      };
+  if (duplicates !== undefined) return { ...ruling, ...MAY_BE_DUPLICATE };
+  return changed === undefined ? ruling : { ...ruling, ...FACTS_CHANGED };
 }
 
 function warnOfExecution(at: string): Warning {
@@ -90,6 +89,7 @@ async function findPossibleRepeat(
   { store }: CallDeps,
 ): Promise<Pick<Ruling, 'seenGists' | 'earlier' | 'isOvertaken'> & { readonly duplicates?: Warning }> {
   const { agent, given, identity } = call;
+  const { session, tool } = given;
   const gists = [...new Set([given.input, input].flatMap((each) => describeGist(call, judged, each).gist ?? []))];
   if (gists.length === 0) return {};
   const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
@@ -98,10 +98,7 @@ async function findPossibleRepeat(
   const others = selectRepeatable(alike, Date.now()).filter((other) => {
     if (other.draft.call.identity === identity) return false;
     // An approver has changed the other call into this one, so the two are equal calls.
-    if (
-      identifyCall(agent, { session: given.session, tool: given.tool, input: getArguments(other.draft) }) === identity
-    )
-      return false;
+    if (identifyCall(agent, { session, tool, input: getArguments(other.draft) }) === identity) return false;
     if (!needsWarning(other, input, judged.concerns)) return false;
     // The first call does not become a repeat because a second one waits.
     return own === undefined || other.createdAtMs < own.createdAtMs || hasStarted(other);

@@ -1,4 +1,3 @@
-import type { ActionErrorCode } from '../contract/dispatch/error-cause.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { permitsAnyEdit } from '../judge/terms.ts';
 import { findDuplicateWarning } from '../policy/approval/warnings.ts';
@@ -76,12 +75,7 @@ function findCarriedEdits({ given }: Call, { draft }: CallRequest, terms: string
   return given.context !== undefined || terms === IRREVERSIBLE ? findEdits(draft) : undefined;
 }
 
-interface Renewal {
-  readonly code: ActionErrorCode;
-  readonly reason: string;
-  readonly terms: string;
-  readonly isSuperseded?: boolean;
-}
+type Renewal = Omit<Extract<CallStep, { do: 'withdraw' }>, 'do' | 'action' | 'edits'>;
 
 /** Returns why a new request must replace this one, if its approvers have not seen what the call would do now. */
 function findRenewal(

@@ -30,11 +30,11 @@ export interface DetailedFault extends Fault {
  * suggested for a misspelled one.
  */
 export function listFaults(error: z.ZodError, value: unknown, knownFieldNames: readonly string[] = []): Fault[] {
-  return listDetailedFaults(error, value, knownFieldNames).map(({ path, segments, message }) => ({
-    path,
-    segments,
-    message,
-  }));
+  return listDetailedFaults(error, value, knownFieldNames).map(toPlainFault);
+}
+
+export function toPlainFault({ path, segments, message }: Fault): Fault {
+  return { path, segments, message };
 }
 
 export function listDetailedFaults(

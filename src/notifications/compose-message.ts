@@ -115,7 +115,7 @@ async function attachFiles(
   if (found === undefined) return extend({ hidden: 'file' });
   const files = found.length === 0 ? undefined : filesText(found);
   const hidden = hasHiddenText(unredacted) || redactsPartOfText(found) ? ('secret' as const) : undefined;
-  const whole = extend(omitUndefined({ files, hidden }));
+  const whole = files === undefined && hidden === undefined ? message : extend(omitUndefined({ files, hidden }));
   return channel.fits?.(whole) === false ? extend({ hidden: 'length' }) : whole;
 }
 

@@ -141,6 +141,19 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
     expect(await handle.result()).toMatchObject({ status: 'rejected', decisions: [{ by: 'ben' }] });
   });
 
+  it.each([
+    ['an action that cannot be undone', { irreversible: true }],
+    ['a decision that needs a reason', { rule: { needsReason: true } }],
+  ])('has no buttons for %s, and says where to decide', async (_what, terms) => {
+    const { handle, requestId, isAbout } = await askOnPhones(terms);
+
+    const message = await messageTo('ana', isAbout);
+
+    expect(hasButtons(message)).toBe(false);
+    expect(message.message).toContain(`mandate approve ${requestId}`);
+    await handle.cancel();
+  });
+
   it('has buttons for irreversible actions if the person agreed to them', async () => {
     await link('ana', true);
     const { handle, isAbout } = await askOnPhones({ irreversible: true, approvers: [{ id: 'ana' }] });

@@ -3,8 +3,9 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findDuplicateWarning, listConcerns } from '../../policy/approval/warnings.ts';
 import { getApprovalId, isCall } from '../../policy/call/call-request.ts';
 import { warnOfRepeat } from '../../policy/call/possible-repeat.ts';
-import { listPossibleDuplicates } from '../../rules/display/duplicate-warnings.ts';
+import { listPossibleDuplicates, selectNewDuplicates } from '../../rules/display/duplicate-warnings.ts';
 import type { Store } from '../../store/open.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 
 /** Returns the latest facts of a call, which after its claim are those of the claim, with those that its approvers saw. */
 export async function readShownFacts(
@@ -20,17 +21,21 @@ export async function readShownFacts(
   return { ...latest, ...(seen.length > 0 && { seen }), ...(changes.length > 0 && { changes }) };
 }
 
-/** Returns the `context` of an open request with its possible repeats as they stand now, also those that came later. */
-export async function readCurrentContext(
+/** Returns the fields that bring an open request's possible duplicates up to date, including those that came later. */
+export async function readCurrentDuplicates(
   { context }: InboxItem,
   state: RequestState,
   store: Pick<Store, 'toolCalls'>,
-): Promise<InboxItem['context']> {
-  if (!isCall(state) || state.draft.status !== 'pending') return context;
+): Promise<Partial<Pick<InboxItem, 'context' | 'newDuplicates'>>> {
+  if (!isCall(state) || state.draft.status !== 'pending') return {};
   const { concern = '' } = state.draft.call;
   const outdated = findDuplicateWarning(listConcerns(state.draft.call))?.text ?? '';
   const others = await listPossibleDuplicates(state, store);
-  if (others.length === 0 && outdated === '') return context;
+  if (others.length === 0 && outdated === '') return {};
   const shown = typeof context['concern'] === 'string' ? context['concern'] : concern;
-  return { ...context, concern: `${warnOfRepeat(others)} ${shown.replace(outdated, '').trim()}`.trim() };
+  const current = `${warnOfRepeat(others)} ${shown.replace(outdated, '').trim()}`.trim();
+  return omitUndefined({
+    context: { ...context, concern: current },
+    newDuplicates: selectNewDuplicates(state, others),
+  });
 }

@@ -63,8 +63,11 @@ export async function findNewDuplicates(
   store: Pick<Store, 'toolCalls'>,
 ): Promise<string[] | undefined> {
   if (!isCall(state) || state.draft.status !== 'pending') return undefined;
-  const approved = (await listPossibleDuplicates(state, store)).filter(isApproved);
-  const ids = approved.filter((other) => !wasAskedAbout(state, other)).map(getApprovalId);
+  return selectNewDuplicates(state, await listPossibleDuplicates(state, store));
+}
+
+export function selectNewDuplicates(state: CallRequest, others: readonly CallRequest[]): string[] | undefined {
+  const ids = others.filter((other) => isApproved(other) && !wasAskedAbout(state, other)).map(getApprovalId);
   return ids.length === 0 ? undefined : ids.toSorted();
 }
 

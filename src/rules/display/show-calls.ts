@@ -43,8 +43,8 @@ export function showStoredCalls(
   return showCalls(new Map(records), store, audience);
 }
 
-async function readNeededFacts(
-  { tool, requestId, context }: CallToShow,
+export async function readNeededFacts(
+  { tool, requestId, context }: Pick<CallToShow, 'tool' | 'requestId' | 'context'>,
   rules: RuleSet,
   { callLog }: DisplayStore,
 ): Promise<JsonObject | undefined> {

@@ -5,7 +5,7 @@ import { streamSSE } from 'hono/streaming';
 import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
 import { OPERATIONS, type ApiError, type Operation } from '../../contract/api.ts';
-import { summarizeFaults, listFaults } from '../../contract/issues.ts';
+import { summarizeFaults, listFaults, toPlainFault } from '../../contract/issues.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';
 import { logToStderr } from '../log.ts';
@@ -226,7 +226,7 @@ function sendErrorResponse(context: Context, thrown: unknown, copy?: ApiError['e
       : (explainMissingServer(thrown, advice) ??
         new MandateError('Unavailable', `The server failed to answer. ${advice}`, { cause: thrown }));
   const { type } = error;
-  const faults = error.faults.map(({ path, segments, message }) => ({ path, segments, message }));
+  const faults = error.faults.map(toPlainFault);
   if (type === 'NotSignedIn') context.header('WWW-Authenticate', 'Bearer');
   const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults };
   const revoked = error instanceof RevokedKey && { isRevoked: true as const };

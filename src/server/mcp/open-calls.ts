@@ -127,32 +127,29 @@ export class OpenCalls {
     return done;
   }
 
-  /** Returns the equal call that a message continues, or else `created` with the calls that it may be a retry of. */
+  /** Returns the equal call that a message continues, or else `created`. */
   private async findCall(given: CallMessage, created: McpCallRow): Promise<StoredMcpCall> {
     const mayBeRetried = ({ key }: McpCallRow): boolean => !this.isAwaited(key) || given.rounds?.includes(key) !== true;
     const notes = this.sent.list();
-    const equal = await this.listEqual(
-      given,
-      created,
-      notes.filter(({ digest }) => digest === created.digest),
-    );
+    const equalNotes = notes.filter(({ digest }) => digest === created.digest);
+    const equal = await this.listEqual(given, created, equalNotes);
     const match = matchCall(created, equal.filter(mayBeRetried), Date.now());
-    const continued = 'continues' in match ? match.continues : undefined;
-    // A call that has ended without an effect starts anew, and a rewording may have run since.
-    const { action } = continued ?? {};
-    if (continued !== undefined && action !== undefined && (hasStarted(action) || !hasCallEnded(action)))
-      return continued;
+    const call: StoredMcpCall = 'continues' in match ? match.continues : { ...created, ...match };
+    const { key, action } = call;
+    if (action !== undefined && (hasStarted(action) || !hasCallEnded(action))) return call;
 
-    const unfinished = (await this.listUnfinished({ ...created, key: (continued ?? created).key })).filter(
-      mayBeRetried,
-    );
-    // Checking on a failed call would start it again, although this call has taken its place.
-    const failed = unfinished.filter((other) => other.gist === created.gist && hasFailedUnseen(other));
-    for (const other of failed) if (!(await this.isLost(this.sent.get(other.key)))) this.markAnswered(other);
-    const call: StoredMcpCall = continued ?? { ...created, ...match };
+    // The call is new, or starts anew after ending without an effect. Either way, a rewording may have run first.
+    const unfinished = (await this.listUnfinished({ ...created, key })).filter(mayBeRetried);
+    await this.closeFailed(unfinished.filter(({ gist }) => gist === created.gist));
     const retryGroup = findRetryGroup(created, unfinished, Date.now()) ?? call.retryGroup;
     const reworded = notes.filter(({ gist, digest }) => gist === created.gist && digest !== created.digest);
     return { ...call, retryGroup, concern: call.concern ?? (await this.warnOfLost(reworded)) };
+  }
+
+  /** Checking on a failed call would start it again, although a rewording has taken its place. */
+  private async closeFailed(calls: readonly UnfinishedCall[]): Promise<void> {
+    for (const call of calls.filter(hasFailedUnseen))
+      if (!(await this.isLost(this.sent.get(call.key)))) this.markAnswered(call);
   }
 
   private async listUnfinished(own: McpCallRow): Promise<UnfinishedCall[]> {

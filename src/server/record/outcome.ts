@@ -81,7 +81,7 @@ function readDraftOutcome(draft: EndedDraft): StoredOutcome {
 function withReason(outcome: ShownOutcome, stored: StoredError): StoredOutcome {
   if (stored.error === undefined) return outcome;
   const cause = readErrorCause(stored);
-  const changes = readChangesInError(stored);
+  const changes = readChangesInError({ errorCause: cause });
   if (changes !== undefined) return { ...CHANGES, reason: `${CHANGES.text} ${changes}`, cause, namesAuthor: true };
   const isRejection = outcome.group === 'rejected' && (cause.code === 'rejected' || cause.rejectedIn !== undefined);
   const isWithdrawal = outcome.group === 'idle' && cause.code === 'withdrawn';

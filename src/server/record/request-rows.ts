@@ -3,7 +3,7 @@ import { findAmounts, type ReportedCall } from '../../judge/amounts.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getArguments, getTool, isCall } from '../../policy/call/call-request.ts';
-import { needsFacts, type DisplayStore } from '../../rules/display/show-calls.ts';
+import { readNeededFacts, type DisplayStore } from '../../rules/display/show-calls.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import type { ListedRequest, RequestTableFilter } from '../../store/approval/request-table.ts';
@@ -39,14 +39,14 @@ export interface AmountSource {
 export async function readAmountSource(
   state: RequestState,
   rulesText: string | undefined,
-  { callLog }: Pick<Store, 'callLog'>,
+  store: DisplayStore,
 ): Promise<AmountSource | undefined> {
   // The rules of a hook on another machine may not be stored.
   if (!isCall(state) || rulesText === undefined) return undefined;
   const { rules } = loadRulesText(RULES_FILE, rulesText);
   const { requestId, draft, createdAtMs: madeAtMs } = state;
   const tool = getTool(draft);
-  const context = needsFacts(tool, rules) ? (await callLog.getFacts(requestId))?.context : undefined;
+  const context = await readNeededFacts({ tool, requestId }, rules, store);
   const [requested, approved] = [draft.request.action.payload, getArguments(draft)];
   return { call: { tool, requested, approved, line: draft.call.line, context, madeAtMs }, rules };
 }

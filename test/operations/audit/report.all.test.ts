@@ -59,6 +59,12 @@ const FORGERIES: Record<string, Forgery> = {
       question.approval.approvals.push({ ...question.approval.approvals[0]!, by: 'eve', decisionId: 'x' }),
   ],
   'a take-back': ['decisions', 'take-back', ({ question }) => Object.assign(question.approval, { takenBackBy: null })],
+  'the reason of a take-back': [
+    'decisions',
+    'take-back',
+    ({ question }) => (question.approval.accepted[1]!.decision.reason = 'no'),
+    'decisions.reason',
+  ],
   'a reason': [
     'decisions',
     'quorum',
