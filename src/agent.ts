@@ -23,11 +23,21 @@ export interface Packet {
   /** The kinds of action that the agent may propose. */
   actions: { kind: string; needsApproval: boolean }[];
   /** If `attempt` is above 1, an earlier attempt was interrupted and may have left files. */
-  turn: { attempt: number; deferred?: string | undefined };
+  turn: {
+    attempt: number;
+    /** Why a detector stopped the previous turn. */
+    deferred?: string | undefined;
+    /** Omitted in the first round. */
+    round?: number | undefined;
+  };
   /** The inputs of the run, by name. */
   inputs: JsonObject;
   /** Files of earlier stages. They are read-only. */
   artifacts: { name: string; path: string; digest: string; size: number }[];
+  /** The agent's plan as it was approved. Only in `EXECUTE`, if the stage has a plan. */
+  plan?: JsonObject | undefined;
+  /** Why the work was sent back: the end of a failed check's output, or a reviewer's text. */
+  feedback?: { cause: 'check' | 'review'; check?: string | undefined; message: string } | undefined;
   /** New instructions for agents of this run that repeated an error, or that an operator redirected. */
   clarifiedPlans?: ClarifiedPlan[] | undefined;
   /** Only for overseers: an agent that repeated one error. Answer with `plan({ adjustments })`. */
@@ -195,7 +205,7 @@ export function finding(title: string, details?: string): void {
   closeInput();
 }
 
-/** Ends the turn. */
+/** Ends the turn. In `EXECUTE`, the summary becomes the stage's `summary` in the run's report. */
 export function done(summary?: string): void {
   writeEventReturningLineNumber({ type: 'done', summary });
   closeInput();

@@ -178,7 +178,7 @@ export function emptyRunInput({ pipeline: { description: _description, ...pipeli
   return { ...input, inputs: {}, pipeline: { ...pipeline, inputs: {}, variables: {}, stages: [] } };
 }
 
-export function emptyStage({ entries: _entries, note: _note, ...stage }: StageRecord): StageRecord {
+export function emptyStage({ entries: _entries, note: _note, summary: _summary, ...stage }: StageRecord): StageRecord {
   return { ...stage, outputs: {}, ...(stage.error !== undefined && { error: REMOVED }) };
 }
 

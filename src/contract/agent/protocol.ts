@@ -44,6 +44,7 @@ export const AgentPacket = z.strictObject({
       size: z.int().min(0).describe('size in bytes'),
     }),
   ),
+  plan: JsonObject.optional().describe("the agent's plan as it was approved; only in EXECUTE, if the stage has a plan"),
   question: z
     .strictObject({
       agentId: z.string(),

@@ -5,6 +5,8 @@ import { processProposal } from '../../../src/policy/agent/proposal.ts';
 import { nextAgentStep, toAgentOutcome } from '../../../src/policy/agent/next.ts';
 import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
+import { startRound } from '../../../src/policy/agent/rounds.ts';
+import { emptyAgent } from '../../../src/policy/retention.ts';
 import { anAgentInput, closesItem, openedAgent } from '../../support/agent-record.ts';
 import { anAgentStage } from '../../support/pipelines.ts';
 
@@ -283,5 +285,31 @@ describe('a proposal', () => {
         reason: "Agent worker-1 was stopped, and further proposals are refused. End the agent's program.",
       },
     ]);
+  });
+});
+
+describe("an agent's final answer", () => {
+  const answered = change(ready(), (agent) => agent.endTurn('EXECUTE', undefined, 'Done. '.repeat(2_000))).agent;
+
+  it('is truncated', () => {
+    expect(answered.summary).toHaveLength(10_000);
+  });
+
+  it('is removed from its record by retention', () => {
+    expect(emptyAgent(answered)).not.toHaveProperty('summary');
+  });
+
+  it.each<[string, (agent: AgentLifecycle) => void]>([
+    ['gives none', (agent) => agent.endTurn('EXECUTE', undefined)],
+    ['is interrupted', (agent) => agent.endTurnAfterProgramDeath(['draft'], 'Killed.')],
+    ['fails', (agent) => agent.markAsFailing('Crashed.')],
+  ])("isn't reported if a later round %s", (_name, endRound) => {
+    const { facts } = change(answered, (agent) => {
+      startRound(agent, { cause: 'review', message: 'Try again.' });
+      endRound(agent);
+      agent.endUnsuccessfully('Failed.');
+    });
+
+    expect(facts.find(({ type }) => type === 'agent.ended')?.body).not.toHaveProperty('message');
   });
 });

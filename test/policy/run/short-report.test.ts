@@ -15,3 +15,13 @@ it('a long report is shortened to the size of a workflow result, and counts the 
 it('a short report is complete', () => {
   expect(shortenReport(EMPTY)).toBe(EMPTY);
 });
+
+it('long summaries are truncated before any stage is left out', () => {
+  const stage = { path: 'stages[0]', name: 'work', kind: 'agent', status: 'completed' } as const;
+  const talkative = Array.from({ length: 100 }, () => ({ ...stage, summary: '漢"'.repeat(5_000) }));
+  const { stages } = shortenReport({ ...EMPTY, stages: [...talkative, { ...stage, summary: 'Done.' }] });
+
+  expect(Buffer.byteLength(JSON.stringify(stages))).toBeLessThan(2 ** 18);
+  expect(stages[0]?.summary).toMatch(/^漢.*…$/);
+  expect(stages[100]?.summary).toBe('Done.');
+});

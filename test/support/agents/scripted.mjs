@@ -1,8 +1,8 @@
 // An agent for tests that follows a JSON list in its argument. A string is an action: "wait" forever, "answer" to wait
 // for the next line, "objective" to print its instructions, "file:NAME" to write a file, "large:N" for a proposal of N
 // bytes, "plan:N" for a plan of N steps, "invent:N" for a proposal about an unknown item, "found:N" for an output that
-// names this item, "turn" to print the turn in the packet, "exit:N" to exit. `{ file, text }` writes a file.
-// Everything else is written as an event.
+// names this item, "turn" or "plan" to print that field of the packet, "exit:N" to exit.
+// `{ file, text }` writes a file. Everything else is written as an event.
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -44,8 +44,8 @@ for (const step of steps) {
     process.stdout.write(`${JSON.stringify({ type: 'proposal', id: `p${(invented += 1)}`, action })}\n`);
   } else if (typeof step === 'string' && step.startsWith('found:')) {
     process.stdout.write(`${JSON.stringify({ type: 'output', name: 'found', content: unheardOf(step) })}\n`);
-  } else if (step === 'turn') {
-    process.stdout.write(`${JSON.stringify({ type: 'output', name: 'turn', content: packet.turn })}\n`);
+  } else if (step === 'turn' || step === 'plan') {
+    process.stdout.write(`${JSON.stringify({ type: 'output', name: step, content: packet[step] ?? null })}\n`);
   } else if (typeof step === 'string') {
     process.exit(Number(step.slice('exit:'.length)));
   } else {

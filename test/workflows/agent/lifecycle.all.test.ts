@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import { PHASES } from '../../../src/policy/agent/phase.ts';
+import { REDACTED } from '../../../src/values/secrets.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
@@ -124,6 +125,25 @@ describe('an agent', () => {
     expect((await client.result(runId)).stages[0]?.error).toMatch(
       /the plan of agent worker-1 was not accepted\. Rejected by ana: too bold\. Try again with: mandate run --of \w+$/,
     );
+  });
+
+  it('receives its approved plan, and has its redacted final answer in the result', async () => {
+    const plan = { steps: ['Add servers', 'Post the status'] };
+    const script = {
+      PLAN: ['plan', { type: 'plan', plan }, { ...DONE, summary: 'Planned.' }],
+      EXECUTE: ['plan', { ...DONE, summary: `Posted with ghp_${'a1'.repeat(18)}` }],
+    };
+    const stage = anAgentStage(script, { plan: { agent: true, approval: { approvers: [{ id: 'ana' }] } } });
+    const { runId } = await client.start(aRunRequest([stage]));
+    const requestId = await until('a request', async () => (await client.inbox({ run: runId }))[0]?.requestId);
+    await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
+
+    expect((await client.result(runId)).stages).toMatchObject([{ summary: `Posted with ${REDACTED}` }]);
+    const outputs = await mandate.store.outputs.list({ run: runId });
+    expect(outputs.filter(({ name }) => name === 'plan')).toMatchObject([
+      { phase: 'PLAN', content: { content: null } },
+      { phase: 'EXECUTE', content: { content: plan } },
+    ]);
   });
 
   it('ignores the answer of another request under the id of its next question', async () => {
