@@ -15,6 +15,7 @@ export function runText(run: RunView): string {
     ['run', escapeControls(runId)],
     ['pipeline', escapeControls(pipeline)],
     ['status', isWaiting ? 'waiting for people' : phase === undefined ? status : `${status} (${phase})`],
+    ...(run.warnings ?? []).map(({ text }) => ['warning', escapeControls(text)] as const),
     [
       'paused',
       pause && `by ${escapeControls(pause.by)} since ${formatLocalTime(pause.since)}: ${escapeControls(pause.reason)}`,

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 import type { RunReport } from '../../client.ts';
+import { statusWithWarnings } from '../../policy/run/status-text.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveId, toIdCell } from '../ids.ts';
@@ -35,10 +36,12 @@ export function addRunsCommand(program: Command): void {
         sessions: json ? [] : await mandate.agentSessions({ limit }),
       }));
       const tasks = json ? undefined : await readTaskNames(runs.map(({ runId }) => runId));
-      const rows = runs.map(({ runId, pipeline, status, isWaiting, phase = '', startedAt, endedAt }) => [
+      const rows = runs.map(({ runId, pipeline, status, warnings, isWaiting, phase = '', startedAt, endedAt }) => [
         toIdCell(runId),
         tasks?.get(runId) ?? pipeline,
-        ...(isWaiting === true && status === 'running' ? ['waiting', ''] : [status, phase]),
+        ...(isWaiting === true && status === 'running'
+          ? [statusWithWarnings('waiting', warnings), '']
+          : [statusWithWarnings(status, warnings), phase]),
         toTimeCell(startedAt),
         formatDuration((endedAt === undefined ? Date.now() : Date.parse(endedAt)) - Date.parse(startedAt)),
       ]);

@@ -4,6 +4,7 @@ import { JsonValue } from '../json.ts';
 import { Chaos } from '../run/chaos.ts';
 import type { FindingEvent } from './protocol.ts';
 import { AgentStage } from '../run/pipeline.ts';
+import type { RunWarning } from '../run/run.ts';
 import { Name, PrincipalId } from '../text.ts';
 
 export const AgentStatus = z.enum([
@@ -54,6 +55,7 @@ export interface AgentOutcome {
   readonly error?: string;
   /** A note for people about an agent that completed. */
   readonly note?: string;
+  readonly warnings?: readonly RunWarning[];
   /** True if a request of this agent timed out with `onTimeout: cancelRun`. */
   readonly cancelsRun: boolean;
   readonly effects: readonly { readonly draftId: string; readonly status: string }[];

@@ -48,5 +48,5 @@ function describeCorrection(unsupportedValues: string, readTool: string | undefi
     return readTool === undefined
       ? 'Propose a different action, or end your turn.'
       : `${look}, then propose the action again.`;
-  return `These identifiers are in none of your inputs and outputs, so they may be wrong: ${unsupportedValues}. ${look}, report them as output, then propose the action again.`;
+  return `These identifiers couldn't be confirmed, so they may be wrong: ${unsupportedValues}. ${look}, then try again. If you have already looked them up, don't retry or guess: say in your final answer that the action wasn't executed.`;
 }

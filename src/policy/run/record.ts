@@ -3,7 +3,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
-import type { RunInput, RunStatus, StageResult } from '../../contract/run/run.ts';
+import type { RunInput, RunStatus, RunWarning, StageResult } from '../../contract/run/run.ts';
 import type { Pause } from '../pause.ts';
 import {
   listAllStages,
@@ -56,24 +56,27 @@ export interface StageRecord extends StageResult {
   readonly entries?: readonly Json[];
   /** How this stage's failure ends the run. Set on a running stage while the stages inside it are being stopped. */
   readonly endsRun?: RunFailure;
+  readonly warnings?: readonly RunWarning[];
 }
 
 /** The final status of a run that did not complete. */
 export type RunFailure = Exclude<RunStatus, 'running' | 'paused' | 'completed'>;
 
-export type StageEnd =
-  | {
-      readonly status: 'completed';
-      readonly artifacts?: readonly StoredArtifact[];
-      readonly outputs?: JsonObject;
-      readonly note?: string;
-    }
-  | {
-      readonly status: 'failed';
-      readonly run: RunFailure;
-      readonly error: string;
-      readonly errorCode?: string | undefined;
-    };
+export type StageEnd = Pick<StageRecord, 'warnings'> &
+  (
+    | {
+        readonly status: 'completed';
+        readonly artifacts?: readonly StoredArtifact[];
+        readonly outputs?: JsonObject;
+        readonly note?: string;
+      }
+    | {
+        readonly status: 'failed';
+        readonly run: RunFailure;
+        readonly error: string;
+        readonly errorCode?: string | undefined;
+      }
+  );
 
 /** The validated request of a new run. */
 export interface Admitted {
@@ -104,6 +107,10 @@ export function createStageRecord({ path, stage }: PlacedStage): StageRecord {
     artifacts: [],
     outputs: {},
   };
+}
+
+export function listRunWarnings({ stages }: Pick<RunRecord, 'stages'>): RunWarning[] {
+  return stages.flatMap(({ warnings = [] }) => warnings);
 }
 
 /** Returns whether a stage runs in its own workflow. Other stages only contain stages. */

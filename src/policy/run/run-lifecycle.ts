@@ -3,7 +3,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunOrderAnswer, Redirection } from '../../contract/run/order.ts';
-import type { RunReport } from '../../contract/run/run.ts';
+import type { RunReport, RunWarning } from '../../contract/run/run.ts';
 import type { RefusedMessage } from '../approval/refused-signal.ts';
 import type { Fact } from '../approval/request-state.ts';
 import { appendNewReasonWithinLimit, type Pause } from '../pause.ts';
@@ -14,6 +14,7 @@ import { followsStage, isInsideStage, isTopLevelStage, findStageByPath } from '.
 import {
   findFailedSurroundingStage,
   hasOwnWorkflow,
+  listRunWarnings,
   type RunFailure,
   type RunRecord,
   type StageEnd,
@@ -67,7 +68,7 @@ export class RunLifecycle {
     const { stages, stopping } = this.run;
     if (stages.some(({ status }) => status === 'pending' || status === 'running')) return;
     const failed = stages.find(({ path, endsRun }) => isTopLevelStage(path) && endsRun !== undefined);
-    this.endRun(stopping?.as ?? failed?.endsRun ?? 'completed');
+    this.endRun(stopping?.as ?? failed?.endsRun ?? 'completed', listRunWarnings(this.run));
   }
 
   /** Records the end of a stage that ran in its own workflow. Ignores repeated reports. */
@@ -189,11 +190,15 @@ export class RunLifecycle {
   }
 
   /** Restores the end of a run from its workflow's result, after the database was restored from an older backup. */
-  restoreEnd({ status, stages }: Pick<RunReport, 'status' | 'stages'>): void {
+  restoreEnd({ status, stages, warnings = [] }: Pick<RunReport, 'status' | 'stages' | 'warnings'>): void {
     if (this.run.endedAt !== undefined || status === 'running' || status === 'paused') return;
     const ends = new Map(stages.map((stage) => [stage.path, stage]));
-    this.run = { ...this.run, stages: this.run.stages.map((stage) => ({ ...stage, ...ends.get(stage.path) })) };
-    this.endRun(status);
+    const restoreStage = (stage: StageRecord): StageRecord => {
+      const own = warnings.filter((warning) => warning.stage === stage.name);
+      return { ...stage, ...ends.get(stage.path), ...(own.length > 0 && { warnings: own }) };
+    };
+    this.run = { ...this.run, stages: this.run.stages.map(restoreStage) };
+    this.endRun(status, warnings);
   }
 
   /** Records a message that cannot be applied. */
@@ -253,8 +258,8 @@ export class RunLifecycle {
   /** Ends a stage. After a failure, later stages in its list and unstarted stages inside it are skipped. */
   private endStageSkippingAfterFailure(stage: StageRecord, end: StageEnd): void {
     const { path, name } = stage;
-    const { status } = end;
-    const ended = { ...stage, status, endedAt: this.now };
+    const { status, warnings } = end;
+    const ended = { ...stage, status, endedAt: this.now, ...omitUndefined({ warnings }) };
     if (end.status === 'completed') {
       const note = omitUndefined({ note: end.note });
       this.replaceStage({ ...ended, artifacts: end.artifacts ?? [], outputs: end.outputs ?? {}, ...note });
@@ -274,12 +279,13 @@ export class RunLifecycle {
     this.run = { ...this.run, stages };
   }
 
-  private endRun(status: RunFailure | 'completed'): void {
+  private endRun(status: RunFailure | 'completed', warnings: readonly RunWarning[]): void {
     const { pause: _pause, ...run } = this.run;
     this.run = { ...run, status, endedAt: this.now };
     this.addFact('run.ended', {
       status,
       stages: run.stages.map(({ path, name, status: its }) => ({ path, name, status: its })),
+      ...(warnings.length > 0 && { warnings: [...warnings] }),
     });
   }
 

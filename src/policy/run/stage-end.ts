@@ -1,4 +1,5 @@
 import { omitUndefined } from '../../values/omit-undefined.ts';
+import type { AgentOutcome } from '../../contract/agent/agent.ts';
 import type { StepEnd } from '../../contract/run/run-progress.ts';
 import { objectionSuffix } from '../approval/objection.ts';
 import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
@@ -14,6 +15,10 @@ export function toAgentStageEnd({ outcome, error }: Omit<StepEnd, 'path'>, runId
     const terminated = `The Temporal workflow of the agent was terminated.${restartStageHint(runId)}`;
     return createFailedEnd('failed', error ?? terminated);
   }
+  return { ...classifyAgentOutcome(outcome), ...omitUndefined({ warnings: outcome.warnings }) };
+}
+
+function classifyAgentOutcome(outcome: AgentOutcome): StageEnd {
   if (outcome.status === 'COMPLETED') {
     return { status: 'completed', artifacts: outcome.artifacts, ...omitUndefined({ note: outcome.note }) };
   }

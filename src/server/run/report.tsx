@@ -23,6 +23,7 @@ import { ActionErrorDetail } from './action-error.tsx';
 import { getRunResult, STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
 import { StageError } from './stage-error.tsx';
+import { RunWarnings } from './warnings.tsx';
 
 interface ReportProps {
   readonly viewer: Viewer;
@@ -67,6 +68,7 @@ export function ReportPage({ viewer, report, name, titles }: ReportProps): Html 
           </p>
         </FoldIf>
       </header>
+      <RunWarnings run={report} />
       {Object.keys(inputs).length > 0 && (
         <section class="group">
           <h2>Inputs</h2>

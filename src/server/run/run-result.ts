@@ -11,7 +11,7 @@ export interface RunResult {
   readonly label: string;
 }
 
-type ShownRun = Pick<RunState, 'status' | 'stages'>;
+type ShownRun = Pick<RunState, 'status' | 'stages' | 'warnings'>;
 
 const NOT_EXECUTED = ['rejected', 'expired', 'idle'] as const;
 
@@ -35,12 +35,13 @@ export const STAGE_KINDS: Readonly<Record<StageStatus, ResultKind>> = {
 
 /** Returns how a run stands. A run completes even if its actions are rejected or fail, so their statuses count too. */
 export function getRunResult(run: ShownRun, actions: readonly DraftStatus[], isWaiting = false): RunResult {
-  const { status } = run;
+  const { status, warnings = [] } = run;
   if (status === 'rejected' && hasExpired(run, actions)) return { kind: 'expired', label: 'Expired' };
   if (status === 'running' && isWaiting) return { kind: 'open', label: 'Needs a decision' };
   const groups = new Set(status === 'completed' ? actions.map((each) => getDraftOutcome({ status: each }).group) : []);
   if (groups.has('unknown')) return { kind: 'unknown', label: 'Unknown outcome' };
   if (groups.has('failed')) return { kind: 'failed', label: 'Action failed' };
+  if (status === 'completed' && warnings.length > 0) return { kind: 'unknown', label: 'Completed with warnings' };
   const kind = NOT_EXECUTED.find((group) => groups.has(group));
   if (kind !== undefined && !groups.has('done') && !groups.has('open'))
     return { kind, label: actions.includes('rejected') ? 'Action rejected' : 'Nothing executed' };

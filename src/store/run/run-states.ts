@@ -4,7 +4,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
 import { StageResult, type RunState } from '../../contract/run/run.ts';
 import type { RunName } from '../../policy/display-names.ts';
-import type { RunRecord } from '../../policy/run/record.ts';
+import { listRunWarnings, type RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
@@ -148,10 +148,12 @@ function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: stri
   const isResumable = by !== null && reason !== null && since !== null && kept.stopping === undefined;
   const pause = isResumable ? { by, reason, since } : undefined;
   const isPaused = endedAt === null && (pause !== undefined || overdue !== undefined || Number(findings) > 0);
+  const warnings = listRunWarnings(kept);
   return {
     runId: id,
     pipeline,
     status: isPaused ? 'paused' : status,
+    ...(warnings.length > 0 && { warnings }),
     startedAt,
     stages,
     ...(waits === 1 && { isWaiting: true }),

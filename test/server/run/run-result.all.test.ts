@@ -32,6 +32,12 @@ it.each([
   expect(getRunResult({ status: 'rejected', stages }, actions).label).toBe(label);
 });
 
+it('a completed run with a warning has no tick', () => {
+  const warnings = [{ code: 'agent_interrupted', stage: 'work', text: '' }] as const;
+
+  expect(getRunResult({ status: 'completed', stages: [], warnings }, ['completed']).kind).toBe('unknown');
+});
+
 describeOnEachDatabase('a run whose only action was rejected', (fresh) => {
   it('has no tick, unlike a run without actions, and its ledger says why', async () => {
     const world = new PageWorld(await openFresh(fresh));

@@ -1,10 +1,18 @@
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
+import { reportMarkdown, reportText, resultText, summaryText } from '../../../src/cli/run/report-text.ts';
+import { runText } from '../../../src/cli/run/run-text.ts';
+import { createNotificationForFact } from '../../../src/policy/notification/fact-notification.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { PageWorld } from '../../support/page-world.ts';
 import { anAgentStage, aRunRequest, DONE, type Script } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 
@@ -61,6 +69,7 @@ it('refuses identifiers that an agent was never given, until it has looked them 
   ]);
   expect(report).toMatchObject({
     status: 'completed',
+    warnings: [],
     interventions: [
       { kind: 'ledger_done', intervention: 'BLOCK', outcome: 'withheld', handler: 'keep-turn' },
       { outcome: 'withheld' },
@@ -75,7 +84,47 @@ it('a proposal that is deferred ends the turn, which is taken anew with the reas
   expect(await outputsOf(report, 'turn')).toEqual([{ attempt: 1 }, { attempt: 1, deferred }]);
   // In the end the action is refused, and the agent continues.
   expect(await outputsOf(report, 'answer')).toMatchObject([{ proposal: 'p1', outcome: 'refused' }]);
-  expect(report.status).toBe('completed');
+  expect(report).toMatchObject({ status: 'completed', warnings: [{ code: 'action_withheld' }] });
+});
+
+it('warns of an uncorrected action wherever the status of its run is shown', async () => {
+  const script = ['invent:1', 'answer', 'invent:2', 'answer', 'found:1', 'invent:1', 'answer', DONE];
+  const report = await finish(inventing(script, { handler: 'keep-turn' }));
+  const { runId, stages, warnings } = report;
+  expect(warnings).toMatchObject([{ code: 'action_withheld', stage: stages[0]?.name }]);
+
+  const world = new PageWorld(mandate.store);
+  await world.people('lea');
+  const lea = await world.signIn('lea');
+  const pages = ['/runs', `/runs/${runId}`, `/runs/${runId}/report`];
+  const ends = await mandate.store.ledger.listEntries({ run: runId, type: 'run.ended' });
+  const views = [
+    ...[reportText, summaryText, resultText, reportMarkdown].map((format) => format(report)),
+    runText(await client.show(runId)),
+    ...ends.map((end) => createNotificationForFact(end)?.message),
+    ...(await Promise.all(pages.map(async (page) => (await world.get(page, lea)).text()))),
+  ];
+  for (const view of views) expect(view).toContain(warnings?.[0]?.text);
+});
+
+it("accepts an identifier that the example's read tool has reported", async () => {
+  const cloud = createServer((_request, response) => response.end('{"id":"i-0a1b2c3d4"}'));
+  await once(cloud.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void cloud.close());
+  const program = fileURLToPath(new URL('../../../examples/agents/read-tool.mjs', import.meta.url));
+  const stage = anAgentStage([], {
+    agent: { id: 'on-call', objective: 'Restart the shop.', command: [process.execPath, program] },
+    actions: [{ kind: 'webhook', approval: 'none' }],
+  });
+  const { runId } = await client.start({
+    ...aRunRequest([stage], { inputs: { cloud: { type: 'string' }, service: { type: 'string' } } }),
+    inputs: { cloud: `http://127.0.0.1:${(cloud.address() as AddressInfo).port}`, service: 'shop' },
+  });
+
+  expect(await client.result(runId)).toMatchObject({
+    stages: [{ summary: 'Restarted i-0a1b2c3d4.' }],
+    interventions: [],
+  });
 });
 
 it('executes actions in shadow mode, and reports what would have been withheld', async () => {

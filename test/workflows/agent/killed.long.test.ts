@@ -110,6 +110,7 @@ describe("the agents' machine is killed while programs that may not run twice", 
       const report = await client.result(runId);
       expect(report).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
       expect(stageOf(report)).toMatchObject({ note: expect.stringContaining('program died while it waited') });
+      expect(report.warnings).toMatchObject([{ code: 'agent_interrupted' }]);
       const outputs = await mandate.store.outputs.list({ run: runId });
       expect(outputs.map(({ name }) => name)).not.toContain('later');
     }

@@ -147,6 +147,22 @@ it.each<[string, Setup, (agent: Refunder) => unknown]>([
   expect(agent.paid).toEqual([40]);
 });
 
+it("completes with a warning if the worker restarts while an agent that isn't repeatable waits", async () => {
+  const agent = await Refunder.start({ approval: ANA, agent: { repeatable: false } });
+  const { runId } = agent;
+  await agent.refund('1', 'wet box');
+  await mandate.rest(['agents']);
+  await mandate.work(['agents']);
+  // A new worker loads the kinds from its configuration.
+  replaceConfiguredKinds([bank.kind]);
+  const [request] = await client.inbox({ run: runId });
+  await castVote(client, request?.requestId ?? '', { by: 'ana', verdict: 'approve' });
+
+  const warned = { status: 'completed', warnings: [{ code: 'agent_interrupted', stage: 'work' }] };
+  expect(await client.result(runId)).toMatchObject(warned);
+  expect(await client.runs({ limit: 1 })).toMatchObject([warned]);
+});
+
 it('warns of an action from another restart of the same run', async () => {
   const agent = await Refunder.start({ agent: { repeatable: false } });
   const { runId: first } = agent;
