@@ -1,12 +1,14 @@
 import { defineQuery, defineSignal, defineUpdate } from '@temporalio/workflow';
+import type { IncomingDecision, SignalledDecision } from '../contract/approval/decision.ts';
 import type { OpenRequest, RequestMessage } from '../contract/approval/request-progress.ts';
-import type { DecisionAnswer } from '../contract/approval/request.ts';
-import type { ReconcileAnswer } from '../contract/dispatch/dispatch.ts';
-import type { RunOrderAnswer } from '../contract/run/order.ts';
+import type { DecisionAnswer, Supersession } from '../contract/approval/request.ts';
+import type { ReconcileAnswer, Reconciliation } from '../contract/dispatch/dispatch.ts';
+import type { IncomingOrder, Redirection, RunOrderAnswer } from '../contract/run/order.ts';
 
 export type { OpenRequest } from '../contract/approval/request-progress.ts';
 
-// Any Temporal client can send any payload, so arguments are `unknown` and handlers validate them.
+// Any Temporal client can send any payload, so arguments are `unknown` and handlers validate them. Senders use
+// `signals` and `updates` below.
 
 /**
  * Approves a request. Sent to the `workflowId` of the request, or to its `governedRun`. The payload is
@@ -46,3 +48,26 @@ export const heldMessagesQuery = defineQuery<readonly RequestMessage[]>('heldMes
 
 /** Settles the unknown outcome of an `action`: `{by, outcome: 'happened' | 'did_not_happen', url?, reason?}`. */
 export const reconcileUpdate = defineUpdate<ReconcileAnswer, [unknown]>('reconcile');
+
+/** A message names its sender, or proves who they are. */
+type Sender = { readonly by: string } | { readonly proof: string };
+type OrderPayload = Omit<IncomingOrder, 'order' | keyof Redirection> & Sender;
+
+/** The signals with typed payloads. A string is short for `{ by }`. */
+export const signals = {
+  approve: defineSignal<[(SignalledDecision & Sender) | string]>(approveSignal.name),
+  reject: defineSignal<[(SignalledDecision & Sender) | string]>(rejectSignal.name),
+  supersede: defineSignal<[Supersession]>(supersedeSignal.name),
+  pause: defineSignal<[OrderPayload | string]>(pauseSignal.name),
+  resume: defineSignal<[OrderPayload | string]>(resumeSignal.name),
+  cancel: defineSignal<[OrderPayload | string]>(cancelSignal.name),
+  revoke: defineSignal<[OrderPayload | string]>(revokeSignal.name),
+  redirect: defineSignal<[OrderPayload & Redirection]>(redirectSignal.name),
+} as const;
+
+/** The updates with typed payloads. */
+export const updates = {
+  decide: defineUpdate<DecisionAnswer, [IncomingDecision & Sender]>(decideUpdate.name),
+  operate: defineUpdate<RunOrderAnswer, [IncomingOrder & Sender]>(operateUpdate.name),
+  reconcile: defineUpdate<ReconcileAnswer, [Reconciliation & Sender]>(reconcileUpdate.name),
+} as const;

@@ -46,6 +46,7 @@ export const DecisionWithoutVerdict = z.strictObject(FIELDS).superRefine(validat
 
 /** A signal can go to a run, so it may name its request. */
 const SignalledDecision = z.strictObject({ ...FIELDS, requestId: Id.exactOptional() }).superRefine(validateAttribution);
+export type SignalledDecision = z.infer<typeof SignalledDecision>;
 
 const Undecoded = z.strictObject({ undecodable: z.string() });
 
@@ -92,7 +93,7 @@ const NO_PAYLOAD =
   'The input of the signal is missing. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
 
 /** Returns the valid fields of a signal that may be malformed, so that its author can still be verified. */
-export function salvageFields(payload: unknown): z.infer<typeof SignalledDecision> {
+export function salvageFields(payload: unknown): SignalledDecision {
   const given: Record<string, unknown> = typeof payload === 'string' ? { by: payload } : { ...(payload as object) };
   const valid = Object.entries(SignalledDecision.shape).flatMap(([name, schema]) => {
     const { data } = schema.safeParse(given[name]);
