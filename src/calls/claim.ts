@@ -73,6 +73,8 @@ async function saveClaim(
   const claimed = {
     contextDigest: digestContext(call),
     editedIdentity: identifyEdited(call, draft),
+    // An edit can move the action to the group of a waiting call, which must find it there.
+    retryGroup: ruling.retryGroup ?? draft.call.retryGroup,
     isSole: (isIdentifiedByArguments(call) && given.repeatable === false) || undefined,
     isClaimedByRepeat: (mayHavePoller && given.dueId === undefined) || undefined,
     waiters: isFromOtherSession(call, state) ? keepFirstWaiter(draft) : draft.call.waiters,

@@ -3,7 +3,13 @@ import type { CodedReason } from '../contract/call/grounds.ts';
 import type { Warning } from '../contract/warning.ts';
 import { isOvertaken } from '../policy/call/overtaken.ts';
 import { hasOnlyRemarks } from '../policy/call/remarks.ts';
-import { getApprovalId, getArguments, identifyCall, type CallRequest } from '../policy/call/call-request.ts';
+import {
+  digestEditedGist,
+  getApprovalId,
+  getArguments,
+  identifyCall,
+  type CallRequest,
+} from '../policy/call/call-request.ts';
 import { getCallStatus, hasStarted } from '../policy/call/call-status.ts';
 import { adviseOnChanges, compareFacts, warnOfChanges } from '../policy/call/changed-facts.ts';
 import {
@@ -92,6 +98,9 @@ async function findPossibleRepeat(
   const { session, tool } = given;
   const gists = [...new Set([given.input, input].flatMap((each) => describeGist(call, judged, each).gist ?? []))];
   if (gists.length === 0) return {};
+  // Two edited calls that are claimed at once each move to the other's group, so check the one being left too.
+  const storedGist = own?.draft.call.retryGroup === undefined ? undefined : digestEditedGist(own.draft);
+  if (storedGist !== undefined && !gists.includes(storedGist)) gists.push(storedGist);
   const alike = (await store.toolCalls.listOfGists(gists)).map(({ state }) => state);
   const seenGists = { gists, startedIds: alike.filter(hasStarted).map(({ requestId }) => requestId) };
 

@@ -142,3 +142,63 @@ describe.each(Object.entries(SITUATIONS))('%s', (_title, { play, result, except 
     expect(await story.readResult()).toEqual({ paid, asks });
   });
 });
+
+describe.concurrent.each([
+  { name: 'govern', reason: 'damaged items', asks: 'with a warning' },
+  { name: 'mcp', reason: 'damaged items', asks: 'with a warning' },
+  { name: 'govern', reason: 'wet box', asks: undefined },
+  // Each MCP call is an action of its own, so an identical one doesn't share the other's result.
+  { name: 'mcp', reason: 'wet box', asks: 'with a warning' },
+] as const)('an edit that makes two waiting calls alike, through $name, for $reason', ({ name, reason, asks }) => {
+  async function editFirstOfTwo(secondAmount: number): Promise<Story> {
+    const story = new Story(world, entrances[name]);
+    await story.refund(250, 'wet box');
+    await story.refund(secondAmount, reason);
+    await story.approve(250, { amount: 120 });
+    return story;
+  }
+
+  it('pays once if the edited call runs first', async () => {
+    const story = await editFirstOfTwo(120);
+
+    await story.refund(250, 'wet box');
+    await story.approve(120);
+    await story.refund(120, reason);
+
+    expect(await story.readResult()).toEqual({ paid: [120], asks });
+  });
+
+  it('pays once if the edited call runs long after the other', async () => {
+    const story = await editFirstOfTwo(120);
+
+    await story.approve(120);
+    await story.refund(120, reason);
+    await story.forgetAnsweredCalls();
+    await story.refund(250, 'wet box');
+
+    expect(await story.readResult()).toEqual({ paid: [120], asks });
+  });
+
+  it('pays once if both are edited and run at once', async () => {
+    const story = await editFirstOfTwo(300);
+
+    await story.approve(300, { amount: 120 });
+    await Promise.all([story.refund(250, 'wet box'), story.refund(300, reason)]);
+
+    expect(await story.readResult()).toEqual({ paid: [120], asks });
+  });
+});
+
+it('pays an edited MCP call once it is approved again with the duplicate warning', async () => {
+  const story = new Story(world, entrances.mcp);
+  await story.refund(250, 'wet box');
+  await story.refund(40, 'one mug');
+  await story.approveOnly(40);
+  await story.refund(250, 'wet box');
+  expect(await story.readResult()).toEqual({ paid: [40], asks: 'with a warning' });
+
+  await story.approve(40);
+  await story.finish();
+
+  expect(await story.readResult()).toEqual({ paid: [40, 40] });
+});

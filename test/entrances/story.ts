@@ -60,6 +60,17 @@ export class Story {
     await this.world.client.decide(await this.requireRequestId(), { by: 'ana', verdict: 'approve', edits: { amount } });
   }
 
+  /** Picks one of several open requests by its amount. */
+  async approve(requested: number, edits?: { amount: number }): Promise<void> {
+    const id = await this.requireRequestId(requested);
+    await castVote(this.world.client, id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
+  }
+
+  /** Runs the cleanup of MCP calls that is due some minutes after their answers. */
+  async forgetAnsweredCalls(): Promise<void> {
+    await this.world.mandate.store.mcpCalls.removeOver(new Date().toISOString(), new Date(0).toISOString());
+  }
+
   async whilePaused(act: () => Promise<void>): Promise<void> {
     const { agent, subject = 'tool:refund' } = this.entrance;
     const target = { scope: 'tool', tool: subject, agent } as const;
@@ -90,13 +101,15 @@ export class Story {
     return { paid, asks: (question.warnings ?? []).length > 0 ? 'with a warning' : 'without a warning' };
   }
 
-  private async findRequest(): Promise<RequestState | undefined> {
+  private async findRequest(amount?: number): Promise<RequestState | undefined> {
     const open = await this.world.mandate.store.requests.listStates({ openStatus: 'pending', limit: 200 });
-    return open.find(({ question }) => JSON.stringify(question?.approval.action ?? {}).includes(this.order));
+    return open
+      .filter(({ draft }) => amount === undefined || draft?.request.action.payload['amount'] === amount)
+      .find(({ question }) => JSON.stringify(question?.approval.action ?? {}).includes(this.order));
   }
 
-  private async requireRequestId(): Promise<string> {
-    const request = await this.findRequest();
+  private async requireRequestId(amount?: number): Promise<string> {
+    const request = await this.findRequest(amount);
     if (request === undefined) throw new Error('Nobody was asked.');
     return request.requestId;
   }

@@ -79,7 +79,10 @@ export function findRetryGroup(
     const isDecided = hasStatus(call, 'done') || hasStatus(call, 'rejected');
     return mayRunAgain || (isDecided && nowMs - getEndMs(call) < MISSED_MS);
   });
-  return repeated?.retryGroup ?? repeated?.key;
+  if (repeated === undefined) return undefined;
+  // An edit may have moved the action to another call's group.
+  const editedGroup = repeated.gist === gist ? undefined : repeated.action?.draft.call.retryGroup;
+  return editedGroup ?? repeated.retryGroup ?? repeated.key;
 }
 
 /** Returns whether a call has ended without an effect after its client left. */

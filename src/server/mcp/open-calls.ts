@@ -86,11 +86,17 @@ export class OpenCalls {
     });
   }
 
-  /** Returns the group of an unfinished call that an approver's edit has made this one resemble. */
-  async findEditedGroup(call: McpCallRow, tool: string, input: JsonObject): Promise<string | undefined> {
+  /** Returns the group of a call that was open alongside this one, if an approver's edit has made the two alike. */
+  async findEditedGroup(call: StoredMcpCall, tool: string, input: JsonObject): Promise<string | undefined> {
     const edited = { ...call, gist: digestGist(call.scope, tool, input, true) };
     if (edited.gist === call.gist) return undefined;
-    return findRetryGroup(edited, await this.listUnfinished(edited), Date.now());
+    const answered = await this.store.mcpCalls.listAnsweredSince(edited, call.action?.createdAtMs ?? call.changedMs);
+    const finished = answered
+      .filter(({ action }) => action !== undefined && hasStarted(action))
+      .map((other) => ({ ...other, isAwaited: false }));
+    // The last match wins, and a call that has run matters more than one that waits.
+    const others = [...(await this.listUnfinished(edited)), ...finished];
+    return findRetryGroup(edited, others, Date.now()) ?? call.action?.draft.call.retryGroup;
   }
 
   release(key: string, attempt: string): void {

@@ -86,6 +86,16 @@ export function createMcpCalls(database: Database) {
           .where((eb) => eb.or([eb('mcp_calls.gist', '=', gist), eb('editedGist', 'is not', null)])),
       ),
 
+    /** Returns the calls answered since a time that have this gist or were edited, oldest first. */
+    listAnsweredSince: ({ scope, gist = '' }: Pick<McpCallRow, 'scope' | 'gist'>, sinceMs: number) =>
+      list((query) =>
+        query
+          .where('scope', '=', scope)
+          .where('answered', '=', 1)
+          .where('changedAt', '>=', new Date(sinceMs).toISOString())
+          .where((eb) => eb.or([eb('mcp_calls.gist', '=', gist), eb('editedGist', 'is not', null)])),
+      ),
+
     listUnanswered: (scope: string) => list((query) => query.where('scope', '=', scope).where('answered', '=', 0)),
 
     /** Returns the call to which an action belongs, also if that is not its latest one. */
@@ -124,11 +134,19 @@ export function createMcpCalls(database: Database) {
       await database.write((tx) => tx.updateTable('mcp_calls').set(columns).where('id', '=', key).execute());
     },
 
-    /** Removes the calls that were answered before one time, and all others that were over before the other. */
+    /**
+     * Removes the calls that were answered before one time, and all others that were over before the other. An answered
+     * call stays while a request from before its answer waits, because an edit can still make the two alike.
+     */
     async removeOver(answeredBefore: string, before: string): Promise<void> {
       await database.write((tx) =>
         sql`delete from mcp_calls
-          where (answered = 1 and rejected_in is null and changed_at < ${answeredBefore})
+          where (answered = 1 and rejected_in is null and changed_at < ${answeredBefore} and not exists (
+              select 1 from mcp_calls waiting
+              join tool_calls on tool_calls.identity = waiting.identity
+              join requests on requests.id = tool_calls.id
+              where waiting.scope = mcp_calls.scope and (waiting.answered = 0 or waiting.rejected_in is not null)
+                and requests.status in ('pending', 'approved') and requests.created_at <= mcp_calls.changed_at))
             or (changed_at < ${before} and not exists (
               select 1 from tool_calls left join effect_claims on draft_id = tool_calls.id
               where tool_calls.identity = mcp_calls.identity and (ended = 0 or settled_at >= ${before})))`.execute(tx),
