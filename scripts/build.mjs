@@ -77,7 +77,7 @@ await buildToolsPackage(root, join(dist, 'mandate-tools'), toolsTypes);
 const exported = Object.values(exports).flatMap(
   ({ default: file }) => /^\.\/dist\/(.+)\.js$/.exec(file ?? '')?.[1] ?? [],
 );
-const isWorkflow = (entry) => entry.startsWith('workflows/');
+const isWorkflow = (entry) => entry === 'turn' || entry.startsWith('workflows/');
 const libraries = exported.filter((entry) => !isWorkflow(entry) && !STANDALONE.includes(entry));
 await compile([...PROGRAMS, ...LEFT_OUT, ...libraries], {
   external: Object.keys(dependencies).filter((name) => !BUNDLED.includes(name)),
@@ -173,6 +173,7 @@ async function buildDeclarations() {
   const toolsTypes = readToolsTypes(dist);
   for (const name of readdirSync(join(dist, 'src'))) renameSync(join(dist, 'src', name), join(dist, name));
   writeFileSync(join(dist, 'tools.d.ts'), toolsTypes.index);
+  writeFileSync(join(dist, 'turn.d.ts'), toolsTypes.turn);
   const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));
   for (const file of needed) {
     for (const [, module] of readFileSync(file, 'utf8').matchAll(/(?:from |import\(?\s*)['"](\.[^'"]+)\.[jt]sx?['"]/g))

@@ -8,6 +8,7 @@ const ENTRY_POINTS = {
   index: 'packages/tools/index.ts',
   temporal: 'packages/tools/temporal/index.ts',
   testing: 'packages/tools/testing/index.ts',
+  turn: 'packages/tools/turn/index.ts',
 };
 // The plugin adds this file to the application's bundle of workflows.
 const WORKFLOW_FILE = { 'temporal-workflow': 'packages/tools/temporal/workflow.ts' };

@@ -12,6 +12,7 @@ const Payload = z.strictObject({ note: z.string().max(10_000).optional() });
 
 /** Closes a tracked item of the run. */
 export const ledgerDone: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof Payload>> = {
+  description: 'Marks a tracked item as done.',
   undo: BUILT_IN_UNDO.ledger_done,
   target: Target,
   payload: Payload,

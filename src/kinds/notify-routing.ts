@@ -29,6 +29,7 @@ const Payload = z.strictObject({
  * channels.
  */
 export const notifyRouting: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof Payload>> = {
+  description: 'Changes the channels that receive a class of notifications.',
   undo: BUILT_IN_UNDO.notify_routing_update,
   target: Target,
   payload: Payload,

@@ -38,6 +38,7 @@ const ANSWERS_TO_FORMS = new Set([302, 303, 304]);
  * A signed POST (Standard Webhooks 1.0.0) to an address that the executor allows. Its delivery id is the draft's id.
  */
 export const webhook: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof Payload>> = {
+  description: 'Sends JSON to a URL in a signed POST request.',
   undo: BUILT_IN_UNDO.webhook,
   target: Target,
   payload: Payload,

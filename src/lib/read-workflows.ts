@@ -1,4 +1,10 @@
-import { isGrpcServiceError, ServiceError, type WorkflowClient, type WorkflowExecutionInfo } from '@temporalio/client';
+import {
+  isGrpcServiceError,
+  ServiceError,
+  type DescribeWorkflowExecutionResponse,
+  type WorkflowClient,
+  type WorkflowExecutionInfo,
+} from '@temporalio/client';
 
 // Temporal's client decodes the memo of each workflow that it lists or describes. One memo in a foreign encoding would
 // then fail the whole list, so these functions read no payloads.
@@ -19,8 +25,26 @@ export interface DescribedWorkflow extends WorkflowInfo {
   /** The run id of its first execution, which a reset or a continue-as-new keeps. */
   readonly firstRunId: string | undefined;
   readonly isCancelRequested: boolean;
+  readonly pending: {
+    readonly task: RawDescription['pendingWorkflowTask'];
+    readonly activities: NonNullable<RawDescription['pendingActivities']>;
+    readonly children: NonNullable<RawDescription['pendingChildren']>;
+  };
 }
 
+/** How an execution came about. */
+export interface StartedEvent {
+  readonly parent: Execution | undefined;
+  /** The event in the parent's history that asked for this workflow. */
+  readonly parentEventId: number;
+  /** Differs from its own run ID if the execution is the result of a reset. */
+  readonly originalRunId: string;
+  /** The run that continued as this one. A retry or a reset has none. */
+  readonly continuedRunId: string | undefined;
+}
+
+type RawDescription = DescribeWorkflowExecutionResponse;
+type Execution = Pick<WorkflowInfo, 'workflowId' | 'runId'>;
 type RawInfo = WorkflowExecutionInfo['raw'];
 
 // By their numbers in temporal.api.enums.v1.WorkflowExecutionStatus.
@@ -35,6 +59,9 @@ const STATUSES = [
   'TIMED_OUT',
   'PAUSED',
 ];
+
+// CONTINUE_AS_NEW_INITIATOR_RETRY and _CRON_SCHEDULE
+const RESTARTS: readonly number[] = [2, 3];
 
 const PAGE = 1_000;
 // The gRPC status code.
@@ -74,13 +101,46 @@ export async function describeWorkflow(
       taskAttempt,
       firstRunId: info.firstRunId || undefined,
       isCancelRequested,
+      pending: {
+        task: described.pendingWorkflowTask,
+        activities: described.pendingActivities,
+        children: described.pendingChildren,
+      },
     };
   } catch (cause) {
-    const code: number | undefined = isGrpcServiceError(cause) ? cause.code : undefined;
-    // A missing namespace has the same code, and says nothing about the workflow.
-    if (code === NOT_FOUND && !/^\d+ NOT_FOUND: namespace /i.test((cause as Error).message)) return undefined;
+    if (isWorkflowMissing(cause)) return undefined;
     throw new ServiceError('Failed to describe workflow', { cause: cause as Error });
   }
+}
+
+/** Returns undefined if the server doesn't know the execution. */
+export async function readStartedEvent(
+  workflows: WorkflowClient,
+  execution: Execution,
+): Promise<StartedEvent | undefined> {
+  try {
+    const request = { namespace: workflows.options.namespace, execution, maximumPageSize: 1 };
+    const { history } = await workflows.workflowService.getWorkflowExecutionHistory(request);
+    const started = history?.events?.[0]?.workflowExecutionStartedEventAttributes ?? {};
+    const { workflowId, runId } = started.parentWorkflowExecution ?? {};
+    const originalRunId = started.originalExecutionRunId || execution.runId;
+    const isContinued = originalRunId === execution.runId && !RESTARTS.includes(Number(started.initiator));
+    return {
+      parent: workflowId && runId ? { workflowId, runId } : undefined,
+      parentEventId: Number(started.parentInitiatedEventId),
+      originalRunId,
+      continuedRunId: (isContinued && started.continuedExecutionRunId) || undefined,
+    };
+  } catch (cause) {
+    if (isWorkflowMissing(cause)) return undefined;
+    throw new ServiceError('Failed to read workflow history', { cause: cause as Error });
+  }
+}
+
+function isWorkflowMissing(error: unknown): boolean {
+  const code: number | undefined = isGrpcServiceError(error) ? error.code : undefined;
+  // A missing namespace has the same code, and says nothing about the workflow.
+  return code === NOT_FOUND && !/^\d+ NOT_FOUND: namespace /i.test((error as Error).message);
 }
 
 function toWorkflowInfo({ execution, type, taskQueue, status, startTime, closeTime }: RawInfo): WorkflowInfo {
@@ -95,6 +155,6 @@ function toWorkflowInfo({ execution, type, taskQueue, status, startTime, closeTi
   };
 }
 
-function toDate(time: RawInfo['startTime']): Date {
+export function toDate(time: RawInfo['startTime']): Date {
   return new Date(Number(time?.seconds ?? 0) * 1_000 + Math.floor((time?.nanos ?? 0) / 1_000_000));
 }

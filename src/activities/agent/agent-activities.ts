@@ -11,7 +11,8 @@ import { runPreflight } from './preflight.ts';
 import { forgetShell, withShell } from '../../agent-runtime/shell.ts';
 import { withTaskLock } from './task-lock.ts';
 import { runAgentActivity, type AgentWork } from './turn/agent-work.ts';
-import { takeTurn, type TurnInput } from './turn/turn.ts';
+import type { TurnInput } from './turn/prepare-turn.ts';
+import { takeTurn } from './turn/turn.ts';
 
 /** Activities of the role `agents`, which runs agents' programs and never has the draft key. */
 export interface AgentActivities {

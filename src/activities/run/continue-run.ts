@@ -8,7 +8,7 @@ export async function signalRunToContinue(runId: string, { runs }: Pick<Store, '
   if (run !== undefined) await signalToContinue(run.workflowId);
 }
 
-/** Has a run or a request read its state again. Returns false if its workflow has ended. */
+/** Has a run, an agent or a request read its state again. Returns false if its workflow has ended. */
 export async function signalToContinue(workflowId: string): Promise<boolean> {
   try {
     await Context.current().client.workflow.getHandle(workflowId).signal('goOn');

@@ -52,7 +52,7 @@ export function readEventLine(line: OutputLine): EventLine {
  * Accepts findings even if they are malformed, because a dropped finding would let the run continue without a
  * decision.
  */
-function repairMalformedFinding(value: unknown): FindingEvent | undefined {
+export function repairMalformedFinding(value: unknown): FindingEvent | undefined {
   const { data } = MalformedFinding.safeParse(value);
   if (data === undefined) return undefined;
   const { title, category, ...rest } = data;

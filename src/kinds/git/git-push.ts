@@ -25,6 +25,7 @@ const notes = new WeakMap<Draft, readonly Note[]>();
 
 /** Pushes the one commit that Mandate made of a coding agent's work: to a new branch, or onto the one it started from. */
 export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
+  description: "Pushes the commit with a coding agent's work to a branch.",
   undo: BUILT_IN_UNDO.git_push,
   target: PushTarget,
   payload: PushPayload,

@@ -36,6 +36,7 @@ const NO_TOKEN = 'The executor has no GitHub token. Set MANDATE_GITHUB_TOKEN in 
 
 /** A comment on an issue or a pull request, with a hidden marker for look-ups. */
 export const githubComment: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof Payload>> = {
+  description: 'Posts a comment on a GitHub issue or pull request.',
   undo: BUILT_IN_UNDO.github_comment,
   target: Target,
   payload: Payload,

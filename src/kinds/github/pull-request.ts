@@ -36,6 +36,7 @@ type Opened = z.infer<typeof Opened>;
  * A follow-up reuses the open pull request of its branch.
  */
 export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
+  description: 'Opens a draft pull request for a branch that this run has pushed.',
   undo: BUILT_IN_UNDO.github_pull_request,
   target: Target,
   payload: Payload,

@@ -39,6 +39,7 @@ type Context = EffectContext<z.infer<typeof Target>, z.infer<typeof Payload>>;
 
 /** Publishes exactly the bytes that were validated earlier in the run, under a version that cannot be overwritten. */
 export const publishArtifact: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof Payload>> = {
+  description: 'Publishes an artifact that an earlier stage has verified, under a new version.',
   undo: BUILT_IN_UNDO.deploy_publish_prevalidated_artifact,
   target: Target,
   payload: Payload,

@@ -23,6 +23,7 @@ const SKEW_MS = 300_000;
 
 /** A post from one of the executor's accounts. */
 export const socialPost: BuiltInDefinition<Target, z.infer<typeof Payload>> = {
+  description: 'Publishes a post from a social media account.',
   undo: BUILT_IN_UNDO.social_post,
   target: Target,
   payload: Payload,

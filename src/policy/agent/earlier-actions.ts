@@ -11,16 +11,39 @@ import { isFinalStatus } from '../dispatch/draft-state.ts';
 
 const MAX_QUOTE_LENGTH = 1_000;
 
-/** One start of an agent's program, whether after a crash, for a new round or with new instructions. */
+/** One start of an agent's model, whether after a crash, for a new round or with new instructions. */
 export interface AgentAttempt {
   /** The digest of each action that the program has proposed since it started, by proposal ID. */
-  readonly proposed: ReadonlyMap<string, string>;
+  readonly proposed?: ReadonlyMap<string, string>;
+  /** Set instead if the agent is a workflow. */
+  readonly sender?: EventSender;
   /** The workflow IDs of the same stage in the runs that this run restarts. */
   readonly predecessors: readonly string[];
 }
 
-export function mayDuplicate({ kind, target }: Action, { action, status }: EarlierAction): boolean {
-  return mayTakeEffect(status) && action.kind === kind && digestOf(action.target) === digestOf(target);
+export interface Execution {
+  readonly workflowId: string;
+  readonly runId: string;
+}
+
+/** Where a workflow agent's event came from. */
+export interface EventSender {
+  readonly turnNumber: number;
+  /** The workflow that sent the event, followed by its ancestors up to the turn's workflow. */
+  readonly lineage: readonly Execution[];
+  /** The ID of the event's `mandateEvent`, which the sender may use again later. */
+  readonly eventWorkflowId: string;
+  readonly eventKey: string;
+}
+
+export function mayDuplicate(
+  { kind, target }: Action,
+  { action, status }: EarlierAction,
+  { sender }: AgentAttempt,
+): boolean {
+  if (!mayTakeEffect(status) || action.kind !== kind) return false;
+  // In a workflow, the model writes the target too, and may reword it.
+  return sender !== undefined || digestOf(action.target) === digestOf(target);
 }
 
 /**
@@ -36,7 +59,7 @@ export function takesPlaceOf(duplicate: RequestState, original: RequestState): b
   return unwarned.status !== 'approved' || unwarned.approvals.some(({ by }) => !warnedIds.includes(by));
 }
 
-function mayTakeEffect(status: DraftStatus): boolean {
+export function mayTakeEffect(status: DraftStatus): boolean {
   return status === 'completed' || !isFinalStatus(status);
 }
 
@@ -63,6 +86,6 @@ export function explainTakenId({ action, status, receipt, reason }: EarlierActio
   return sentences.join(' ');
 }
 
-function quoteJson(value: unknown): string {
+export function quoteJson(value: unknown): string {
   return truncate(JSON.stringify(value), MAX_QUOTE_LENGTH);
 }

@@ -11,6 +11,8 @@ export const WorkEvent = z.discriminatedUnion('event', [
   z.object({ event: z.literal('message'), message: z.string() }),
   z.object({ event: z.literal('warning'), message: z.string() }),
   z.object({ event: z.literal('waiting'), until: z.string(), message: z.string() }),
+  z.object({ event: z.literal('stalled'), message: z.string() }),
+  z.object({ event: z.literal('continued') }),
 ]);
 
 const MAX_CHARACTERS = 200;
@@ -23,6 +25,9 @@ export function updateActivity(activity: StageActivity, body: JsonObject): Stage
   switch (event?.event) {
     case 'call':
       return { ...totals, doing: VERDICTS[event.verdict] + shortenToLine(event.title) };
+    case 'continued':
+      return totals;
+    case 'stalled':
     case 'message':
       return { ...totals, doing: shortenToLine(event.message) };
     case 'waiting':

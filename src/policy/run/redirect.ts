@@ -1,3 +1,4 @@
+import type { AgentSpec } from '../../contract/run/pipeline.ts';
 import type { StageRecord } from './record.ts';
 
 /** Returns the stage to redirect, or the reason why none matches. */
@@ -29,11 +30,13 @@ export function describeInstructionDelivery(redirected: {
   readonly agentId: string;
   readonly stage: string;
   readonly isAtWork: boolean;
-  readonly mayRestart: boolean;
+  readonly agent: AgentSpec | undefined;
 }): string {
-  const { agentId, stage, isAtWork, mayRestart } = redirected;
+  const { agentId, stage, isAtWork, agent } = redirected;
   if (!isAtWork) return `Agent ${agentId} receives the instructions when stage ${stage} starts.`;
-  if (mayRestart)
+  if (agent?.workflow !== undefined)
+    return `Agent ${agentId} receives the instructions with its next decision, or at the start of its next turn.`;
+  if (agent !== undefined && (agent.repeatable || agent.adapter !== 'command'))
     return `Agent ${agentId} ends its turn in stage ${stage} and starts its next turn with the instructions.`;
   return `Agent ${agentId} receives the instructions with the answer to its next proposal, because stage ${stage} is not repeatable. Mandate restarts an agent's program only if the pipeline sets "repeatable: true" for the agent.`;
 }

@@ -172,10 +172,10 @@ export class RunLifecycle {
       its?.kind === 'agent' ? { ...said, originalObjective: its.agent.objective } : said,
       agentId,
     );
-    const mayRestart = its?.kind === 'agent' && (its.agent.repeatable || its.agent.adapter !== 'command');
+    const agent = its?.kind === 'agent' ? its.agent : undefined;
     return {
       outcome: 'accepted',
-      message: describeInstructionDelivery({ agentId, stage, isAtWork: status === 'running', mayRestart }),
+      message: describeInstructionDelivery({ agentId, stage, isAtWork: status === 'running', agent }),
     };
   }
 

@@ -4,6 +4,7 @@ import type { EarlierAction, ProposalEvent } from '../../contract/agent/protocol
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchRequest } from '../../contract/dispatch/dispatch.ts';
+import { updateTurnClock } from '../../policy/agent/workflow-turn.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
 import type { AgentAttempt } from '../../policy/agent/earlier-actions.ts';
@@ -20,6 +21,7 @@ import { createAgentActionQueries } from './actions.ts';
 import { markPossibleDuplicate, readDuplicatedActions, readReplacementId, refuseTakenId } from './earlier-actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
+import { createWorkflowTurnQueries } from './workflow-turns.ts';
 
 /** The agents of runs, by workflow id. Each change is saved with its ledger facts in one transaction. */
 export type Agents = ReturnType<typeof createAgents>;
@@ -27,6 +29,7 @@ export type Agents = ReturnType<typeof createAgents>;
 export function createAgents(database: Database) {
   return {
     ...createAgentActionQueries(database),
+    ...createWorkflowTurnQueries(database),
 
     /**
      * Returns the record of an agent, or creates it. `createAgent` receives the agent's records from other stages of the
@@ -212,7 +215,8 @@ export function createAgents(database: Database) {
 
 /** Saved in the proposal's transaction, so that the awaited draft is known even if the agent's program dies. */
 function markAwaitingOutcome(lifecycle: AgentLifecycle, answer: ProposalAnswer): AgentLifecycle {
-  if (answer.outcome === 'accepted') lifecycle.agent = markWaitingForOutcome(lifecycle.agent, answer.draftId);
+  if (answer.outcome === 'accepted')
+    lifecycle.agent = updateTurnClock(markWaitingForOutcome(lifecycle.agent, answer.draftId), Date.now());
   return lifecycle;
 }
 

@@ -35,12 +35,12 @@ export async function markPossibleDuplicate(
     .execute();
   // A program that repeats a proposal gets its outcome, so it knows about that action. In a new run, it doesn't.
   const unrepeated = rows.filter(
-    ({ agentId, name, digest }) => agentId !== id || attempt.proposed.get(name) !== digest,
+    ({ agentId, name, digest }) => agentId !== id || attempt.proposed?.get(name) !== digest,
   );
   const draftIds = unrepeated.flatMap(({ draftId }) => draftId ?? []);
   const earlier = await readEarlierActions(db, draftIds);
-  const duplicateOf = earlier.filter((each) => mayDuplicate(action, each)).map(({ actionId }) => actionId);
-  return duplicateOf.length === 0 ? answer : { ...answer, duplicateOf };
+  const duplicateOf = earlier.filter((each) => mayDuplicate(action, each, attempt)).map(({ actionId }) => actionId);
+  return { ...answer, ...omitUndefined({ sender: attempt.sender }), ...(duplicateOf.length > 0 && { duplicateOf }) };
 }
 
 /** Returns the actions that a draft may duplicate, in their current state. */
@@ -74,7 +74,7 @@ export async function readReplacementId(db: Kysely<Tables>, draftId: string): Pr
   return original && states.find((state) => state !== original && takesPlaceOf(state, original))?.requestId;
 }
 
-async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<EarlierAction[]> {
+export async function readEarlierActions(db: Kysely<Tables>, draftIds: readonly string[]): Promise<EarlierAction[]> {
   if (draftIds.length === 0) return [];
   const rows = await db
     .selectFrom('proposals')

@@ -1,6 +1,8 @@
 import { ActivityFailure, ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { AgentEndReason } from '../../contract/agent/next.ts';
 
+export const RUN_CANCELLED: AgentEndReason = { error: 'The run of this agent was cancelled.' };
+
 /** Rethrows the cause of an activity's failure, so that callers of the workflow can read its type. */
 export async function unwrapFailure<T>(work: Promise<T>): Promise<T> {
   try {

@@ -37,6 +37,8 @@ interface TurnEventsOptions {
   readonly planId?: string;
   /** If set, a proposal whose action has not started gets no answer: the agent's workflow runs the action. */
   readonly leavesActionsToWorkflow?: boolean;
+  /** Set for a single event that Temporal may deliver again. `claim` returns false if the event must not count. */
+  readonly once?: { readonly key: string; readonly claim: (changing: AgentLifecycle) => boolean };
 }
 
 /** Handles the events of one turn: judges proposals and records everything else. */
@@ -46,7 +48,7 @@ export class TurnEvents {
   lastError: string | undefined;
   private readonly options: TurnEventsOptions;
   private readonly stopper = new AbortController();
-  private readonly outputs: string[] = [];
+  private readonly outputs: { readonly name: string; readonly checksum: string }[] = [];
   private readonly drafts = new Map<string, string>();
   private readonly proposed = new Map<string, string>();
   private recorded = 0;
@@ -68,19 +70,21 @@ export class TurnEvents {
     const { agent, workspace, deps, retrying } = this.options;
     switch (event.type) {
       case 'proposal':
-        return retrying(async () => this.addNewPlans(await this.submitProposal(event)));
+        return retrying(() => this.submitProposal(event));
       case 'heartbeat':
         // The event only shows that the agent is alive.
         break;
-      case 'error':
+      case 'error': {
         this.lastError = event.message;
-        await this.updateAgent((changing) => changing.applyReportedError(event.errorType, event.message, this.outputs));
+        const outputs = await this.listOutputs();
+        await this.applyEvent((changing) => changing.applyReportedError(event.errorType, event.message, outputs));
         break;
+      }
       case 'confidence':
-        await this.updateAgent((changing) => changing.applyConfidence(event.value, event.about));
+        await this.applyEvent((changing) => changing.applyConfidence(event.value, event.about));
         break;
       case 'finding':
-        await this.updateAgent((changing) => changing.handleFinding(event));
+        await this.applyEvent((changing) => changing.handleFinding(event));
         break;
       case 'plan':
         this.plan = event.plan;
@@ -88,7 +92,7 @@ export class TurnEvents {
         break;
       case 'output': {
         const kept = await retrying(() => storeOutput(event, agent, workspace, deps));
-        this.outputs.push(`${kept.name} (${kept.checksum})`);
+        this.outputs.push(kept);
         await this.recordFact('output.recorded', kept);
       }
     }
@@ -118,12 +122,13 @@ export class TurnEvents {
   }
 
   async recordFact(type: LedgerEntryType, body: JsonObject): Promise<void> {
-    const { agent, deps, retrying } = this.options;
+    const { agent, deps, retrying, once } = this.options;
     const { runId, stage } = agent.spec;
     const { workflowExecution, activityId, attempt } = Context.current().info;
+    const source = once?.key ?? `${workflowExecution?.runId}/${activityId}/${attempt}`;
     this.recorded += 1;
     const fact = {
-      entryId: `${workflowExecution?.runId}/${activityId}/${attempt}/${this.recorded}`,
+      entryId: `${source}/${this.recorded}`,
       run: runId,
       agent: stage.agent.id,
       type,
@@ -131,6 +136,39 @@ export class TurnEvents {
       body: { stage: stage.name, phase: agent.phase, ...body },
     };
     await retrying(() => deps.store.ledger.append([fact]));
+  }
+
+  /** Applies what an action's outcome means for the turn, and returns the agent's answer. */
+  async applyOutcome(draftId: string, decision: DecisionLine): Promise<DecisionLine> {
+    const { agent, deps } = this.options;
+    if (decision.outcome === 'expired' && (await wouldTimeoutCancelRun([draftId], deps.store))) {
+      await this.updateAgent((changing) => changing.markAsFailing(NOBODY_DECIDED));
+    }
+    if (decision.outcome === 'rejected' && hasRounds(agent)) await this.returnWork(draftId);
+    return this.addNewPlans(decision);
+  }
+
+  answerRefusal(proposal: string, answer: Extract<ProposalAnswer, { outcome: 'refused' }>): Promise<DecisionLine> {
+    const { reason, revoked = false, endsTurn = false, correction, earlier } = answer;
+    // A proposal that ended an earlier turn gets the same answer again, but must not end this turn too.
+    const isKnown = this.options.agent.deferred?.some(({ proposalId }) => proposalId === proposal) ?? false;
+    if (revoked || (endsTurn && !isKnown)) this.stopTurn();
+    const details = omitUndefined({ correction, earlier });
+    return this.addNewPlans({ type: 'decision', proposal, outcome: 'refused', reason, ...details });
+  }
+
+  private async applyEvent(change: (changing: AgentLifecycle) => void): Promise<void> {
+    await this.updateAgent((changing) => {
+      if (this.options.once?.claim(changing) !== false) change(changing);
+    });
+  }
+
+  /** The handler of a single event hasn't seen the earlier outputs. */
+  private async listOutputs(): Promise<string[]> {
+    const { agent, deps, once } = this.options;
+    const { runId: run, stage } = agent.spec;
+    const outputs = once === undefined ? this.outputs : await deps.store.outputs.list({ run, stage: stage.name });
+    return outputs.map(({ name, checksum }) => `${name} (${checksum})`);
   }
 
   /** Ends the turn and starts a new round if all who rejected a draft have requested changes. */
@@ -144,8 +182,7 @@ export class TurnEvents {
   }
 
   /** Adds new instructions to an answer. Agents that cannot restart receive them this way. */
-  private async addNewPlans(decision: DecisionLine | undefined): Promise<DecisionLine | undefined> {
-    if (decision === undefined) return undefined;
+  private async addNewPlans(decision: DecisionLine): Promise<DecisionLine> {
     const clarifiedPlans = (await this.options.redirections?.takeNewPlans()) ?? [];
     return clarifiedPlans.length === 0 ? decision : { ...decision, clarifiedPlans };
   }
@@ -167,7 +204,7 @@ export class TurnEvents {
         { ...proposal, id: proposalId },
         deriveDraftId(id, proposalId, secret ?? newId()),
         deps,
-        this.proposed,
+        { proposed: this.proposed },
       );
     };
     // Programs number their proposals from 1 in each turn, and propose different actions after new instructions and in
@@ -178,27 +215,11 @@ export class TurnEvents {
       if (answer.outcome !== 'refused' || answer.isNameTaken !== true) break;
       answer = await submitProposalWithId(`${proposal.id}@${suffix}`);
     }
-    if (answer.outcome === 'accepted') {
-      if (leavesActionsToWorkflow && !(await hasActionStarted(answer.draftId, store))) return undefined;
-      this.drafts.set(proposal.id, answer.draftId);
-      const decision = await waitForDraftOutcome(proposal.id, answer, store, gone);
-      if (decision?.outcome === 'expired' && (await wouldTimeoutCancelRun([answer.draftId], store))) {
-        await this.updateAgent((changing) => changing.markAsFailing(NOBODY_DECIDED));
-      }
-      if (decision?.outcome === 'rejected' && hasRounds(agent)) await this.returnWork(answer.draftId);
-      return decision;
-    }
-    const { reason, revoked = false, endsTurn = false, correction, earlier } = answer;
-    // A proposal that ended an earlier turn gets the same answer again, but must not end this turn too.
-    const isKnown = agent.deferred?.some(({ proposalId }) => proposalId === proposal.id) ?? false;
-    if (revoked || (endsTurn && !isKnown)) this.stopTurn();
-    return {
-      type: 'decision',
-      proposal: proposal.id,
-      outcome: 'refused',
-      reason,
-      ...omitUndefined({ correction, earlier }),
-    };
+    if (answer.outcome === 'refused') return this.answerRefusal(proposal.id, answer);
+    if (leavesActionsToWorkflow && !(await hasActionStarted(answer.draftId, store))) return undefined;
+    this.drafts.set(proposal.id, answer.draftId);
+    const decision = await waitForDraftOutcome(proposal.id, answer, store, gone);
+    return decision && this.applyOutcome(answer.draftId, decision);
   }
 }
 

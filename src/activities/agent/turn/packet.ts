@@ -1,0 +1,40 @@
+import { Context } from '@temporalio/activity';
+import type { ClarifiedPlan } from '../../../contract/agent/plan.ts';
+import type { AgentPacket } from '../../../contract/agent/protocol.ts';
+import type { Tier } from '../../../contract/run/pipeline.ts';
+import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { pickLowerTier } from '../../../policy/agent/tier.ts';
+import { omitUndefined } from '../../../values/omit-undefined.ts';
+
+/** Creates the packet for a turn. New instructions replace the stage's objective. */
+export function createAgentPacket(
+  { spec, phase, deferred, kills = 0, round, plan, feedback }: AgentRecord,
+  clarified: readonly ClarifiedPlan[],
+  own: ClarifiedPlan | undefined,
+  workspace: string,
+  trusted: Tier,
+): AgentPacket {
+  const { runId, inputs, artifacts } = spec;
+  const { name: stage, agent, actions } = spec.stage;
+  const scope = own?.scope?.trim();
+  const objective = [own?.objective.trim() || agent.objective, own?.adjustments.trim(), scope && `Scope: ${scope}`];
+  return {
+    protocol: 1,
+    runId,
+    stage,
+    agentId: agent.id,
+    phase: phase === 'PLAN' ? 'PLAN' : 'EXECUTE',
+    objective: objective.filter(Boolean).join('\n\n'),
+    workspace,
+    tier: pickLowerTier(trusted, agent.tier),
+    actions: actions.map(({ kind, approval }) => ({ kind, needsApproval: approval !== 'none' })),
+    turn: {
+      attempt: Context.current().info.attempt + kills,
+      ...omitUndefined({ deferred: deferred?.at(-1)?.reason, round }),
+    },
+    inputs,
+    artifacts,
+    ...omitUndefined({ plan, feedback }),
+    ...(clarified.length > 0 && { clarifiedPlans: [...clarified] }),
+  };
+}

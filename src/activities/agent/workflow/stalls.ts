@@ -1,0 +1,92 @@
+import type { WorkflowClient } from '@temporalio/client';
+import type { ProtoFailure } from '@temporalio/common';
+import { EVENT_WORKFLOW, turnWorkflowId } from '../../../contract/ids.ts';
+import { countQueuePollers } from '../../../lib/pollers.ts';
+import { readPayload } from '../../../lib/read-payload.ts';
+import { describeWorkflow, toDate, type DescribedWorkflow } from '../../../lib/read-workflows.ts';
+import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
+import type { Stall } from '../../../policy/agent/record.ts';
+import { applyStall, findUnclosedTurn } from '../../../policy/agent/workflow-turn.ts';
+import type { Store } from '../../../store/open.ts';
+import { toSafeText } from '../../../values/plain-text.ts';
+import { redactSecrets } from '../../../values/secrets.ts';
+
+// Temporal still lists a worker that has just died. It offers that worker's tasks to others after ten seconds.
+const PICKED_UP_WITHIN_MS = 15_000;
+// PENDING_ACTIVITY_STATE_SCHEDULED
+const SCHEDULED = 1;
+const MAX_WORKFLOWS = 20;
+
+/** Records when an agent's workflow gets stuck and when it continues, so that nobody has to wait for its timeout. */
+export async function recordStalls(
+  workflows: WorkflowClient,
+  { agents }: Pick<Store, 'agents'>,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const { id, turn } of await agents.listWatchedTurns()) {
+    if (signal.aborted) return;
+    const stall = await findStall(workflows, turnWorkflowId(id, turn.number));
+    if (stall?.code === turn.stall) continue;
+    await agents.update(id, (changing) => {
+      if (findUnclosedTurn(changing.agent, turn.number) !== undefined) applyStall(changing, stall);
+    });
+  }
+}
+
+/** Returns what keeps a turn's workflow or one of its sub-agents from continuing. */
+export async function findStall(workflows: WorkflowClient, turnId: string): Promise<Stall | undefined> {
+  const ids = [turnId];
+  for (const id of ids) {
+    const workflow = await describeWorkflow(workflows, id);
+    if (workflow === undefined || !isWorkflowOpen(workflow.status.name)) continue;
+    const stall = (await findFailure(workflows, workflow)) ?? (await findMissingWorker(workflows, workflow));
+    if (stall !== undefined) return stall;
+    for (const { workflowId, workflowTypeName } of workflow.pending.children)
+      if (workflowId && workflowTypeName !== EVENT_WORKFLOW && ids.length < MAX_WORKFLOWS) ids.push(workflowId);
+  }
+  return undefined;
+}
+
+async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflow): Promise<Stall | undefined> {
+  const { workflowId, runId, type, taskAttempt, pending } = workflow;
+  if (taskAttempt > 1) {
+    const { history } = await workflows.workflowService.getWorkflowExecutionHistoryReverse({
+      namespace: workflows.options.namespace,
+      execution: { workflowId, runId },
+      maximumPageSize: 20,
+    });
+    const lastTask = history?.events?.find(
+      (event) => event.workflowTaskFailedEventAttributes ?? event.workflowTaskCompletedEventAttributes,
+    );
+    const failure = lastTask?.workflowTaskFailedEventAttributes?.failure;
+    if (failure)
+      return { code: 'task_failing', message: `The workflow ${type} is failing: ${await quote(workflows, failure)}` };
+  }
+  const { activityType, lastFailure } = pending.activities.find((activity) => activity.lastFailure) ?? {};
+  if (!lastFailure) return undefined;
+  const message = `The activity ${activityType?.name} failed and is being retried: ${await quote(workflows, lastFailure)}`;
+  return { code: 'activity_failing', message };
+}
+
+async function findMissingWorker(
+  workflows: WorkflowClient,
+  { taskQueue, pending }: DescribedWorkflow,
+): Promise<Stall | undefined> {
+  const activity = pending.activities.find(({ state }) => Number(state) === SCHEDULED);
+  const task = pending.task?.startedTime ? undefined : pending.task;
+  const scheduledTime = (task ?? activity)?.scheduledTime;
+  if (!scheduledTime) return undefined;
+  const queue = (task ? undefined : activity?.activityOptions?.taskQueue?.name) ?? taskQueue;
+  const isRecent = Date.now() - toDate(scheduledTime).getTime() < PICKED_UP_WITHIN_MS;
+  const { namespace } = workflows.options;
+  if (isRecent && (await countQueuePollers(workflows, namespace, queue, task ? 'workflow' : 'activity')) > 0)
+    return undefined;
+  const message = `No worker has picked up the agent's work on the task queue ${queue}. Check that your worker is running.`;
+  return { code: 'no_worker', message };
+}
+
+/** With encryption, a failure's message is in a payload. */
+async function quote(workflows: WorkflowClient, { message, encodedAttributes }: ProtoFailure): Promise<string> {
+  const decoded = (await readPayload(workflows, encodedAttributes).catch(() => undefined)) as ProtoFailure | undefined;
+  return toSafeText(redactSecrets(decoded?.message ?? message ?? ''), 1_000);
+}

@@ -1,0 +1,45 @@
+import { Context } from '@temporalio/activity';
+import type { AgentDeps } from '../../../agent-runtime/agent-deps.ts';
+import { MissingKey } from '../../../contract/encrypted.ts';
+import { EVENT_WORKFLOW } from '../../../contract/ids.ts';
+import { errorMessage } from '../../../contract/text.ts';
+import { readPayload } from '../../../lib/read-payload.ts';
+import { describeWorkflow } from '../../../lib/read-workflows.ts';
+import { cancelWorkflow } from '../../cancel-workflow.ts';
+import { startActionWorkflow } from '../turn/drafts.ts';
+import { judgeWorkflowEvent } from './events.ts';
+import { requireSender } from './sender.ts';
+
+/**
+ * Handles the events that a completed workflow didn't wait for. Temporal neither starts nor cancels a child once its
+ * parent has closed, so `void propose(…); return` would otherwise be dropped silently.
+ */
+export async function handleUnawaitedEvents(workflowId: string, deps: AgentDeps): Promise<void> {
+  const { client } = Context.current();
+  const turn = await describeWorkflow(client.workflow, workflowId);
+  const unanswered = turn?.pending.children.filter(({ workflowTypeName }) => workflowTypeName === EVENT_WORKFLOW) ?? [];
+  if (turn === undefined || unanswered.length === 0) return;
+
+  const parent = { workflowId, runId: turn.runId };
+  const history = (await client.workflow.getHandle(workflowId, turn.runId).fetchHistory()).events ?? [];
+  const cancelled = history.map(
+    (event) => event.requestCancelExternalWorkflowExecutionInitiatedEventAttributes?.workflowExecution?.workflowId,
+  );
+  for (const { eventId, startChildWorkflowExecutionInitiatedEventAttributes: command } of history) {
+    const historyEventId = Number(eventId);
+    if (!command?.workflowId || !unanswered.some(({ initiatedId }) => Number(initiatedId) === historyEventId)) continue;
+    if (cancelled.includes(command.workflowId)) {
+      await cancelWorkflow(command.workflowId);
+      continue;
+    }
+    const sender = await requireSender({ parent, historyEventId, eventWorkflowId: command.workflowId });
+    const event = await readPayload(client, command.input?.payloads?.[0]).catch(toUndecodable);
+    const judged = await judgeWorkflowEvent(event, sender, deps);
+    if ('draftId' in judged) await startActionWorkflow(judged.draftId, judged.run, judged.agent);
+  }
+}
+
+function toUndecodable(error: unknown): { readonly undecodable: string } {
+  if (error instanceof MissingKey) throw error;
+  return { undecodable: errorMessage(error) };
+}

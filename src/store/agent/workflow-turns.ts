@@ -1,0 +1,76 @@
+import { sql } from 'kysely';
+import type { EarlierAction } from '../../contract/agent/protocol.ts';
+import { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { AcceptedAnswer } from '../../policy/agent/proposal.ts';
+import type { WorkflowTurn } from '../../policy/agent/record.ts';
+import type { Database } from '../database/database.ts';
+import { readStateField } from '../database/state-field.ts';
+import { readEarlierActions } from './earlier-actions.ts';
+
+export interface AcceptedProposal extends AcceptedAnswer {
+  readonly name: string;
+  readonly digest: string;
+  readonly status: DraftStatus;
+}
+
+/** Queries for agents that are workflows. No process stays with such an agent, so each event reads what it needs. */
+export function createWorkflowTurnQueries(database: Database) {
+  return {
+    async listAcceptedProposals(id: string): Promise<AcceptedProposal[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('proposals')
+          .leftJoin('requests', 'requests.id', 'proposals.draftId')
+          .select(['proposals.name', 'proposals.digest', 'proposals.answer', 'requests.status'])
+          .where('proposals.agentId', '=', id)
+          .where('proposals.draftId', 'is not', null)
+          .execute(),
+      );
+      return rows.map(({ name, digest, answer, status }) => ({
+        name,
+        digest,
+        // While approvers are asked, the column has the status of the approval.
+        status: DraftStatus.safeParse(status).data ?? 'pending',
+        ...(JSON.parse(answer) as AcceptedAnswer),
+      }));
+    },
+
+    /** Returns the actions of these agents, oldest first. */
+    listEarlierActions: (ids: readonly string[]): Promise<EarlierAction[]> =>
+      database.read(async (db) => {
+        const rows = await db.selectFrom('proposals').select('draftId').where('agentId', 'in', ids).execute();
+        const draftIds = rows.flatMap(({ draftId }) => draftId ?? []);
+        return (await readEarlierActions(db, draftIds)).reverse();
+      }),
+
+    /** Replaces the actions that an accepted proposal may duplicate. */
+    async saveDuplicates(accepted: AcceptedAnswer, duplicateOf: readonly string[]): Promise<void> {
+      const answer = JSON.stringify({ ...accepted, duplicateOf });
+      await database.write((tx) =>
+        tx.updateTable('proposals').set({ answer }).where('draftId', '=', accepted.draftId).execute(),
+      );
+    },
+
+    /** Returns the turns whose clock is running, and those that were stuck when they were last checked. */
+    async listWatchedTurns(): Promise<{ readonly id: string; readonly turn: WorkflowTurn }[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('agents')
+          .select(['id', readStateField(database.kind, ['workflowTurn']).as('turn')])
+          .where(
+            'run',
+            'in',
+            db
+              .selectFrom('runs')
+              .select('id')
+              .where(sql<boolean>`ended_at is null`),
+          )
+          .where('status', '=', 'RUNNING')
+          .execute(),
+      );
+      return rows
+        .flatMap(({ id, turn }) => (turn === null ? [] : [{ id, turn: JSON.parse(turn) as WorkflowTurn }]))
+        .filter(({ turn: { clock, stall } }) => clock !== undefined && ('deadlineMs' in clock || stall !== undefined));
+    },
+  };
+}
