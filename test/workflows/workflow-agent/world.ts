@@ -13,7 +13,7 @@ import { startMandate, type Mandate } from '../../support/mandate.ts';
 import type { MandateOptions } from '../../support/open-mandate.ts';
 import { aRunRequest, type anAgentStage } from '../../support/pipelines.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
-import { until } from '../../support/until.ts';
+import { until, within } from '../../support/until.ts';
 import { createActivities } from './fixtures/activities.ts';
 import { Model, type Prompt } from './model.ts';
 
@@ -24,6 +24,8 @@ export interface Setup {
   readonly approval?: NonNullable<Stage['actions']>[number]['approval'];
   readonly agent?: Partial<Stage['agent']>;
   readonly stage?: Partial<Stage>;
+  readonly inputs?: Record<string, string>;
+  readonly runId?: string;
   readonly request?: Partial<RunRequest>;
 }
 
@@ -63,7 +65,8 @@ export class World {
     }
     const kinds = KINDS.map((name) => ({ name, module: `./${name}.mjs` }));
     const workflows = [
-      ...['oncall', 'stubborn'].map((name) => ({ name, taskQueue: this.taskQueue })),
+      ...['oncall', 'stubborn', 'misspelt'].map((name) => ({ name, taskQueue: this.taskQueue })),
+      { name: 'deployedLater', taskQueue: `${this.taskQueue}-later` },
       { name: 'undeployed', taskQueue: 'nobody-polls' },
     ];
     await writeFile(this.configFile, JSON.stringify({ kinds, workflows, ...config }));
@@ -96,7 +99,14 @@ export class World {
     return stop;
   }
 
-  async start({ approval = 'none', agent, stage, request }: Setup = {}): Promise<Run> {
+  async start({
+    approval = 'none',
+    agent,
+    stage,
+    inputs = {},
+    runId = randomUUID(),
+    request,
+  }: Setup = {}): Promise<Run> {
     const work: Stage = {
       kind: 'agent',
       name: 'work',
@@ -104,7 +114,9 @@ export class World {
       actions: KINDS.map((kind) => ({ kind, approval })),
       ...stage,
     };
-    return new Run(this, (await this.client.start({ ...aRunRequest([work]), ...request })).runId);
+    const declared = Object.fromEntries(Object.keys(inputs).map((name) => [name, { type: 'string' as const }]));
+    await this.client.start({ ...aRunRequest([work], { inputs: declared }), inputs, ...request }, { runId });
+    return new Run(this, runId);
   }
 
   async close(): Promise<void> {
@@ -155,6 +167,14 @@ export class Run {
     return (await until('a request', find)).requestId;
   }
 
+  /** Waits until one of the run's actions has this status. */
+  action(status: string) {
+    const { agents } = this.world.mandate.store;
+    return until(`an action to be ${status}`, async () =>
+      (await agents.listAcceptedProposals(this.agentId)).find((each) => each.status === status),
+    );
+  }
+
   async state(requestId: string) {
     return (await this.world.mandate.store.requests.get(requestId))?.state;
   }
@@ -175,7 +195,7 @@ export class Run {
 
   /** Waits for the run's end, and returns its status with the stage's error and summary. */
   async result() {
-    const { status, stages, warnings } = await this.world.client.result(this.id);
+    const { status, stages, warnings } = await within("the run's end", this.world.client.result(this.id));
     return { status, warnings, error: stages[0]?.error, summary: stages[0]?.summary };
   }
 }

@@ -1,0 +1,168 @@
+import { randomUUID } from 'node:crypto';
+import { ApplicationFailure, asyncLocalStorage, type Context } from '@temporalio/activity';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runText } from '../../../src/cli/run/run-text.ts';
+import { changeTurn } from '../../../src/policy/agent/workflow-turn.ts';
+import { withEnoughTime } from '../../support/enough-time.ts';
+import { until } from '../../support/until.ts';
+import { postStatus, scale, tool } from './model.ts';
+import { ANA, bundleAgent, World, type Run } from './world.ts';
+
+const world = new World();
+beforeAll(async () => {
+  await world.open();
+  await world.startWorker();
+});
+afterAll(() => world.close());
+
+const readAgent = (run: Run) => world.mandate.store.agents.get(run.agentId);
+const show = async (run: Run) => runText(await world.client.show(run.id));
+
+/** Returns undefined if the machine was so slow that the turn timed out before it asked the model. */
+async function firstPrompt(run: Run) {
+  await until('the first request', async () => world.model.list(run.id)[0] ?? (await readAgent(run))?.error);
+  return world.model.list(run.id)[0];
+}
+
+describe.concurrent('the timeout of a turn', () => {
+  it('stops while a proposal is open, and continues afterwards', () =>
+    withEnoughTime(async (seconds) => {
+      const run = await world.start({ approval: ANA, agent: { timeoutSeconds: 2 * seconds } });
+      (await firstPrompt(run))?.call(scale());
+      const agent = await until('the deadline', async () => {
+        const found = await readAgent(run);
+        return (found?.error ?? found?.workflowTurn?.isParked) && found;
+      });
+      if ((await run.entries('proposal.accepted')).length === 0) return false;
+      expect(agent).not.toHaveProperty('error');
+      await run.decide('approve');
+
+      expect(await run.result()).toMatchObject({
+        status: 'failed',
+        error: expect.stringContaining(`didn't finish within ${2 * seconds} seconds`),
+      });
+      expect(await run.effects()).toEqual(['scale']);
+      return true;
+    }));
+
+  it('names the task queue that has no worker', async () => {
+    const run = await world.start({ agent: { workflow: 'undeployed', timeoutSeconds: 1 } });
+
+    expect(await run.result()).toMatchObject({
+      status: 'failed',
+      error: expect.stringContaining('on the task queue nobody-polls'),
+    });
+  });
+
+  it('quotes the exception of a failing workflow task', async () => {
+    const run = await world.start({ agent: { workflow: 'misspelt' } });
+    await until('the failure', async () => (await readAgent(run))?.workflowTurn?.stall === 'task_failing');
+    await world.mandate.store.agents.update(run.agentId, (changing) => {
+      changing.agent = changeTurn(changing.agent, { clock: { deadlineMs: 0 } });
+    });
+    await world.mandate.client.workflow.getHandle(run.agentId).signal('goOn');
+
+    expect((await run.result()).error).toMatch(/didn't finish.*The workflow misspelt is failing: .*no such function/);
+  });
+});
+
+describe.concurrent('a stuck workflow', () => {
+  it('is shown at once, and deploying a worker or a fix rescues it', async () => {
+    const run = await world.start({ agent: { workflow: 'deployedLater' } });
+    await until('the missing worker', async () => (await show(run)).includes('No worker has picked up'));
+    const options = { taskQueue: `${world.taskQueue}-later`, maxCachedWorkflows: 0 };
+    const stopBuggy = await world.startWorker(options);
+    (await (await run.next()).step(scale())).reply({ end: 'bug', result: 'cart is undefined' });
+    await until('the exception', async () => (await show(run)).includes('cart is undefined'));
+    await stopBuggy();
+    const code = (await bundleAgent()).code.replace("end === 'bug'", 'false');
+    await world.startWorker({ ...options, workflowBundle: { code } });
+    const rescued = await run.next();
+    await until('the all-clear', async () => !(await show(run)).includes('cart is undefined'));
+    rescued.finish();
+
+    expect(await run.result()).toMatchObject({ status: 'completed' });
+    expect(await run.effects()).toEqual(['scale']);
+  });
+
+  it("is shown if a sub-agent's model fails", async () => {
+    const run = await world.start();
+    (await (await run.next()).step(tool('delegate'))).response.writeHead(401).end();
+    await until('the failure', async () => (await readAgent(run))?.workflowTurn?.stall === 'activity_failing');
+
+    expect(await show(run)).toContain('The activity askModel failed and is being retried: The model answered 401');
+  });
+});
+
+describe.concurrent("Mandate's activities", () => {
+  it('record and execute everything once if they die after each write', async () => {
+    const runId = randomUUID();
+    const crashes = crashAfterEachWrite(runId);
+    const run = await world.start({ runId, stage: { plan: { agent: true } } });
+    (await run.next()).finish();
+    const reports = [tool('error', 'Timeout', 'No metrics'), tool('confidence', 0.8), tool('output', 'notes', 'slow')];
+    const next = await (await run.next()).step(...reports, scale(), scale());
+    // An early or repeated signal only causes a check.
+    await world.mandate.client.workflow.getHandle(run.agentId).signal('goOn');
+    next.reply({ unawaited: [postStatus()], end: 'return', result: 'Done' });
+
+    expect(await run.result()).toMatchObject({ status: 'completed' });
+    expect(next.results).toMatchObject(
+      ['recorded', 'recorded', 'recorded', 'completed', 'completed'].map((outcome) => ({ outcome })),
+    );
+    expect(await run.effects()).toEqual(['scale', 'scale', 'post_status']);
+    const events = (await run.entries('agent.event')).map(({ event }) => event as string);
+    expect(events.filter((event) => !['stalled', 'continued'].includes(event)).sort()).toEqual([
+      'confidence',
+      'error',
+      'message',
+    ]);
+    expect(await run.entries('output.recorded')).toMatchObject([{ name: 'notes' }, { name: 'result' }]);
+    expect([...crashes].sort()).toEqual([
+      'answerProposal',
+      'checkTurn',
+      'finishWorkflowAgent',
+      'judgeEvent',
+      'openTurn',
+      'prepareWorkflowAgent',
+    ]);
+  });
+
+  it("fail the stage if a restored database doesn't know the turn", async () => {
+    const run = await world.start({ stage: { plan: { agent: true } } });
+    const planning = await run.next();
+    const backup = await readAgent(run);
+    planning.finish();
+    const executing = await run.next();
+    await world.mandate.store.agents.update(run.agentId, (changing) => void (changing.agent = backup!));
+    executing.call(scale());
+
+    expect(await run.result()).toMatchObject({
+      status: 'failed',
+      error: expect.stringContaining('a backup was restored'),
+    });
+    expect(await run.effects()).toEqual([]);
+  });
+});
+
+/** Fails the nth attempt of each activity after its nth write about a run. Returns the types of these activities. */
+function crashAfterEachWrite(run: string): Set<string> {
+  const { agents, ledger } = world.mandate.store;
+  const crashed = new Set<string>();
+  const writes = new WeakMap<Context, number>();
+  const wrap =
+    <Args extends unknown[], Result>(write: (...args: Args) => Promise<Result>) =>
+    async (...args: Args): Promise<Result> => {
+      const result = await write(...args);
+      const context = asyncLocalStorage.getStore();
+      if (context === undefined || !JSON.stringify(args[0]).includes(`agent/${run}/`)) return result;
+      writes.set(context, (writes.get(context) ?? 0) + 1);
+      if (writes.get(context) !== context.info.attempt) return result;
+      crashed.add(context.info.activityType);
+      throw ApplicationFailure.create({ message: 'The worker died', nextRetryDelay: 1 });
+    };
+  agents.update = wrap(agents.update.bind(agents));
+  agents.judgeProposalOnce = wrap(agents.judgeProposalOnce);
+  ledger.append = wrap(ledger.append.bind(ledger));
+  return crashed;
+}

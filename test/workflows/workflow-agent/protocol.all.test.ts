@@ -1,0 +1,88 @@
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import { z } from 'zod';
+import { listSeenWords } from '../../../packages/tools/turn/seen.ts';
+import { readWorkflowEvent } from '../../../src/activities/agent/workflow/read-event.ts';
+import type { EventAnswer, TurnPacket } from '../../../src/contract/agent/workflow-protocol.ts';
+import { defineKind } from '../../../src/kinds/define-kind.ts';
+import { readTurnResult } from '../../../src/policy/agent/turn-result.ts';
+import { beginWorkflowTurn, claimEvent } from '../../../src/policy/agent/workflow-turn.ts';
+import { judgeIdentifierOrigin } from '../../../src/policy/enforcement/provenance.ts';
+import type { Decision, propose, Recorded, Turn } from '../../../src/turn.ts';
+import { openedAgent } from '../../support/agent-record.ts';
+
+describe('the types of mandate/turn', () => {
+  it("match the protocol's schemas", () => {
+    expectTypeOf<TurnPacket>().toExtend<Turn>();
+    expectTypeOf<keyof Turn>().toEqualTypeOf<keyof TurnPacket>();
+    expectTypeOf<keyof Decision>().toEqualTypeOf<keyof EventAnswer>();
+    expectTypeOf<(Decision | Recorded)['outcome']>().toEqualTypeOf<EventAnswer['outcome']>();
+  });
+
+  it("check an action against what its kind's schemas accept", () => {
+    const scale = defineKind({
+      target: z.strictObject({ service: z.string() }),
+      payload: z.strictObject({ add: z.int().default(1) }),
+      undo: 'yes',
+      summarize: ({ service }, { add }) => `Add ${add.toFixed()} servers to ${service}`,
+      execute: async () => ({ happened: {} }),
+    });
+    type Typed = Parameters<typeof propose<{ scale: typeof scale }>>[0]['action'];
+
+    expectTypeOf<Typed['kind']>().toEqualTypeOf<'scale'>();
+    expectTypeOf<Typed['target']>().toEqualTypeOf<{ service: string }>();
+    expectTypeOf<Typed['payload']>().toEqualTypeOf<{ add?: number | undefined }>();
+  });
+});
+
+it.each([
+  ['i-0a1b2c', 'Overloaded:\ni-0a1b2c.', 'NONE'],
+  ['i-0a1b2c', { arn: 'arn:aws:ec2:instance/I-0A1B2C' }, 'NONE'],
+  ['web-417', { 'web-417': { load: 0.9 } }, 'NONE'],
+  [4711, [{ id: 4711 }], 'NONE'],
+  ['jörg+ops@example.org', 'From: <jörg+ops@example.org>', 'NONE'],
+  ['9fceb02', '9fceb02d0ae598e95dc970b74767f19372d61af8', 'NONE'],
+  ['web-417', 'web-4170', 'HIGH'],
+  ['eve@example.org', 'eve and ana@example.org', 'HIGH'],
+])('the ID %j after reading %j has the suspicion %s', (id, read, confidence) => {
+  const action = { kind: 'restart', target: { id }, payload: {} };
+
+  expect(judgeIdentifierOrigin(action, [{ text: listSeenWords(action, read).join('\n') }])).toMatchObject({
+    confidence,
+  });
+});
+
+it.each([
+  ['scale', 'must be a JSON object'],
+  [{ type: 'done' }, 'Return the plan or the result'],
+  [{ type: 'output', name: 'notes', path: 'notes.md' }, 'Send the output as content'],
+  [{ type: 'heartbeat', seen: 'web-417' }, 'list of strings'],
+  [{ type: 'output', name: 'notes', content: 'x'.repeat(500_000) }, 'longer than 500000'],
+  [{ undecodable: 'Unknown encoding: binary/zlib' }, 'binary/zlib'],
+])('refuses the invalid event %#', (event, cause) => {
+  expect(readWorkflowEvent(event)).toEqual({ refusal: expect.stringContaining(cause) });
+});
+
+it('keeps a malformed finding', () => {
+  expect(readWorkflowEvent({ type: 'finding', title: 'Leak', details: null })).toMatchObject({
+    event: { title: 'Leak' },
+  });
+});
+
+it.each([
+  [undefined, 'returned no plan'],
+  [' ', 'returned no plan'],
+  [['scale'], 'invalid plan'],
+  [{ actions: 'scale' }, 'invalid plan'],
+  ['\ud800', 'invalid result'],
+])('refuses the plan %j', (outcome, cause) => {
+  expect(readTurnResult('PLAN', { outcome })).toEqual({ problem: expect.stringContaining(cause) });
+});
+
+it('fails a turn that floods Mandate with events', () => {
+  const changing = openedAgent();
+  changing.agent = beginWorkflowTurn(changing.agent, 1, 'secret', 0);
+  const claims = Array.from({ length: 2_001 }, (_, index) => claimEvent(changing, 1, String(index)));
+
+  expect(claims.indexOf(false)).toBe(2_000);
+  expect(changing.agent.error).toContain('more than 2000 events');
+});
