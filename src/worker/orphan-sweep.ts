@@ -1,4 +1,4 @@
-import { WorkflowExecutionAlreadyStartedError, type WorkflowClient } from '@temporalio/client';
+import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError, type WorkflowClient } from '@temporalio/client';
 import { endAgent } from '../activities/agent/end-agent.ts';
 import { cancelUnstartedParts, isRequestClosed } from '../activities/approval/request-change.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
@@ -125,6 +125,7 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
     const status = await readWorkflowStatus(workflowId, workflows);
     if (isWorkflowOpen(status)) return;
     if (status === 'COMPLETED') return void (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }));
+    await removeFromRun(id, options);
     const { draft } = existing.state;
     if (draft?.status === 'executing' || draft?.status === 'needs_reconciliation')
       await startOutcomeLookUp(workflowId, draft.request, workflows);
@@ -132,6 +133,17 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
   } catch (error) {
     // An error in one workflow must not prevent the cleanup of the others.
     onTrouble(error);
+  }
+}
+
+/** A terminated request can't tell its run. This comes before its cancellation, so that the next sweep retries it. */
+async function removeFromRun(requestId: string, { workflows, store }: SweepOptions): Promise<void> {
+  const workflowId = await store.requests.findRunWorkflowId(requestId);
+  if (workflowId === undefined) return;
+  try {
+    await workflows.getHandle(workflowId).signal('waiting', { requestId });
+  } catch (error) {
+    if (!(error instanceof WorkflowNotFoundError)) throw error;
   }
 }
 

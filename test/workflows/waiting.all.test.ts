@@ -2,13 +2,16 @@ import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { WorkflowNotFoundError } from '@temporalio/client';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { WorkflowNotFoundError, type WorkflowHandle } from '@temporalio/client';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
+import { startEndingOrphanedWork } from '../../src/worker/orphan-sweep.ts';
+import { openRequestsQuery, signals, waitingSignal, type OpenRequest } from '../../src/workflows/messages.ts';
 import { aRequest, ask } from '../support/ask.ts';
 import { castVote } from '../support/cast-vote.ts';
+import { withLostRemovals } from '../support/lost-removals.ts';
 import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { until } from '../support/until.ts';
@@ -112,5 +115,48 @@ describe("Temporal's own interface", () => {
       return ids.length > 0 && ids;
     });
     expect(found).toEqual([workflowId]);
+  });
+});
+
+/** Starts a run whose agent's request is followed by a gate, which keeps the run open. */
+async function startAskingRun(): Promise<{ run: WorkflowHandle; request: OpenRequest }> {
+  const actions = [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ana' }] } }];
+  const stages = [anAgentStage([aProposal(), DONE], { actions }), aGate()];
+  const { workflowId } = await client.start(aRunRequest(stages, { items: ['one'] }));
+  const run = mandate.client.workflow.getHandle(workflowId);
+  return { run, request: await until('a request', async () => (await run.query(openRequestsQuery))[0]) };
+}
+
+async function isRemoved(run: WorkflowHandle, { requestId }: OpenRequest): Promise<boolean> {
+  return (await run.query(openRequestsQuery)).every((open) => open.requestId !== requestId);
+}
+
+describe('a run stops listing a request', () => {
+  it.each(['approve', 'reject'] as const)('after %s, even if signals are lost or late', async (verdict) => {
+    const { run, request } = await startAskingRun();
+    const { requestId, text } = request;
+    const version = (await mandate.store.requests.get(requestId))?.version;
+    await withLostRemovals(async () => {
+      await run.signal(signals[verdict], { by: 'ana', requestId, reason: 'I checked' });
+      await until('the removal', () => isRemoved(run, request));
+    });
+    await run.signal(waitingSignal, { requestId, text, version });
+
+    expect(await isRemoved(run, request)).toBe(true);
+  });
+
+  it('whose workflow was terminated', async () => {
+    const { run, request } = await startAskingRun();
+    const workflows = mandate.client.workflow;
+    await workflows.getHandle(request.workflowId ?? '').terminate();
+    const sweep = startEndingOrphanedWork({
+      workflows,
+      store: mandate.store,
+      everyMs: 200,
+      onTrouble: () => undefined,
+    });
+    onTestFinished(() => sweep.stop());
+
+    expect(await until('the removal', () => isRemoved(run, request))).toBe(true);
   });
 });

@@ -9,6 +9,7 @@ import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
 import { recordOutcome } from '../dispatch/settle-outcome.ts';
 import type { ExecutionResult } from '../../kinds/define-kind.ts';
+import type { StoredRequest } from '../../store/approval/requests.ts';
 import { requireCallFromWorkflow, type ActivityCall } from './activity-call.ts';
 import { endDuplicateRequests } from './earlier-rejections.ts';
 import { judgeMessages } from './judge-messages.ts';
@@ -39,10 +40,12 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
     async open(input) {
       const call = { ...requireCallFromWorkflow(), execution: input.execution };
       const requestId = requestIdOf(call.workflowId);
-      const progress = await openRequest(input, requestId, call, deps);
+      const existing = await deps.store.requests.get(requestId);
+      const progress = await openRequest(input, existing, call, deps);
       const runWorkflowId = await deps.store.requests.findRunWorkflowId(requestId);
       const findRun = (): Promise<string | undefined> => Promise.resolve(runWorkflowId);
-      return showOnRun({ ...progress, ...omitUndefined({ runWorkflowId }) }, { requestId, findRun });
+      const mayBeShown = existing?.execution === call.execution;
+      return showOnRun({ ...progress, ...omitUndefined({ runWorkflowId }) }, { requestId, mayBeShown, findRun });
     },
 
     async judge(input) {
@@ -53,23 +56,26 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
         await endDuplicateRequests(requestId, deps.store);
       }
       const findRun = (): Promise<string | undefined> => deps.store.requests.findRunWorkflowId(requestId);
-      return showOnRun(judged, { requestId, shownOn: input.shownOn, findRun });
+      return showOnRun(judged, { requestId, mayBeShown: input.shownOn !== undefined, findRun });
     },
 
     async settle({ payload }) {
       const call = requireCallFromWorkflow();
-      return reconcileAction(payload, requestIdOf(call.workflowId), call, deps);
+      const requestId = requestIdOf(call.workflowId);
+      const settled = await reconcileAction(payload, requestId, call, deps);
+      const findRun = (): Promise<string | undefined> => deps.store.requests.findRunWorkflowId(requestId);
+      // Even a refused answer can be the first to tell the workflow that its request has closed.
+      return settled.waiting === undefined ? showOnRun(settled, { requestId, mayBeShown: true, findRun }) : settled;
     },
   };
 }
 
 async function openRequest(
   { kind, given }: OpenInput,
-  id: string,
+  existing: StoredRequest | undefined,
   call: Opening,
   deps: RequestDeps,
 ): Promise<RequestProgress> {
-  const existing = await deps.store.requests.get(id);
   // A continued workflow does not check the request again, since people already decide about it.
   if (existing?.execution === call.execution)
     return buildRequestUpdate(existing.state, undefined, call.nowMs).createCallerAnswer(existing.version);

@@ -8,8 +8,8 @@ const ANSWER_WITHIN_MS = 2_000;
 
 interface ShownRequestIds {
   readonly requestId: string;
-  /** The run that shows the request. */
-  readonly shownOn?: string | undefined;
+  /** Whether an earlier activity may have shown the request on its run. */
+  readonly mayBeShown: boolean;
   /** Returns the id of the run's workflow. Sessions and the runs that other programs name have none. */
   readonly findRun: () => Promise<string | undefined>;
 }
@@ -21,15 +21,16 @@ interface ShownRequestIds {
  */
 export async function showOnRun<Progress extends JudgedMessages>(
   progress: Progress,
-  { requestId, shownOn, findRun }: ShownRequestIds,
+  { requestId, mayBeShown, findRun }: ShownRequestIds,
 ): Promise<Progress> {
-  const { waiting, refusals } = progress;
+  const { version, waiting, refusals } = progress;
   const asking = waiting?.found === undefined ? undefined : waiting;
-  if (asking === undefined && shownOn === undefined) return progress;
+  if (asking === undefined && !mayBeShown) return progress;
   const workflowId = await findRun();
-  const message = { ...toWaitingMessage(requestId, asking), ...omitUndefined({ refusals }) };
-  // Without the signal, the run's query would miss the request. So the request's workflow then sends it.
-  if (workflowId !== undefined && !(await signalWaitingText(workflowId, message))) return progress;
+  const message = { ...toWaitingMessage(requestId, waiting), version, ...omitUndefined({ refusals }) };
+  // Without the signal, the run's query would be outdated. So the request's workflow then sends it.
+  if (workflowId !== undefined && !(await signalWaitingText(workflowId, message)))
+    return waiting === undefined ? { ...progress, removeFrom: workflowId } : progress;
   if (asking === undefined) return progress;
   const { run, ...rest } = asking;
   return { ...progress, waiting: { ...rest, ...(workflowId !== undefined && omitUndefined({ shownOn: run })) } };

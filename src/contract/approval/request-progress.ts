@@ -58,6 +58,8 @@ export interface RequestProgress {
   readonly waiting?: WaitingRequest;
   /** Set at the opening if the request belongs to a run that has a workflow. */
   readonly runWorkflowId?: string;
+  /** The workflow of a run that an activity couldn't tell that the request has stopped waiting. */
+  readonly removeFrom?: string;
 }
 
 /** A message to a request. `atMs` is the time at which its workflow received it. */

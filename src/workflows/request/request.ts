@@ -74,12 +74,13 @@ export class Request {
     this.progress = await open({ kind, given: toSerializable(input), execution: workflowInfo().firstExecutionRunId });
     this.isOpen = true;
     this.shown.runWorkflowId = this.progress.runWorkflowId;
+    this.shown.repeatFailedRemoval(this.progress);
   }
 
   /** Returns the next step, and shows in Temporal's web interface what it waits for. */
   showNextStep(): NextRequestStep {
-    const { next, waiting } = this.progress;
-    if (next.do !== 'end') this.shown.show(waiting);
+    const { next, waiting, version } = this.progress;
+    if (next.do !== 'end') this.shown.show(waiting, version);
     return next;
   }
 
@@ -126,7 +127,7 @@ export class Request {
 
   /** Removes the request from its run. Returns false if messages have arrived in the meantime. */
   async close(): Promise<boolean> {
-    await this.shown.remove();
+    await this.shown.remove(this.progress.version);
     return !this.hasMessages && allHandlersFinished();
   }
 
@@ -152,6 +153,7 @@ export class Request {
   /** Ignores an older answer, because answers can arrive in another order than they were given. */
   private apply(answer: RequestProgress): void {
     if (answer.version >= this.progress.version) this.progress = answer;
+    this.shown.repeatFailedRemoval(answer);
   }
 }
 

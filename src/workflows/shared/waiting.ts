@@ -10,6 +10,7 @@ import {
   MAX_SHOWN_REFUSALS,
   type OpenDetails,
   type OpenRequest,
+  type RequestProgress,
   type WaitingRequest,
 } from '../../contract/approval/request-progress.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
@@ -68,19 +69,27 @@ export class ShownRequest {
   private run: string | undefined;
   /** Resolves when the run has received all signals. */
   private told: Promise<unknown> = Promise.resolve();
+  private repeatedRemoval: Promise<unknown> | undefined;
 
   constructor(requestId: string) {
     this.requestId = requestId;
   }
 
-  show(waiting: WaitingRequest | undefined): void {
+  show(waiting: WaitingRequest | undefined, version: number): void {
     this.details.show(waiting?.text);
     this.run = waiting?.run ?? this.run;
     if (waiting?.text === this.text || !patched(SHOWS_WAITING)) return;
     showInMemo(waiting?.text);
     if (waiting?.found !== undefined) addSearchAttributes({ ...waiting, ...waiting.found });
     this.text = waiting?.text;
-    if (this.run !== undefined) this.notifyRun(this.run, waiting);
+    if (this.run !== undefined) this.notifyRun(this.workflowIdOf(this.run), waiting, version);
+  }
+
+  /** An activity soon gives up on a busy run, whereas Temporal retries a workflow's signal until it arrives. */
+  repeatFailedRemoval({ removeFrom, version }: RequestProgress): void {
+    if (removeFrom === undefined || !patched('repeats a failed removal')) return;
+    this.notifyRun(removeFrom, undefined, version);
+    this.repeatedRemoval = this.told;
   }
 
   addRefusals(refusals: readonly string[] | undefined): void {
@@ -88,9 +97,10 @@ export class ShownRequest {
   }
 
   /** Removes the request from its run. A run that started the request notices its end. */
-  async remove(): Promise<void> {
+  async remove(version: number): Promise<void> {
+    if (this.repeatedRemoval !== undefined) await this.repeatedRemoval;
     if (this.run === undefined || workflowInfo().parent?.workflowId === this.workflowIdOf(this.run)) return;
-    this.show(undefined);
+    this.show(undefined, version);
     await this.told;
   }
 
@@ -98,11 +108,11 @@ export class ShownRequest {
     return this.runWorkflowId ?? runWorkflowId(run);
   }
 
-  private notifyRun(run: string, waiting: WaitingRequest | undefined): void {
-    const { requestId, text } = this;
-    const handle = getExternalWorkflowHandle(this.workflowIdOf(run));
+  private notifyRun(workflowId: string, waiting: WaitingRequest | undefined, version: number): void {
+    const message = { requestId: this.requestId, text: waiting?.text, open: waiting?.open, version };
+    const handle = getExternalWorkflowHandle(workflowId);
     // Fails when the run has ended, or belongs to another program.
-    const telling = handle.signal(waitingSignal, { requestId, text, open: waiting?.open }).catch(() => undefined);
+    const telling = handle.signal(waitingSignal, message).catch(() => undefined);
     this.told = Promise.all([this.told, telling]);
   }
 }
@@ -119,6 +129,8 @@ function addSearchAttributes(request: Parameters<typeof createSearchAttributes>[
 /** Shows the open requests of a run, and the decisions that did not count. */
 export class ShownRun {
   private readonly waiting = new Map<string, WaitingMessage>();
+  /** The latest version that each request has reported, including closed requests. */
+  private readonly versions = new Map<string, number>();
   private readonly details = new CurrentDetails();
 
   warn(warning: string): void {
@@ -129,15 +141,24 @@ export class ShownRun {
 
   /** Restores the requests that an earlier execution of this workflow knew. */
   showAll(waiting: readonly WaitingMessage[]): void {
-    for (const each of waiting) this.update(each);
+    // The database may have been read before a signal that has arrived in the meantime.
+    for (const each of waiting) this.update({ ...each, version: 0 });
     if (waiting.length === 0) this.show();
   }
 
   /** Shows or removes a request. Ignores invalid payloads, because any client can send them. */
   update(payload: unknown): void {
-    const { requestId, text, open, refusals } = (payload ?? {}) as Partial<Record<keyof WaitingMessage, unknown>>;
+    const { requestId, text, open, refusals, version } = (payload ?? {}) as Partial<
+      Record<keyof WaitingMessage, unknown>
+    >;
     if (typeof requestId !== 'string') return;
     if (Array.isArray(refusals)) this.addRefusals(refusals.flatMap((line) => readText(line) ?? []));
+    if (typeof version === 'number') {
+      const latest = Math.max(version, this.versions.get(requestId) ?? 0);
+      this.versions.set(requestId, latest);
+      // A signal that timed out can still arrive, after the one that closed its request.
+      if (version < latest && typeof text === 'string' && patched('ignores outdated requests')) return;
+    }
     if (typeof text === 'string')
       this.waiting.set(requestId, { requestId, text: text.slice(0, MAX_TEXT), open: readOpenDetails(open) });
     else if (!this.waiting.delete(requestId)) return;

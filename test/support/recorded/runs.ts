@@ -5,6 +5,7 @@ import { createMandate, type Mandate, type RunRequest } from '../../../src/clien
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { castVote } from '../cast-vote.ts';
 import { aDispatch, approve, startDispatch } from '../dispatches.ts';
+import { withLostRemovals } from '../lost-removals.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest } from '../pipelines.ts';
 import { PlainRun } from '../plain-run.ts';
 import { createShop } from '../shop.ts';
@@ -64,6 +65,21 @@ async function showAction({ mandate, receiver }: Surroundings): Promise<Recorded
   await decide(client, runId, 'approve');
   await client.result(runId);
   return [{ workflowId: runWorkflowId(runId) }, action];
+}
+
+/** An action that removes itself from its run, which then ignores a late signal about it. */
+async function repeatRemoval({ mandate, receiver }: Surroundings): Promise<Recorded[]> {
+  const run = await PlainRun.start(mandate.client, aRunRequest([aGate()]));
+  const gate = await run.waitForRequest();
+  const action = await startDispatch(mandate.client, aDispatch(`${receiver.url}/ok`, { run: run.id }));
+  const { draftId } = await withLostRemovals(async () => {
+    await approve(mandate.client, action);
+    return action.result();
+  });
+  await run.signal('waiting', { requestId: draftId, text: 'Outdated', version: 1 });
+  await run.signal('approve', { by: 'ana', requestId: gate.requestId });
+  await run.result();
+  return [{ workflowId: run.id }, action];
 }
 
 /** A run that refuses an early approval and an unknown signal, and passes on the next approval. */
@@ -154,6 +170,7 @@ export const RUNS: Record<string, Path> = {
     return path([stage], nothing)(surroundings).finally(() => rmSync(folder, { recursive: true }));
   },
 
+  'run-with-lost-removal': repeatRemoval,
   'run-with-action': showAction,
   // Recorded when the workflow of each action sent its texts to the run. Today an activity sends them.
   'run-told-by-action': showAction,
