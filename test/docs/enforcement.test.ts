@@ -11,8 +11,8 @@ import { firstCells, tablesOf } from './tables.ts';
 
 const page = await readFile(new URL('../../docs/reference/enforcement.md', import.meta.url), 'utf8');
 
-function blockIn(language: string): string {
-  return new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(page)?.[1] ?? '';
+function blockIn(language: string, text = page): string {
+  return new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(text)?.[1] ?? '';
 }
 
 it('shows a handler that works as described, day and night', async () => {
@@ -26,7 +26,10 @@ it('shows a handler that works as described, day and night', async () => {
   } as const;
   const treatedAt = async (hour: number): Promise<unknown> => {
     const module = path.join(folder, `at-${hour}.mjs`);
-    await writeFile(module, `Date.prototype.getHours = () => ${hour};\n${blockIn('js')}`);
+    await writeFile(
+      module,
+      `Date.prototype.getHours = () => ${hour};\n${blockIn('js', page.slice(page.indexOf('## Handlers')))}`,
+    );
     return createPlugInHandler({ name: 'office-hours', module })(asked, BASE_LADDER);
   };
 

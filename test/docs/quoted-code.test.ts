@@ -8,6 +8,7 @@ const PAGES = [
   { page: 'docs/start/governed-run.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
   { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
   { page: 'docs/guides/python.md', section: 'Chats', languages: ['python'], examples: ['chat-langgraph', 'chat-adk'] },
+  { page: 'docs/reference/enforcement.md', section: 'Detectors', languages: ['js'], examples: ['agents'] },
 ];
 
 const read = (file: string): string => readFileSync(new URL(file, ROOT), 'utf8');

@@ -22,7 +22,9 @@ export async function listSurface(): Promise<string[]> {
     ...listCommands(await createProgram(() => true), 'command'),
     ...listRoutes(),
     ...listVariables(),
-    ...Object.values(messages).map(({ type, name }) => `message ${type} ${name}`),
+    ...Object.values(messages)
+      .filter((each) => 'type' in each)
+      .map(({ type, name }) => `message ${type} ${name}`),
   ];
 }
 

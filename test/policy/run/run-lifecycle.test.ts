@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { emptyStage } from '../../../src/policy/retention.ts';
 import type { StoredArtifact } from '../../../src/contract/agent/agent.ts';
 import type { RunLifecycle } from '../../../src/policy/run/run-lifecycle.ts';
 import type { RunRecord } from '../../../src/policy/run/record.ts';
@@ -158,4 +159,16 @@ it('invalid messages are recorded up to a limit, then only counted', () => {
 
   expect(facts).toHaveLength(200);
   expect(run.refused).toBe(250);
+});
+
+it('a run that is restored from its result keeps its warnings, and retention removes its summaries', () => {
+  const open = begun(named('one'));
+  const warnings = [{ code: 'agent_interrupted', stage: 'one', text: 'Interrupted.' }] as const;
+  const stages = open.stages.map((stage) => ({ ...stage, summary: 'Refunded Ada.' }));
+  const { run, facts } = change(open, (each) => each.restoreEnd({ status: 'completed', stages, warnings }));
+  const [emptied] = run.stages.map(emptyStage);
+
+  expect(facts).toMatchObject([{ type: 'run.ended', body: { warnings } }]);
+  expect(emptied).toMatchObject({ warnings });
+  expect(emptied).not.toHaveProperty('summary');
 });

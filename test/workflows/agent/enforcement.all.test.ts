@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -5,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
 import { reportMarkdown, reportText, resultText, summaryText } from '../../../src/cli/run/report-text.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
@@ -24,6 +25,8 @@ enforcement:
 `;
 const KEEP_TURN = `export const handle = ({ reason }) => ({ intervention: 'BLOCK', reason: 'Not so: ' + reason });`;
 
+const cloud = createServer((_request, response) => response.end('{"id":"i-0a1b2c3d4"}'));
+let cloudUrl: string;
 let mandate: Mandate;
 let client: Client;
 let folder: string;
@@ -32,11 +35,17 @@ beforeAll(async () => {
   const file = path.join(folder, 'mandate.yaml');
   await writeFile(file, CONFIG);
   await writeFile(path.join(folder, 'keep-turn.mjs'), KEEP_TURN);
-  mandate = await startMandate({ env: { MANDATE_CONFIG: file } });
+  await once(cloud.listen(0, '127.0.0.1'), 'listening');
+  cloudUrl = `http://127.0.0.1:${(cloud.address() as AddressInfo).port}`;
+  const secret = `whsec_${randomBytes(32).toString('base64')}`;
+  mandate = await startMandate({
+    env: { MANDATE_CONFIG: file, MANDATE_WEBHOOK_URLS: cloudUrl, MANDATE_WEBHOOK_SECRET: secret },
+  });
   client = createMandate(mandate.client);
 });
 afterAll(async () => {
   await mandate.stop();
+  cloud.close();
   await rm(folder, { recursive: true });
 });
 
@@ -108,18 +117,17 @@ it('warns of an uncorrected action wherever the status of its run is shown', asy
 });
 
 it("accepts an identifier that the example's read tool has reported", async () => {
-  const cloud = createServer((_request, response) => response.end('{"id":"i-0a1b2c3d4"}'));
-  await once(cloud.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void cloud.close());
   const program = fileURLToPath(new URL('../../../examples/agents/read-tool.mjs', import.meta.url));
   const stage = anAgentStage([], {
     agent: { id: 'on-call', objective: 'Restart the shop.', command: [process.execPath, program] },
-    actions: [{ kind: 'webhook', approval: 'none' }],
+    actions: [{ kind: 'webhook', approval: { approvers: [{ id: 'ana' }] } }],
   });
   const { runId } = await client.start({
     ...aRunRequest([stage], { inputs: { cloud: { type: 'string' }, service: { type: 'string' } } }),
-    inputs: { cloud: `http://127.0.0.1:${(cloud.address() as AddressInfo).port}`, service: 'shop' },
+    inputs: { cloud: cloudUrl, service: 'shop' },
   });
+  const requestId = await until('a request', async () => (await client.inbox({ run: runId }))[0]?.requestId);
+  await castVote(client, requestId, { by: 'ana', verdict: 'approve' });
 
   expect(await client.result(runId)).toMatchObject({
     stages: [{ summary: 'Restarted i-0a1b2c3d4.' }],
