@@ -38,8 +38,8 @@ export async function showOnRun<Progress extends JudgedMessages>(
 
 /** Returns whether the run has the signal. Decisions do not wait for a text, so no failure is thrown. */
 async function signalWaitingText(workflowId: string, message: WaitingMessage): Promise<boolean> {
-  const { client } = Context.current();
   try {
+    const { client } = Context.current();
     await client.withDeadline(Date.now() + ANSWER_WITHIN_MS, () =>
       client.workflow.getHandle(workflowId).signal('waiting', message),
     );
