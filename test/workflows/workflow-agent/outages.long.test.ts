@@ -24,6 +24,15 @@ async function firstPrompt(run: Run) {
   return world.model.list(run.id)[0];
 }
 
+/** Moves the turn's deadline into the past, and returns the stage's error. */
+async function timeOut(run: Run) {
+  await world.mandate.store.agents.update(run.agentId, (changing) => {
+    changing.agent = changeTurn(changing.agent, { clock: { deadlineMs: 0 } });
+  });
+  await world.mandate.client.workflow.getHandle(run.agentId).signal('goOn');
+  return (await run.result()).error;
+}
+
 describe.concurrent('the timeout of a turn', () => {
   it('stops while a proposal is open, and continues afterwards', () =>
     withEnoughTime(async (seconds) => {
@@ -57,12 +66,15 @@ describe.concurrent('the timeout of a turn', () => {
   it('quotes the exception of a failing workflow task', async () => {
     const run = await world.start({ agent: { workflow: 'misspelt' } });
     await until('the failure', async () => (await readAgent(run))?.workflowTurn?.stall === 'task_failing');
-    await world.mandate.store.agents.update(run.agentId, (changing) => {
-      changing.agent = changeTurn(changing.agent, { clock: { deadlineMs: 0 } });
-    });
-    await world.mandate.client.workflow.getHandle(run.agentId).signal('goOn');
 
-    expect((await run.result()).error).toMatch(/didn't finish.*The workflow misspelt is failing: .*no such function/);
+    expect(await timeOut(run)).toMatch(/didn't finish.*The workflow misspelt is failing: .*no such function/);
+  });
+
+  it('names an activity that never answered', async () => {
+    const run = await world.start();
+    await run.next();
+
+    expect(await timeOut(run)).toContain('It was waiting for the activity askModel');
   });
 });
 

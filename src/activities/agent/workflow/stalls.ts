@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { WorkflowClient } from '@temporalio/client';
 import type { ProtoFailure } from '@temporalio/common';
 import { EVENT_WORKFLOW, turnWorkflowId } from '../../../contract/ids.ts';
@@ -15,6 +16,8 @@ import { redactSecrets } from '../../../values/secrets.ts';
 const PICKED_UP_WITHIN_MS = 15_000;
 // PENDING_ACTIVITY_STATE_SCHEDULED
 const SCHEDULED = 1;
+// Hundreds of busy agents must not multiply the load on Temporal.
+const BETWEEN_TURNS_MS = 100;
 const MAX_WORKFLOWS = 20;
 
 /** Records when an agent's workflow gets stuck and when it continues, so that nobody has to wait for its timeout. */
@@ -24,7 +27,7 @@ export async function recordStalls(
   signal: AbortSignal,
 ): Promise<void> {
   for (const { id, turn } of await agents.listWatchedTurns()) {
-    if (signal.aborted) return;
+    await sleep(BETWEEN_TURNS_MS, undefined, { signal });
     const stall = await findStall(workflows, turnWorkflowId(id, turn.number));
     if (stall?.code === turn.stall) continue;
     await agents.update(id, (changing) => {
@@ -33,8 +36,19 @@ export async function recordStalls(
   }
 }
 
+/** Says why a turn has probably run out of time. */
+export async function explainTimeout(workflows: WorkflowClient, turnId: string): Promise<string> {
+  const stall = await findStall(workflows, turnId);
+  if (stall !== undefined) return stall.message;
+  const advice = 'If it needs more time, raise agent.timeoutSeconds in the pipeline.';
+  const [activity] = (await describeWorkflow(workflows, turnId))?.pending.activities ?? [];
+  if (activity === undefined) return advice;
+  // An activity that was lost with its worker looks like a slow one until its own timeout.
+  return `It was waiting for the activity ${activity.activityType?.name}, which Temporal only retries after the activity's own timeout. ${advice}`;
+}
+
 /** Returns what keeps a turn's workflow or one of its sub-agents from continuing. */
-export async function findStall(workflows: WorkflowClient, turnId: string): Promise<Stall | undefined> {
+async function findStall(workflows: WorkflowClient, turnId: string): Promise<Stall | undefined> {
   const ids = [turnId];
   for (const id of ids) {
     const workflow = await describeWorkflow(workflows, id);
