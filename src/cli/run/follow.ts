@@ -119,7 +119,7 @@ export class FollowedRun {
   private getStopServerQuestion(): string | undefined {
     if (this.session.environment.source !== 'embedded') return undefined;
     return (
-      `Stop the server of run ${escapeControls(this.runId)}? Running agents fail, unless they have repeatable: true in the pipeline.\n` +
+      `Stop the server of run ${escapeControls(this.runId)}? Running command agents fail, unless they have repeatable: true in the pipeline.\n` +
       `Continue the run later with: mandate run --resume ${quoteIdForShell(this.runId)}\n` +
       'To stop the server, press Ctrl-C again, or type y and press Enter. To keep the server running, press Enter.'
     );

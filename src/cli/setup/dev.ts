@@ -109,7 +109,7 @@ async function runDevServer(options: DevOptions): Promise<void> {
       const mandate = createMandate(environment.client);
       await warnAboutStop(mandate);
       printToStderr(
-        'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
+        'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but command agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
       );
       const idle = idleMs === undefined ? [] : [usage.waitUntilIdle(mandate, idleMs)];
       await Promise.race([...signals, ...idle, environment.keepRunning?.()]);
