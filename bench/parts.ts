@@ -49,6 +49,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-commands.ts')).measureCommands(environment, calls)),
   ],
   task: async (environment, { startUps }) => (await import('./measure-task.ts')).measureTask(environment, startUps),
+  'workflow-agents': async (environment, { workflowAgents }) =>
+    (await import('./measure-workflow-agents.ts')).measureWorkflowAgents(environment, workflowAgents, progress),
   inbox: async (environment, { inbox }) => ({
     scaled: await (await import('./measure-inbox.ts')).measureInbox(environment, inbox, progress),
     scale: { few: inbox.few, many: inbox.many, things: 'open' },

@@ -19,6 +19,7 @@ export const FULL = {
   load: { callers: 32, rounds: 3, seconds: 4, warmUp: 400, uses: 100_000, waiting: 200 },
   due: { few: 10_000, many: 100_000, waiting: 50, passes: 500 },
   storage: { few: 2_000, many: 20_000 },
+  workflowAgents: { few: 20, many: 200, warmUp: 20, settleMs: 15_000 },
 };
 // To see that it runs; its figures say nothing.
 export const QUICK = {
@@ -41,5 +42,6 @@ export const QUICK = {
   load: { callers: 4, rounds: 1, seconds: 0.3, warmUp: 4, uses: 100, waiting: 5 },
   due: { few: 10, many: 100, waiting: 2, passes: 5 },
   storage: { few: 20, many: 100 },
+  workflowAgents: { few: 2, many: 6, warmUp: 1, settleMs: 1_000 },
 };
 export type Size = typeof FULL;

@@ -1,0 +1,17 @@
+import { proxyActivities } from '@temporalio/workflow';
+import { actionTools, type Turn } from '../../src/turn.ts';
+import type { ModelActivities, ToolMessage } from './services.ts';
+
+// Temporal only notices a task that never reached a worker when this timeout expires.
+const { askModel } = proxyActivities<ModelActivities>({ startToCloseTimeout: '30 seconds' });
+
+/** The user's agent: a plain tool loop. */
+export async function oncall(turn: Turn): Promise<string> {
+  const tools = actionTools(turn);
+  const messages: ToolMessage[] = [];
+  for (;;) {
+    const reply = await askModel({ run: turn.runId, prompt: turn.prompt, messages });
+    if ('text' in reply) return reply.text;
+    messages.push({ role: 'tool', content: await tools[reply.tool]?.execute(reply.input, { messages }) });
+  }
+}

@@ -1,0 +1,99 @@
+import { randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
+import { execa } from 'execa';
+import { bundleProgram } from '../../test/support/bundle-program.ts';
+import type { BenchEnvironment } from '../bench-environment.ts';
+
+const MANDATE_WORKER = fileURLToPath(new URL('../../dist/worker.js', import.meta.url));
+const TASK_QUEUE = 'oncall';
+
+/** Resident memory in MB. */
+export type WorkerMemory = Readonly<Record<'mandate' | 'user', number>>;
+
+/** Mandate's built worker and the user's worker, each in its own process. */
+export interface Workers {
+  start(): Promise<void>;
+  measureMemory(): Promise<WorkerMemory>;
+  /** Sends SIGKILL to both, and waits for them to exit. */
+  kill(): Promise<void>;
+}
+
+interface WorkerProcess {
+  readonly ready: Promise<void>;
+  measureMemory(): Promise<number>;
+  kill(): Promise<void>;
+}
+
+export async function prepareWorkers({ folder, settings }: BenchEnvironment, servicesUrl: string): Promise<Workers> {
+  const config = path.join(folder, 'workflow-agents.json');
+  await writeFile(config, JSON.stringify({ workflows: [{ name: 'oncall', taskQueue: TASK_QUEUE }] }));
+  const env = {
+    ...settings,
+    PATH: process.env['PATH'] ?? '',
+    NODE_ENV: 'production',
+    MANDATE_CONFIG: config,
+    MANDATE_WEBHOOK_URLS: `${servicesUrl}/`,
+    MANDATE_DRAFT_KEYS: `bench:${randomBytes(32).toString('hex')}`,
+  };
+
+  const bundle = path.join(folder, 'agent.bundle.js');
+  const workflowsPath = fileURLToPath(new URL('./agent.ts', import.meta.url));
+  await writeFile(bundle, (await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') })).code);
+  const program = await bundleProgram(new URL('./user-worker.ts', import.meta.url));
+  const userArgs = [program, settings['TEMPORAL_ADDRESS'] ?? '', TASK_QUEUE, bundle, `${servicesUrl}/model`];
+
+  let running: WorkerProcess[] = [];
+  return {
+    async start() {
+      running = [
+        startProcess("Mandate's worker", [MANDATE_WORKER], env),
+        startProcess("The user's worker", userArgs, {}),
+      ];
+      await Promise.all(running.map(({ ready }) => ready));
+    },
+    async measureMemory() {
+      const [mandate = NaN, user = NaN] = await Promise.all(running.map((worker) => worker.measureMemory()));
+      return { mandate, user };
+    },
+    async kill() {
+      await Promise.all(running.splice(0).map((worker) => worker.kill()));
+    },
+  };
+}
+
+function startProcess(name: string, args: readonly string[], env: Readonly<Record<string, string>>): WorkerProcess {
+  const child = execa(process.execPath, args, {
+    env,
+    extendEnv: false,
+    all: true,
+    buffer: false,
+    reject: false,
+    killSignal: 'SIGKILL',
+  });
+  const ready = new Promise<void>((resolve, reject) => {
+    const startUp: string[] = [];
+    let isReady = false;
+    createInterface(child.all).on('line', (line) => {
+      if (isReady) return console.error(`${name}: ${line}`);
+      startUp.push(line);
+      isReady = line.startsWith('Working as ');
+      if (isReady) resolve();
+    });
+    void child.then(() => reject(new Error(`${name} didn't start:\n${startUp.join('\n')}`)));
+  });
+  return {
+    ready,
+    async measureMemory() {
+      const { stdout: kib } = await execa('ps', ['-o', 'rss=', '-p', String(child.pid)]);
+      return (Number(kib) * 1_024) / 1e6;
+    },
+    async kill() {
+      child.kill('SIGKILL');
+      await child;
+    },
+  };
+}
