@@ -88,8 +88,8 @@ export interface Proposed {
   readonly id: string;
   readonly spec: AgentRunInput;
   readonly proposal: ProposalEvent;
-  /** Further texts that the agent has read, such as the results of a workflow's own tools. */
-  readonly seen?: readonly string[] | undefined;
+  /** Returns further data that the agent has read, such as the results of a workflow's own tools. */
+  readonly readSeen?: (() => Promise<unknown>) | undefined;
 }
 
 type Detector = (proposed: Proposed, around: EvidenceDeps) => Promise<Detection>;
@@ -103,13 +103,14 @@ export const DETECTORS: Readonly<Record<string, Detector>> = {
 
 /** The stage nearly always names everything that the action uses. Other sources are loaded only if it does not. */
 async function detectUnknownIdentifiers(
-  { id, spec, proposal, seen }: Proposed,
+  { id, spec, proposal, readSeen }: Proposed,
   deps: EvidenceDeps,
 ): Promise<Detection> {
-  const given = { text: listScalars([spec, seen]).join('\n') };
+  const given = { text: listScalars(spec).join('\n') };
   const verdict = judgeIdentifierOrigin(proposal.action, [given]);
   if (verdict.confidence === 'NONE') return verdict;
-  return judgeIdentifierOrigin(proposal.action, [given, ...(await readTextsAvailableToAgent(id, spec, deps))]);
+  const seen = { text: listScalars(await readSeen?.()).join('\n') };
+  return judgeIdentifierOrigin(proposal.action, [given, seen, ...(await readTextsAvailableToAgent(id, spec, deps))]);
 }
 
 async function detectRepetition({ id, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {

@@ -103,7 +103,8 @@ describe.concurrent('a model that starts over', () => {
     fresh.call(repeat(call));
     const again = await run.nextInTurn(2);
     expect(again.results).toMatchObject([{ ...COMPLETED, receipt: { done: 'scale' }, note: expect.any(String) }]);
-    again.call(repeat(call));
+    again.reply({ end: 'continue as new' });
+    (await run.nextInTurn(2)).call(repeat(call));
 
     await expectWarnedApprover(run, fresh.turn.earlier[0]?.actionId);
     expect(await run.effects()).toEqual(['scale']);
@@ -121,12 +122,35 @@ describe.concurrent('a model that starts over', () => {
     await expectWarnedApprover(run);
   });
 
+  it('because it cancelled a proposal too late needs a person too', async () => {
+    const run = await world.start();
+    (await run.next()).reply({ unawaited: [scale('unreachable')] });
+    const { draftId } = await run.action('needs_reconciliation');
+    const next = await (await run.next()).step(tool('cancel'));
+    await world.client.reconcile(draftId, { by: 'olga', outcome: 'happened' });
+    await until('the answer', async () => (await run.turn().describe()).raw.pendingChildren?.length === 0);
+    next.call(scale());
+
+    await expectWarnedApprover(run, draftId);
+    expect(await run.effects()).toEqual(['scale']);
+  });
+
+  it("because a sub-agent didn't wait for its answer needs a person too", async () => {
+    const run = await world.start({ approval: { ...ANA, onTimeout: 'approve' } });
+    (await (await run.next()).step(tool('delegate'))).reply({ unawaited: [scale()] });
+    const requestId = await run.request();
+    (await run.next()).finish();
+    (await run.next()).call(scale());
+
+    await expectWarnedApprover(run, requestId);
+    expect(await run.effects()).toEqual([]);
+  });
+
   it('because its proposal was terminated needs a person too', async () => {
     const run = await world.start({ approval: { ...ANA, onTimeout: 'approve' } });
     (await run.next()).call(scale());
     const requestId = await run.request();
-    const [event] = (await run.turn().describe()).raw.pendingChildren ?? [];
-    await world.mandate.client.workflow.getHandle(event?.workflowId ?? '').terminate();
+    await run.terminateEvent();
     (await run.next()).call(scale());
 
     await expectWarnedApprover(run, requestId);
@@ -150,14 +174,21 @@ describe.concurrent('one attempt may repeat a kind', () => {
 });
 
 describe.concurrent('after a reset', () => {
-  it('the same action is adopted, and the turn continues', async () => {
-    const run = await world.start({ approval: ANA });
-    const [first, call] = [await run.next(), scale()];
+  it('the same action is adopted, and the turn continues once its outcome is known', async () => {
+    const run = await world.start();
+    const [first, call] = [await run.next(), scale('unreachable')];
     first.call(call);
-    await run.request();
+    const { draftId } = await run.action('needs_reconciliation');
     await run.reset(first);
     (await run.next()).call(repeat(call));
-    await run.decide('approve');
+    await until('the wait for the outcome', async () => {
+      const [event] = (await run.turn().describe()).raw.pendingChildren ?? [];
+      const described = event?.runId
+        ? await world.mandate.client.workflow.getHandle(event.workflowId ?? '').describe()
+        : undefined;
+      return described?.raw.pendingActivities?.[0]?.lastFailure ?? undefined;
+    });
+    await world.client.reconcile(draftId, { by: 'olga', outcome: 'happened' });
     const next = await run.next();
     next.finish();
 

@@ -140,6 +140,19 @@ describe.concurrent("Mandate's activities", () => {
     ]);
   });
 
+  it('start an accepted action whose mandateEvent was terminated', async () => {
+    const run = await world.start();
+    const release = run.holdAcceptedProposals();
+    (await run.next()).call(scale());
+    await run.action('pending');
+    await run.terminateEvent();
+    release();
+    (await run.next()).finish();
+
+    expect(await run.result()).toMatchObject({ status: 'completed' });
+    expect(await run.effects()).toEqual(['scale']);
+  });
+
   it("fail the stage if a restored database doesn't know the turn", async () => {
     const run = await world.start({ stage: { plan: { agent: true } } });
     const planning = await run.next();

@@ -73,9 +73,19 @@ it.each([
   [' ', 'returned no plan'],
   [['scale'], 'invalid plan'],
   [{ actions: 'scale' }, 'invalid plan'],
-  ['\ud800', 'invalid result'],
+  [{ text: '\ud800' }, 'invalid result'],
 ])('refuses the plan %j', (outcome, cause) => {
   expect(readTurnResult('PLAN', { outcome })).toEqual({ problem: expect.stringContaining(cause) });
+});
+
+it('accepts an answer that was cut off within a character', () => {
+  expect(readTurnResult('EXECUTE', { outcome: 'Done 🎉'.slice(0, 6) })).toEqual({ output: 'Done \ufffd' });
+});
+
+it("redacts a workflow's error", () => {
+  const token = `ghp_${'a1B2'.repeat(9)}`;
+
+  expect(readTurnResult('EXECUTE', { error: `Bad token ${token}` }).problem).toMatch(/Bad token (?!ghp_a1B2)/);
 });
 
 it('fails a turn that floods Mandate with events', () => {

@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../../support/until.ts';
-import { postStatus, scale, tool } from './model.ts';
+import { postStatus, repeat, scale, tool } from './model.ts';
 import { ANA, World, type Setup } from './world.ts';
+
+const TOKEN = `ghp_${'a1B2'.repeat(9)}`;
 
 const world = new World();
 beforeAll(async () => {
@@ -29,12 +31,15 @@ describe.concurrent('a workflow agent', () => {
       { outcome: 'refused' },
     ]);
     expect(await run.result()).toMatchObject({ status: 'revoked' });
-    expect((await run.turn().describe()).status.name).toBe('TERMINATED');
+    const { status, closeTime } = await run.turn().describe();
+    const [revoked] = await world.mandate.store.ledger.listEntries({ run: run.id, type: 'agent.revoked' });
+    expect(status.name).toBe('TERMINATED');
+    expect(Date.parse(revoked?.time ?? '')).toBeLessThan(Number(closeTime));
     expect([await run.effects(), await run.entries('output.recorded')]).toEqual([[], []]);
   });
 
   it.each([
-    { type: 'APPLY_WITHOUT_PLAN', call: postStatus() },
+    { type: 'APPLY_WITHOUT_PLAN', call: tool('propose', { action: { kind: 'post_status', target: {}, payload: {} } }) },
     { type: 'ERROR_BUDGET_EXCEEDED', call: tool('error', 'Timeout', 'No metrics') },
   ])('is revoked for $type, which withdraws its proposals and cancels it', async ({ type, call }) => {
     const run = await world.start({
@@ -45,21 +50,23 @@ describe.concurrent('a workflow agent', () => {
     (await run.next()).finish({ actions: ['scale'] });
     (await run.next()).reply({ unawaited: [scale()] });
     const requestId = await run.request();
-    (await run.next()).call(call);
+    const next = await run.next();
+    expect(next.tools).toEqual(['scale']);
+    next.call(call);
 
     expect(await run.result()).toMatchObject({ status: 'revoked', error: expect.stringContaining(type) });
     expect((await run.state(requestId))?.draft?.status).toBe('cancelled');
     expect((await run.turn(2).describe()).status.name).toBe('CANCELLED');
   });
 
-  it.each<Setup & { name: string }>([
-    { name: 'tier', agent: { id: 'observer', tier: 'T0' } },
-    { name: 'scope', agent: { id: 'scoped' }, stage: { scope: [{ service: 'search' }] } },
+  it.each<Setup & { name: string; type: string }>([
+    { name: 'tier', type: 'FORBIDDEN_ACTION', agent: { id: 'observer', tier: 'T0' } },
+    { name: 'scope', type: 'SCOPE_VIOLATION', agent: { id: 'scoped' }, stage: { scope: [{ service: 'search' }] } },
   ])('is held to its $name', async (setup) => {
     const run = await world.start(setup);
 
     expect((await (await run.next()).step(scale())).results).toMatchObject([{ outcome: 'refused' }]);
-    expect(await run.entries('violation')).toMatchObject([{ type: 'FORBIDDEN_ACTION' }]);
+    expect(await run.entries('violation')).toMatchObject([{ type: setup.type }]);
   });
 
   it('starts over with the reason if a detector defers its action', async () => {
@@ -91,15 +98,54 @@ describe.concurrent('a workflow agent', () => {
     ]);
   });
 
+  it('may propose an action again that was withdrawn before its workflow had started', async () => {
+    const run = await world.start({ agent: { budget: { overseer: ANA } } });
+    const [first, call] = [await run.next(), scale()];
+    const release = run.holdAcceptedProposals();
+    first.reply({ unawaited: [call] });
+    await run.action('pending');
+    (await run.next()).call(tool('finding', { title: 'The disk is full' }));
+    await run.action('cancelled');
+    release();
+    await run.decide('approve');
+    const fresh = await run.nextInTurn(2);
+    expect(fresh.turn.earlier).toMatchObject([
+      { status: 'cancelled', reason: expect.stringContaining('turn was stopped') },
+    ]);
+    fresh.call(repeat(call));
+
+    expect((await run.nextInTurn(2)).results).toMatchObject([{ outcome: 'completed' }]);
+    expect(await run.effects()).toEqual(['scale']);
+  });
+
+  it('may use an ID from a reviewer, but not one from its own final answer', async () => {
+    const verify = [{ name: 'healthy', command: ['false'] }];
+    const actions = [
+      { kind: 'scale', approval: 'none' as const },
+      { kind: 'post_status', approval: ANA },
+    ];
+    const run = await world.start({ agent: { budget: { maxRounds: 3 } }, stage: { verify, actions } });
+    (await run.next()).finish("I couldn't scale web-999.");
+    (await run.next()).call(postStatus());
+    await run.decide('reject', { reason: 'Request changes: scale web-417 first' });
+    (await run.nextInTurn(3)).call(scale('web-417'));
+    (await run.nextInTurn(3)).call(scale('web-999'));
+
+    expect((await run.nextInTurn(4)).turn.prompt).toMatch(/An earlier turn was stopped.*web-999/s);
+    expect(await run.effects()).toEqual(['scale']);
+  });
+
   it('holds its task until it ends, and gets another round after a failed check', async () => {
-    const verify = [{ name: 'healthy', command: ['sh', '-c', 'echo still slow; exit 1'] }];
+    const verify = [{ name: 'healthy', command: ['sh', '-c', `echo still slow ${TOKEN}; exit 1`] }];
     const holder = await world.start({ agent: { budget: { maxRounds: 2 } }, stage: { task: 'checkout', verify } });
     const first = await holder.next();
     const waiter = await world.start({ stage: { task: 'checkout' } });
     await until('the wait for the task', async () => (await waiter.entries('agent.waits')).length > 0);
     first.finish();
 
-    expect((await holder.next()).turn.prompt).toMatch(/sent back.*still slow/s);
+    const { turn } = await holder.next();
+    expect(turn.prompt).toMatch(/sent back.*still slow/s);
+    expect(JSON.stringify(turn)).not.toContain(TOKEN);
     expect(world.model.list(waiter.id)).toEqual([]);
     await world.client.operate(holder.id, { order: 'cancel', by: 'olga' });
     (await waiter.next()).finish();

@@ -104,6 +104,18 @@ describe.concurrent('a workflow agent', () => {
     expect(await run.entries('plan.acknowledged')).toHaveLength(1);
   });
 
+  it("gets another turn for instructions that it hasn't received", async () => {
+    const run = await world.start();
+    const first = await run.next();
+    await world.client.operate(run.id, { order: 'redirect', by: 'olga', adjustments: 'Tell customers.' });
+    first.finish();
+    const second = await run.nextInTurn(2);
+    second.finish('Told them.');
+
+    expect(second.turn.prompt).toContain('Tell customers.');
+    expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Told them.' });
+  });
+
   it('may use the IDs from its read tools and its approved plan, but never an invented one', async () => {
     const run = await world.start({ stage: { plan: { agent: true, approval: ANA } } });
     (await run.next()).finish('Scale web-417.');
@@ -118,7 +130,9 @@ describe.concurrent('a workflow agent', () => {
   it("can't vouch for an ID with a plan that nobody approved", async () => {
     const run = await world.start({ stage: { plan: { agent: true } } });
     (await run.next()).finish('Scale web-417.');
-    (await (await run.next()).step(scale('web-417'))).finish();
+    const withheld = await (await run.next()).step(scale('web-417'));
+    // An invalid action corrects nothing.
+    (await withheld.step(tool('scale', { target: {}, payload: {} }))).finish();
 
     expect(await run.result()).toMatchObject({ status: 'completed', warnings: [{ code: 'action_withheld' }] });
   });

@@ -183,6 +183,24 @@ export class Run {
     await castVote(this.world.client, await this.request(), { by: 'ana', verdict, reason: 'checked', ...more });
   }
 
+  /** Delays the database's answer to the run's proposals, after it has stored them. Returns a function that ends this. */
+  holdAcceptedProposals(): () => void {
+    const { agents } = this.world.mandate.store;
+    const { judgeProposalOnce } = agents;
+    let isHeld = true;
+    agents.judgeProposalOnce = async (id, ...rest) => {
+      const answer = await judgeProposalOnce(id, ...rest);
+      if (id === this.agentId) await until('the release', () => !isHeld);
+      return answer;
+    };
+    return () => void (isHeld = false);
+  }
+
+  async terminateEvent(): Promise<void> {
+    const [event] = (await this.turn().describe()).raw.pendingChildren ?? [];
+    await this.world.mandate.client.workflow.getHandle(event?.workflowId ?? '').terminate();
+  }
+
   /** Resets a workflow to one of its workflow tasks, by default the first. */
   async reset({ workflowId, runId }: { workflowId: string; runId?: string }, task = 0): Promise<void> {
     const handle = this.world.mandate.client.workflow.getHandle(workflowId, runId);

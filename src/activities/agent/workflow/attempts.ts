@@ -1,5 +1,5 @@
 import type { WorkflowClient } from '@temporalio/client';
-import { describeWorkflow, readStartedEvent } from '../../../lib/read-workflows.ts';
+import { describeWorkflow, readStartedEvent, type DescribedWorkflow } from '../../../lib/read-workflows.ts';
 import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import type { EventSender, Execution } from '../../../policy/agent/earlier-actions.ts';
 
@@ -35,11 +35,10 @@ export class Attempts {
     return (await Promise.all(between.map((execution) => this.isLive(execution)))).every(Boolean);
   }
 
-  /** If `mandateEvent` is terminated or times out, the model sees an error although the action continues. */
-  private async hasLostAnswer({ eventKey, eventWorkflowId }: EventSender): Promise<boolean> {
-    if (this.answeredKeys.includes(eventKey)) return false;
-    const event = await describeWorkflow(this.workflows, eventWorkflowId);
-    return event !== undefined && hasBrokenOff(event.status.name);
+  private async hasLostAnswer(other: EventSender): Promise<boolean> {
+    if (this.answeredKeys.includes(other.eventKey)) return false;
+    const isSameRun = other.lineage[0]?.runId === this.sender.lineage[0]?.runId;
+    return isSameRun ? isEventAbandoned(this.workflows, other) : isAnswerLost(this.workflows, other);
   }
 
   private async isLive({ workflowId, runId }: Execution): Promise<boolean> {
@@ -51,7 +50,7 @@ export class Attempts {
   /** Returns a workflow's current run and the runs that it continues, or none if the workflow has broken off. */
   private async listLiveRuns(workflowId: string): Promise<string[]> {
     const current = await describeWorkflow(this.workflows, workflowId);
-    if (current === undefined || current.isCancelRequested || hasBrokenOff(current.status.name)) return [];
+    if (current === undefined || hasBrokenOff(current)) return [];
     const runs: string[] = [];
     let runId: string | undefined = current.runId;
     while (runId !== undefined && runs.length <= MAX_CONTINUATIONS) {
@@ -62,8 +61,21 @@ export class Attempts {
   }
 }
 
-function hasBrokenOff(status: string): boolean {
-  return !isWorkflowOpen(status) && status !== 'COMPLETED' && status !== 'CONTINUED_AS_NEW';
+/** Returns whether a sender may never learn the outcome of a proposal that hasn't been answered yet. */
+export async function isAnswerLost(workflows: WorkflowClient, sender: EventSender): Promise<boolean> {
+  const [parent] = sender.lineage;
+  const described = parent && (await describeWorkflow(workflows, parent.workflowId, parent.runId));
+  return !isWorkflowOpen(described?.status.name) || isEventAbandoned(workflows, sender);
+}
+
+/** If `mandateEvent` is cancelled or terminated, the model may see an error although the action continues. */
+async function isEventAbandoned(workflows: WorkflowClient, { eventWorkflowId }: EventSender): Promise<boolean> {
+  const event = await describeWorkflow(workflows, eventWorkflowId);
+  return event !== undefined && hasBrokenOff(event);
+}
+
+function hasBrokenOff({ isCancelRequested, status: { name } }: DescribedWorkflow): boolean {
+  return isCancelRequested || !(isWorkflowOpen(name) || name === 'COMPLETED' || name === 'CONTINUED_AS_NEW');
 }
 
 function subtract(executions: readonly Execution[], others: readonly Execution[]): Execution[] {

@@ -6,12 +6,11 @@ import { errorMessage } from '../../../contract/text.ts';
 import { readPayload } from '../../../lib/read-payload.ts';
 import { describeWorkflow } from '../../../lib/read-workflows.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
-import { startActionWorkflow } from '../turn/drafts.ts';
 import { judgeWorkflowEvent } from './events.ts';
 import { requireSender } from './sender.ts';
 
 /**
- * Handles the events that a completed workflow didn't wait for. Temporal neither starts nor cancels a child once its
+ * Judges the events that a completed workflow didn't wait for. Temporal neither starts nor cancels a child once its
  * parent has closed, so `void propose(…); return` would otherwise be dropped silently.
  */
 export async function handleUnawaitedEvents(workflowId: string, deps: AgentDeps): Promise<void> {
@@ -34,8 +33,7 @@ export async function handleUnawaitedEvents(workflowId: string, deps: AgentDeps)
     }
     const sender = await requireSender({ parent, historyEventId, eventWorkflowId: command.workflowId });
     const event = await readPayload(client, command.input?.payloads?.[0]).catch(toUndecodable);
-    const judged = await judgeWorkflowEvent(event, sender, deps);
-    if ('draftId' in judged) await startActionWorkflow(judged.draftId, judged.run, judged.agent);
+    await judgeWorkflowEvent(event, sender, deps);
   }
 }
 
