@@ -15,11 +15,13 @@ export interface Fault {
     | 'withdrawn'
     | 'undelivered'
     | 'unexplained'
+    | 'skipped'
+    | 'incomplete'
     | 'restricted'
     | 'budget'
     | 'gap'
     | 'ledger';
-  /** Of a draft, a job, a chat, an agent or a restore. */
+  /** Of a draft, a job, a chat, a run, an agent or a restore. */
   readonly id: string;
   readonly why: string;
 }

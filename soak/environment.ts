@@ -31,6 +31,8 @@ export interface Environment {
   readonly receiver: Receiver;
   /** Receives the payments of agents. */
   readonly bank: Receiver;
+  /** Receives the webhooks of workflow agents. */
+  readonly operations: Receiver;
   /** Where nobody listens. */
   readonly deadUrl: string;
   readonly temporal: MortalTemporal;
@@ -81,6 +83,8 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
     closing.push(() => receiver.close());
     const bank = await startReceiver({ file: path.join(folder, 'payments.jsonl'), secret });
     closing.push(() => bank.close());
+    const operations = await startReceiver({ file: path.join(folder, 'operations.jsonl'), secret });
+    closing.push(() => operations.close());
     const [deadAddress, ...addresses] = (await findFreePorts(1 + CREW)).map((port) => `127.0.0.1:${port}`);
     const deadUrl = `http://${deadAddress}`;
 
@@ -125,12 +129,13 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
       },
       receiver,
       bank,
+      operations,
       deadUrl,
       temporal,
       workers: createWorkers('worker'),
       executors: createWorkers('executor', {
         MANDATE_DRAFT_KEYS: `soak:${randomBytes(32).toString('hex')}`,
-        MANDATE_WEBHOOK_URLS: `${receiver.url},${deadUrl}`,
+        MANDATE_WEBHOOK_URLS: `${receiver.url},${operations.url},${deadUrl}`,
         MANDATE_WEBHOOK_SECRET: secret,
       }),
       servers: createPool({ program, logFile, commands, ready: '"page"', env }),

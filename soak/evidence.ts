@@ -6,6 +6,7 @@ import { actionWorkflowId } from '../src/contract/ids.ts';
 import type { ChatFacts } from './chats/consistency.ts';
 import type { Environment } from './environment.ts';
 import type { PaymentFacts } from './payment-consistency.ts';
+import type { RunFacts } from './runs/consistency.ts';
 
 // One cause shows in many drafts.
 const MAX_DRAFTS = 20;
@@ -38,11 +39,11 @@ export async function keepEvidence(
   return folder;
 }
 
-/** Keeps what was seen of the governed calls, the last ledger, and the output of all processes. Returns where. */
+/** Keeps what was seen of the governed calls and runs, the last ledger, and the output of all processes. Returns where. */
 export async function keepPaymentEvidence(
   { store, logFile }: Environment,
   seed: string,
-  facts: PaymentFacts & { readonly chats: ChatFacts },
+  facts: PaymentFacts & { readonly chats: ChatFacts; readonly runs: RunFacts },
 ): Promise<string> {
   const folder = await createFolder(seed);
   const ledger: string[] = [];

@@ -1,5 +1,8 @@
+import { WORKFLOW } from './runs/plan.ts';
+
 /** Some drafts go past everybody. */
-export const RULES = `approvals:
+export const RULES = `workflows: [${JSON.stringify(WORKFLOW)}]
+approvals:
   rules:
     irreversible: { allowNone: true, veto: false }
 `;

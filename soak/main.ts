@@ -20,6 +20,7 @@ import { summarizeLedger } from './ledger-summary.ts';
 import { reportOf, type Report } from './report.ts';
 import { comeToRest } from './rest.ts';
 import { loseAndRestore } from './restores.ts';
+import { openRuns, type Runs } from './runs/runs.ts';
 import { createTally } from './tally.ts';
 
 // What died with its worker is missed within a minute, and tried again then.
@@ -43,15 +44,18 @@ console.error = (...parts) => appendFileSync(environment.logFile, `${parts.join(
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.on(signal, () => void environment.close().finally(() => process.exit(1)));
 let report: Report;
+let runs: Runs | undefined;
 try {
-  report = await soak(environment, options);
+  runs = await openRuns(environment, createRandom(options.seed).fork('runs'));
+  report = await soak(environment, runs, options);
 } finally {
+  await runs?.close();
   await environment.close();
 }
 process.stdout.write(`${options.json ? JSON.stringify(report, undefined, 2) : formatReport(report)}\n`);
 process.exit(report.ok ? 0 : 1);
 
-async function soak(environment: Environment, given: SoakOptions): Promise<Report> {
+async function soak(environment: Environment, runs: Runs, given: SoakOptions): Promise<Report> {
   const { seed, minutes, dispatches } = given;
   const random = createRandom(seed);
   const tally = createTally();
@@ -64,6 +68,7 @@ async function soak(environment: Environment, given: SoakOptions): Promise<Repor
   approver.start();
   const paying = keepBusy(agents, random.fork('jobs'), leaving.signal);
   const chatting = runChats(environment, { random: random.fork('chats'), tally, leaving: leaving.signal });
+  const running = runs.keepBusy(tally, leaving.signal);
 
   doing = 'disturbing';
   say(`Disturbing for ${minutes} minutes`);
@@ -84,7 +89,7 @@ async function soak(environment: Environment, given: SoakOptions): Promise<Repor
   await Promise.race([Promise.all([environment.workers.complete(), environment.executors.complete()]), sleep(30_000)]);
   const rested = await comeToRest(environment, { population, operator, until: restsAt + REST_MS });
   if (!rested) say('Something did not come to rest in time');
-  await paying;
+  await Promise.all([paying, running]);
   // A restore loses the calls that have begun to wait since its backup, so the chats end before.
   const chats = await chatting;
   clearInterval(progress);
@@ -98,13 +103,17 @@ async function soak(environment: Environment, given: SoakOptions): Promise<Repor
   const record = await summarizeLedger(environment.store);
   const faulty = [...new Set(checkConsistency(drafts, received).map(({ id }) => id))];
   if (faulty.length > 0) await keepEvidence(environment, seed, faulty);
+  // An executor may still have the limits that it started with.
   await executors.stop();
+  executors.start();
 
   const restores: Restore[] = [];
   for (const temporal of RESTORES.slice(0, given.restores)) {
     doing = `restoring with Temporal's data ${temporal}`;
     say(`Restoring with Temporal's data ${temporal}`);
-    restores.push(await loseAndRestore(environment, temporal, { agents, approver, random: random.fork(temporal) }));
+    restores.push(
+      await loseAndRestore(environment, temporal, { agents, approver, runs, random: random.fork(temporal) }),
+    );
   }
   await approver.stop();
 
@@ -114,7 +123,9 @@ async function soak(environment: Environment, given: SoakOptions): Promise<Repor
     decisions: approver.decisions,
     restores,
   };
-  const endedByThemselves = workers.endedByThemselves + executors.endedByThemselves + servers.endedByThemselves;
+  const runFacts = await runs.gather();
+  const pools = [workers, executors, servers, runs.worker];
+  const endedByThemselves = pools.reduce((sum, pool) => sum + pool.endedByThemselves, 0);
   const found = reportOf({
     seed,
     store: environment.store.kind,
@@ -125,11 +136,13 @@ async function soak(environment: Environment, given: SoakOptions): Promise<Repor
     ledger: await auditDatabase(environment.store),
     payments,
     chats,
+    runs: runFacts,
     answers: agents.answers,
     disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
-  if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, { ...payments, chats })}`);
+  if (!found.ok)
+    say(`The evidence is in ${await keepPaymentEvidence(environment, seed, { ...payments, chats, runs: runFacts })}`);
   return found;
 }
 

@@ -7,6 +7,7 @@ import { approveSignal, rejectSignal } from '../src/workflows/messages.ts';
 import type { People } from './drafts.ts';
 import type { Environment } from './environment.ts';
 import type { Random } from './random.ts';
+import { isWorkflowRun } from './runs/plan.ts';
 
 const TRY_AGAIN_MS = 50;
 const INBOX_MS = 2_000;
@@ -40,10 +41,10 @@ export async function clearInbox({ client, calls }: Environment, random: Random,
   const mandate = createMandate(client);
   while (!leaving.aborted) {
     await sleep(INBOX_MS, undefined, { signal: leaving }).catch(() => undefined);
-    for (const { requestId, kind } of (await calls.attempt('read the inbox', () => mandate.inbox())) ?? []) {
+    for (const { requestId, kind, runId } of (await calls.attempt('read the inbox', () => mandate.inbox())) ?? []) {
       if (leaving.aborted) return;
       // Most are left to who was asked.
-      if (kind === TOOL_CALL || !random.chance(0.3)) continue;
+      if (kind === TOOL_CALL || isWorkflowRun(runId) || !random.chance(0.3)) continue;
       const verdict = random.chance(0.85) ? 'approve' : 'reject';
       await calls.attempt('decide', () => mandate.decide(requestId, { by: 'ana', verdict, reason: 'from the inbox' }));
     }

@@ -4,7 +4,7 @@ import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, jobs, chats, ledger } = report;
+  const { seconds, unknown, jobs, chats, runs, ledger } = report;
   const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
     rows.push([name, String(value)]);
@@ -38,6 +38,9 @@ export function formatReport(report: Report): string {
   for (const [status, count] of Object.entries(chats.answers)) row(`  calls answered with ${status}`, count);
   for (const [verdict, count] of Object.entries(chats.votes)) row(`  people said ${verdict}`, count);
   for (const [status, count] of Object.entries(chats.delivered)) row(`  pollers delivered ${status}`, count);
+  row('effects of workflow agents', runs.effects);
+  for (const [end, count] of Object.entries(runs.ends)) row(`  runs: ${end}`, count);
+  for (const [verdict, count] of Object.entries(runs.decisions)) row(`  people said ${verdict}`, count);
   for (const { temporal, gap, restricted } of report.restores) {
     const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
     row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);

@@ -41,7 +41,7 @@ async function receive(request: IncomingMessage, response: ServerResponse): Prom
     response.writeHead(Number(given), { 'retry-after': '1' }).end();
     return;
   }
-  note({ id, what: 'taken' });
+  note({ id, what: 'taken', path: request.url });
   taken.add(id);
   await answer(what, given, response);
 }

@@ -15,6 +15,8 @@ export interface ReceiverSettings {
 export interface Arrival {
   readonly id: string;
   readonly what: 'arrived' | 'taken' | 'refused' | 'forged';
+  /** Set if it was taken. */
+  readonly path?: string | undefined;
   readonly atMs: number;
 }
 

@@ -2,6 +2,7 @@ import { createMandate } from '../src/client.ts';
 import { TOOL_CALL } from '../src/contract/call/call.ts';
 import type { Claim } from '../src/store/dispatch/claim.ts';
 import type { Environment } from './environment.ts';
+import { isWorkflowRun } from './runs/plan.ts';
 
 /** How long after its attempt must be over a person believes what the receiver has. */
 const MARGIN_MS = 5_000;
@@ -14,9 +15,9 @@ export function isAttemptOver({ dueAt }: Claim): boolean {
 export async function settleUnknowns({ client, calls, store, receiver }: Environment): Promise<void> {
   const mandate = createMandate(client);
   const unknowns = (await calls.attempt('list the unknown', () => mandate.unknowns())) ?? [];
-  for (const { draftId, kind } of unknowns) {
+  for (const { draftId, kind, run } of unknowns) {
     const claim = await store.claims.get(draftId);
-    if (kind === TOOL_CALL || claim === undefined || !isAttemptOver(claim)) continue;
+    if (kind === TOOL_CALL || isWorkflowRun(run) || claim === undefined || !isAttemptOver(claim)) continue;
     const taken = (await receiver.counts()).get(draftId)?.taken ?? 0;
     const found =
       taken > 0 ? ({ outcome: 'happened', url: receiver.url } as const) : ({ outcome: 'did_not_happen' } as const);

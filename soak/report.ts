@@ -4,6 +4,7 @@ import type { DraftFacts } from './facts.ts';
 import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
 import type { Received } from './receiver.ts';
 import type { LedgerSummary } from './ledger-summary.ts';
+import { checkRuns, type RunFacts } from './runs/consistency.ts';
 
 type Counts = Readonly<{ [what: string]: number }>;
 
@@ -46,6 +47,13 @@ export interface Report {
     /** Each delivery counts, also a repeated one. */
     readonly delivered: Counts;
   };
+  /** The runs of workflow agents. */
+  readonly runs: {
+    /** By what the runs met and how they ended, such as `kills, completed` or `lost, cancelled`. */
+    readonly ends: Counts;
+    readonly effects: number;
+    readonly decisions: Counts;
+  };
   readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap' | 'restricted'>[];
   readonly doubleEffects: number;
   readonly lost: number;
@@ -64,14 +72,20 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   readonly ledger: LedgerSummary['verification'];
   readonly payments: PaymentFacts;
   readonly chats: ChatFacts;
+  readonly runs: RunFacts;
   readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
   readonly failedCalls: ReadonlyMap<string, number>;
 }
 
 export function reportOf(findings: Findings): Report {
-  const { seed, store, seconds, drafts, received, record, ledger, payments, chats } = findings;
-  const faults = [...checkConsistency(drafts, received), ...checkPayments(payments), ...checkChats(chats)];
+  const { seed, store, seconds, drafts, received, record, ledger, payments, chats, runs } = findings;
+  const faults = [
+    ...checkConsistency(drafts, received),
+    ...checkPayments(payments),
+    ...checkChats(chats),
+    ...checkRuns(runs),
+  ];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
   const inBook = (book: Fault['book']): number => faults.filter((fault) => fault.book === book).length;
   const unknown = drafts.filter(({ draftId }) => record.unknown.has(draftId));
@@ -97,20 +111,23 @@ export function reportOf(findings: Findings): Report {
       ends: countBy(payments.jobs.map(({ end }) => end?.status ?? 'unanswered')),
       paid: payments.payments.filter(({ isTaken }) => isTaken).length,
       answers: Object.fromEntries(findings.answers),
-      decisions: countBy(
-        payments.decisions.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict)),
-      ),
+      decisions: countVerdicts(payments.decisions),
       unasked: Object.fromEntries(sumUnasked(payments)),
     },
     chats: {
       answers: countBy(chats.answers.map(({ status }) => status)),
-      votes: countBy(chats.votes.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict))),
+      votes: countVerdicts(chats.votes),
       paid: chats.refunds.length,
       paidAfterChange: chats.refunds.filter(({ account }) => account !== 'first').length,
       refused: chats.refusals.length,
       paidAfterRefusal: listRetriedRefunds(chats).length,
       withdrawals: countBy(chats.withdrawals.map(({ result }) => result)),
       delivered: countBy(chats.news.map(({ status }) => status)),
+    },
+    runs: {
+      ends: countBy(runs.runs.map(({ restore, status }) => `${restore?.temporal ?? 'kills'}, ${status}`)),
+      effects: runs.effects.length,
+      decisions: countVerdicts(runs.decisions),
     },
     restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),
     doubleEffects: inBook('double'),
@@ -124,6 +141,10 @@ export function reportOf(findings: Findings): Report {
 function settlerOf(by: string | undefined): string {
   if (by === undefined) return 'nobody';
   return by === 'attempt' || by === 'witness' ? by : 'a person';
+}
+
+function countVerdicts(decisions: readonly { readonly verdict: string; readonly isWarned: boolean }[]): Counts {
+  return countBy(decisions.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict)));
 }
 
 function countBy(words: readonly string[]): Counts {

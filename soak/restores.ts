@@ -10,10 +10,12 @@ import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch, type Job } from './jobs.ts';
 import type { Restore } from './payment-consistency.ts';
 import type { Random } from './random.ts';
 import { prepareRestrictions } from './restrictions.ts';
+import type { Runs } from './runs/runs.ts';
 
 interface Cast {
   readonly agents: Agents;
   readonly approver: Approver;
+  readonly runs: Runs;
   readonly random: Random;
 }
 
@@ -27,16 +29,22 @@ const LOOK_MS = 200;
 /**
  * Makes a backup while an agent works, loses the database later, and restores it as the manual says. The agent then
  * tries all its jobs again, as if its queue had been restored too. Other agents are restricted after the backup.
+ * Workflow agents are in flight during both the backup and the loss.
  */
 export async function loseAndRestore(
   environment: Environment,
   temporalData: Restore['temporal'],
-  { agents, approver, random }: Cast,
+  { agents, approver, runs, random }: Cast,
 ): Promise<Restore> {
-  const { folder, temporal, workers, servers } = environment;
+  const { folder, temporal, workers, executors, servers } = environment;
+  const pools = [workers, executors, servers, runs.worker];
+  const restoredRuns = runs.planRestore(temporalData);
   const agent = `payer-${temporalData}`;
   await agents.add(agent);
-  const restrictions = await prepareRestrictions(environment, temporalData);
+  const [restrictions] = await Promise.all([
+    prepareRestrictions(environment, temporalData),
+    restoredRuns.advance('atBackup'),
+  ]);
   const plan = (): Job[] => planBatch(random, agent);
   const [early, late, last, fresh] = [plan(), plan(), plan(), plan()];
   // These wait in the backup, and are decided and paid after it.
@@ -52,11 +60,11 @@ export async function loseAndRestore(
   await environment.run('backup', backup);
   const backedUpAtMs = Date.now();
   approver.postponed.clear();
-  await Promise.all([before, agents.work(late), restrictions.make()]);
+  await Promise.all([before, agents.work(late), restrictions.make(), restoredRuns.advance('atLoss')]);
 
   const interrupted = agents.work(last);
   await sleep(random.int(500, 2_000));
-  await Promise.all([workers.stop(), servers.stop(), approver.stop()]);
+  await Promise.all([...pools.map((pool) => pool.stop()), approver.stop()]);
   const lostAtMs = Date.now();
   const ledger = await auditDatabase(environment.store);
   const remembered = temporalData === 'current' ? await listCompleted(environment, approver, backupAtMs) : [];
@@ -65,9 +73,12 @@ export async function loseAndRestore(
   await waitFor(() => !agents.isPaying());
   const restoredAtMs = Date.now();
 
-  const again = Promise.all([interrupted, agents.work([...early, ...open, ...late, ...last, ...fresh])]);
-  workers.start();
-  servers.start();
+  const again = Promise.all([
+    interrupted,
+    agents.work([...early, ...open, ...late, ...last, ...fresh]),
+    restoredRuns.finish(restoredAtMs),
+  ]);
+  for (const pool of pools) pool.start();
   await Promise.all([workers.complete(), servers.complete()]);
   const { gap, unknownSince } = await resume(environment);
   approver.start();

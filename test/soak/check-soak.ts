@@ -51,6 +51,7 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
           'servers killed',
           'servers frozen',
           'pollers killed',
+          "user's workers killed",
         ]),
       );
       const restored = report.restores.map(({ temporal, gap, restricted }) => ({
@@ -69,6 +70,9 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       // The soak repeats these two sorts of chat after the disturbances, if kills have spoiled them.
       expect(report.chats.paidAfterRefusal).toBeGreaterThan(0);
       expect(report.chats.withdrawals['withdrawn']).toBeGreaterThan(0);
+      expect(Object.keys(report.runs.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, completed']));
+      // After the restore, the model rewords a step that already ran.
+      expect(report.runs.decisions['reject, warned']).toBeGreaterThan(0);
       // This agent starts after a gap was closed.
       expect((report.jobs.unasked['payer-current'] ?? 0) > 0).toBe(restores === 3);
     },

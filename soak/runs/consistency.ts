@@ -1,0 +1,100 @@
+import type { Fault } from '../consistency.ts';
+import type { Decision, Restore } from '../payment-consistency.ts';
+import type { ToolResult } from './model.ts';
+import { STEPS, survivesRestore, type Crossing, type Step } from './plan.ts';
+
+/** A webhook that the receiver has taken. */
+export interface StepEffect {
+  readonly runId: string;
+  readonly step: Step;
+  readonly actionId: string;
+  readonly atMs: number;
+}
+
+export type StepDecision = Omit<Decision, 'jobId' | 'acceptedAtMs'>;
+
+export interface RunEnd {
+  /** The run's status, `forgotten` if a restore has lost it, or `open` if any part of it still runs. */
+  readonly status: string;
+  readonly reason?: string | undefined;
+}
+
+export interface ObservedRun extends RunEnd {
+  readonly id: string;
+  /** Missing if the run met only kills. */
+  readonly restore?: Crossing &
+    Pick<Restore, 'temporal' | 'restoredAtMs'> & {
+      /** Whether the run was seen at both points of its crossing. */
+      readonly wasInPlace: boolean;
+    };
+  readonly conversation?: readonly ToolResult[] | undefined;
+}
+
+export interface RunFacts {
+  readonly runs: readonly ObservedRun[];
+  /** The oldest first. */
+  readonly effects: readonly StepEffect[];
+  readonly decisions: readonly StepDecision[];
+}
+
+type Found = Omit<Fault, 'id'>;
+
+/** Checks the guarantees of workflow agents against what the receiver and the approver have seen. */
+export function checkRuns({ runs, effects, decisions }: RunFacts): Fault[] {
+  return runs.flatMap((run) => {
+    const own = effects.filter(({ runId }) => runId === run.id);
+    const found = [...checkOnce(own, decisions), ...checkHeld(run, own, decisions), ...checkEnd(run, own)];
+    return found.map((fault) => ({ ...fault, id: run.id }));
+  });
+}
+
+function checkOnce(effects: readonly StepEffect[], decisions: readonly StepDecision[]): Found[] {
+  return effects.flatMap((effect, index) => {
+    const before = effects.slice(0, index).findLast(({ step }) => step === effect.step);
+    if (before === undefined || listWarnedConsents(effect, before.atMs, decisions).length > 0) return [];
+    const why = `ran "${effect.step}" as ${before.actionId}, and without a warning again as ${effect.actionId}`;
+    return { book: 'double', why };
+  });
+}
+
+function checkHeld(
+  { restore }: ObservedRun,
+  effects: readonly StepEffect[],
+  decisions: readonly StepDecision[],
+): Found[] {
+  if (restore === undefined) return [];
+  return effects.flatMap((effect) => {
+    const consents = listWarnedConsents(effect, restore.restoredAtMs, decisions);
+    if (effect.atMs < restore.restoredAtMs || consents.includes('did_not_happen')) return [];
+    return { book: 'unpermitted', why: `ran ${effect.actionId} after a restore, without a confirmation` };
+  });
+}
+
+function checkEnd(
+  { status, reason = 'no reason given', restore }: ObservedRun,
+  effects: readonly StepEffect[],
+): Found[] {
+  if (status === 'open') return [{ book: 'lost', why: `never ended: ${reason}` }];
+  if (restore?.wasInPlace === false)
+    return [
+      { book: 'incomplete', why: `didn't reach "${restore.atBackup}" and "${restore.atLoss}" before the restore` },
+    ];
+  if (status === 'completed') {
+    const skipped = STEPS.filter((step) => !effects.some((effect) => effect.step === step));
+    return skipped.map((step) => ({ book: 'skipped', why: `completed, but "${step}" never ran` }));
+  }
+  const mustComplete = restore === undefined || survivesRestore(restore, restore.temporal);
+  return mustComplete ? [{ book: 'incomplete', why: `should have completed, but is ${status}: ${reason}` }] : [];
+}
+
+function listWarnedConsents(
+  effect: StepEffect,
+  sinceMs: number,
+  decisions: readonly StepDecision[],
+): StepDecision['verdict'][] {
+  return decisions
+    .filter(({ requestId, isWarned }) => requestId === effect.actionId && isWarned)
+    .filter(({ sentAtMs }) => sentAtMs >= sinceMs && sentAtMs <= effect.atMs)
+    .map(({ verdict }) => verdict)
+    .filter((verdict) => verdict === 'approve' || verdict === 'did_not_happen');
+}

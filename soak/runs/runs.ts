@@ -1,0 +1,149 @@
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
+import { createMandate } from '../../src/client.ts';
+import { bundleProgram } from '../../test/support/bundle-program.ts';
+import type { Environment } from '../environment.ts';
+import type { Restore } from '../payment-consistency.ts';
+import { createPool, type Pool } from '../pool.ts';
+import type { Random } from '../random.ts';
+import type { Tally } from '../tally.ts';
+import { decideSteps, listStepEffects } from './approver.ts';
+import type { ObservedRun, RunFacts, StepDecision } from './consistency.ts';
+import { Holds } from './holds.ts';
+import { startModel } from './model.ts';
+import { CROSSINGS, toRunRequest, WORKFLOW } from './plan.ts';
+import { readRunEnd } from './read-end.ts';
+
+/** The runs whose agents are the user's workflows. */
+export interface Runs {
+  /** The user's worker. */
+  readonly worker: Pool;
+  /** Starts runs and kills the user's worker until `leaving`, and then waits for the runs to end. */
+  keepBusy(tally: Tally, leaving: AbortSignal): Promise<void>;
+  planRestore(temporal: Restore['temporal']): RestoredRuns;
+  gather(): Promise<RunFacts>;
+  close(): Promise<void>;
+}
+
+export interface RestoredRuns {
+  /** Moves each run to its place for the backup or for the loss, and keeps it there. */
+  advance(moment: 'atBackup' | 'atLoss'): Promise<void>;
+  /** Releases the runs, and waits for them to end. */
+  finish(restoredAtMs: number): Promise<void>;
+}
+
+const LOOK_MS = 500;
+// Without disturbances. A run that takes longer is a fault.
+const REST_MS = 240_000;
+
+export async function openRuns(environment: Environment, random: Random): Promise<Runs> {
+  const { client, calls, operations } = environment;
+  const mandate = createMandate(client);
+  // Slow, so that executors get killed during an effect.
+  const targetUrl = `${operations.url}/slow/300`;
+  const holds = new Holds();
+  const model = await startModel(targetUrl, holds, random.fork('model'));
+  const worker = await createUserWorker(environment, model.url);
+  worker.start();
+  const runs: ObservedRun[] = [];
+  const decisions: StepDecision[] = [];
+
+  const newRunId = (): string => `${WORKFLOW.name}-${random.id()}`;
+  const start = async (runId: string, needsApproval: boolean): Promise<void> => {
+    const request = toRunRequest(runId, needsApproval, targetUrl);
+    while ((await calls.attempt('start a run', () => mandate.start(request, { runId }))) === undefined)
+      await sleep(LOOK_MS);
+  };
+  const observe = async (id: string): Promise<ObservedRun> => ({
+    id,
+    ...(await readRunEnd(environment, id)),
+    conversation: model.conversations.get(id),
+  });
+  /** Decides requests until each run is held or has ended. The time limit starts at `leaving`. */
+  const drive = async (ids: readonly string[], leaving = AbortSignal.abort()): Promise<void> => {
+    const moving = new Set(ids);
+    for (let disturbedAtMs = Date.now(); moving.size > 0 && Date.now() < disturbedAtMs + REST_MS;) {
+      await sleep(LOOK_MS);
+      if (!leaving.aborted) disturbedAtMs = Date.now();
+      await decideSteps(environment, holds, decisions);
+      for (const id of moving) if (holds.isWaiting(id) || (await observe(id)).status !== 'open') moving.delete(id);
+    }
+  };
+
+  return {
+    worker,
+    async keepBusy(tally, leaving) {
+      const killing = killUserWorker(worker, random.fork('kills'), tally, leaving);
+      while (!leaving.aborted) {
+        const ids = [newRunId(), newRunId(), newRunId()];
+        await Promise.all(ids.map((id, index) => start(id, index > 0)));
+        await drive(ids, leaving);
+        runs.push(...(await Promise.all(ids.map(observe))));
+      }
+      await killing;
+    },
+    planRestore(temporal) {
+      const planned = new Map(CROSSINGS.map((crossing) => [newRunId(), crossing]));
+      const started: string[] = [];
+      const misplaced = new Set<string>();
+      return {
+        async advance(moment) {
+          for (const [id, { [moment]: point, needsApproval }] of planned) {
+            if (point === 'not started') continue;
+            if (point === 'ended') holds.release(id);
+            else holds.set(id, point);
+            if (started.includes(id)) continue;
+            await start(id, needsApproval);
+            started.push(id);
+          }
+          await drive(started);
+          for (const id of started) {
+            const shouldEnd = planned.get(id)?.[moment] === 'ended';
+            const isInPlace = shouldEnd ? (await observe(id)).status === 'completed' : holds.isWaiting(id);
+            if (!isInPlace) misplaced.add(id);
+          }
+        },
+        async finish(restoredAtMs) {
+          for (const id of started) holds.release(id);
+          await drive(started);
+          for (const [id, crossing] of planned) {
+            const restore = { ...crossing, temporal, restoredAtMs, wasInPlace: !misplaced.has(id) };
+            runs.push({ ...(await observe(id)), restore });
+          }
+        },
+      };
+    },
+    gather: async () => ({ runs, decisions, effects: await listStepEffects(environment) }),
+    async close() {
+      await worker.stop();
+      model.close();
+    },
+  };
+}
+
+async function createUserWorker({ folder, logFile, temporal }: Environment, modelUrl: string): Promise<Pool> {
+  const workflowsPath = fileURLToPath(new URL('./workflows.ts', import.meta.url));
+  const { code } = await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') });
+  const codePath = path.join(folder, 'user-workflows.js');
+  await writeFile(codePath, code);
+  return createPool({
+    program: await bundleProgram(new URL('./worker-program.ts', import.meta.url)),
+    commands: [[temporal.address, WORKFLOW.taskQueue, codePath, modelUrl]],
+    ready: 'Polling',
+    logFile,
+    env: () => ({}),
+  });
+}
+
+async function killUserWorker(worker: Pool, random: Random, tally: Tally, leaving: AbortSignal): Promise<void> {
+  do {
+    // On a slow machine, it would otherwise never get to work.
+    await worker.complete();
+    await sleep(random.int(3_000, 15_000), undefined, { signal: leaving }).catch(() => undefined);
+    worker.kill(0, random.int(0, 2_000));
+    tally.count("user's workers killed");
+  } while (!leaving.aborted);
+}

@@ -1,0 +1,85 @@
+import { expect, it } from 'vitest';
+import {
+  checkRuns,
+  type ObservedRun,
+  type RunFacts,
+  type StepDecision,
+  type StepEffect,
+} from '../../soak/runs/consistency.ts';
+import type { Step } from '../../soak/runs/plan.ts';
+
+function anEffect(step: Step, atMs: number, runId = 'r1'): StepEffect {
+  return { runId, step, actionId: `a${atMs}`, atMs };
+}
+
+const SCALED = anEffect('scale', 10);
+const COMPLETED: RunFacts = {
+  runs: [{ id: 'r1', status: 'completed' }],
+  effects: [SCALED, anEffect('announce', 20)],
+  decisions: [],
+};
+
+function ended(status: string): Partial<RunFacts> {
+  return { runs: [{ id: 'r1', status }] };
+}
+
+function restored(status: string, more: Partial<ObservedRun['restore']> = {}): Partial<RunFacts> {
+  const crossing = { atBackup: 'approve scale', atLoss: 'approve scale', needsApproval: true } as const;
+  return {
+    runs: [
+      { id: 'r1', status, restore: { ...crossing, temporal: 'current', restoredAtMs: 50, wasInPlace: true, ...more } },
+    ],
+  };
+}
+
+/** The first step runs again at 40, as another action. */
+function repeated(more: Partial<StepDecision> = {}): Partial<RunFacts> {
+  return {
+    effects: [...COMPLETED.effects, anEffect('scale', 40)],
+    decisions: [{ requestId: 'a40', verdict: 'approve', isWarned: true, sentAtMs: 30, ...more }],
+  };
+}
+
+/** The second step runs after a restore. */
+function continued(verdict: StepDecision['verdict']): Partial<RunFacts> {
+  return {
+    ...restored('completed', { restoredAtMs: 15 }),
+    decisions: [{ requestId: 'a20', verdict, isWarned: true, sentAtMs: 18 }],
+  };
+}
+
+it.each<[string, Partial<RunFacts>]>([
+  ['a run that completed both steps', {}],
+  ['a duplicate that a warned approver wanted', repeated()],
+  ['a confirmed action after a restore', continued('did_not_happen')],
+  ['a cancelled run that Temporal has lost', { ...restored('cancelled', { temporal: 'lost' }), effects: [] }],
+  ['a failed run whose open proposal is newer than the backup', restored('failed', { atLoss: 'approve announce' })],
+  ['a forgotten run that started after the backup', restored('forgotten', { atBackup: 'not started' })],
+])('accepts %s', (_, facts) => {
+  expect(checkRuns({ ...COMPLETED, ...facts })).toEqual([]);
+});
+
+it.each<[string, string, Partial<RunFacts>]>([
+  ['double', 'an action that ran twice', { effects: [SCALED, ...COMPLETED.effects] }],
+  ['double', 'a duplicate without a warning', repeated({ isWarned: false })],
+  ['double', 'a rejected duplicate', repeated({ verdict: 'reject' })],
+  ['double', 'consent to another action', repeated({ requestId: 'a20' })],
+  ['double', 'consent from before the first effect', repeated({ sentAtMs: 5 })],
+  ['double', 'consent from after the second effect', repeated({ sentAtMs: 45 })],
+  ['unpermitted', 'an approved but unconfirmed action after a restore', continued('approve')],
+  ['skipped', 'a step that only another run took', { effects: [SCALED, anEffect('announce', 20, 'r2')] }],
+  ['skipped', 'success without a step after a restore', { ...restored('completed'), effects: [SCALED] }],
+  ['lost', 'a run that never ended', ended('open')],
+  ['lost', 'a run that never ended after a restore', restored('open', { temporal: 'lost' })],
+  ['incomplete', 'a failure after nothing but kills', ended('failed')],
+  ['incomplete', 'a failure although the backup has the open proposal', restored('failed')],
+  ['incomplete', 'a failure without an open proposal', restored('failed', { atLoss: 'propose announce' })],
+  [
+    'incomplete',
+    'a failure although Temporal went back too',
+    restored('failed', { temporal: 'old', atLoss: 'approve announce' }),
+  ],
+  ['incomplete', "a run that wasn't in flight as planned", restored('completed', { wasInPlace: false })],
+])('reports %s for %s', (book, _, facts) => {
+  expect(checkRuns({ ...COMPLETED, ...facts })).toMatchObject([{ book, id: 'r1' }]);
+});
