@@ -1,4 +1,10 @@
-import type { JsonObject } from '../contract/json.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+
+// The keywords that contain other schemas. The rest, such as `default`, contain data.
+const SCHEMA_KEYWORDS = new Set(
+  'items additionalItems contains additionalProperties propertyNames allOf anyOf oneOf not if then else'.split(' '),
+);
+const SCHEMA_MAP_KEYWORDS = new Set(['properties', 'patternProperties', 'dependencies', 'definitions', '$defs']);
 
 /** The part of https://standardschema.dev/json-schema that is used. */
 interface ConvertibleSchema {
@@ -15,12 +21,40 @@ function convert(schema: unknown, part: string): JsonObject {
   try {
     const options = { target: 'draft-07', libraryOptions: { unrepresentable: 'any' } };
     const { $schema: _, ...converted } = (schema as ConvertibleSchema)['~standard'].jsonSchema.input(options);
-    // References start at the root, which is now two levels up.
-    return JSON.parse(JSON.stringify({ type: 'object', ...converted }), (name, value: unknown) =>
-      name === '$ref' && typeof value === 'string' ? value.replace(/^#/, `#/properties/${part}`) : value,
-    ) as JsonObject;
+    return adapt({ type: 'object', ...converted }, part);
   } catch {
     // Not every library can convert its schemas. The kind still validates each action.
-    return { type: 'object' };
+    return adapt({ type: 'object' }, part);
   }
+}
+
+/** Returns a copy of a schema that keeps its meaning inside a model's tool. */
+function adapt(schema: JsonObject, part: string): JsonObject {
+  const adapted = mapValues(schema, (value, keyword) => {
+    if (SCHEMA_KEYWORDS.has(keyword)) return adaptNested(value, part);
+    return SCHEMA_MAP_KEYWORDS.has(keyword) ? mapValues(value as JsonObject, (each) => adaptNested(each, part)) : value;
+  });
+  const { $ref, pattern } = schema;
+  // References start at the root, which is now two levels up.
+  if (typeof $ref === 'string') adapted.$ref = $ref.replace(/^#/, `#/properties/${part}`);
+  // A provider's regular expressions may lack Unicode properties, as Python's do.
+  if (typeof pattern === 'string' && /\\p\{/i.test(pattern)) delete adapted.pattern;
+  // The AI SDK replaces anything but a schema with `false`, which would only allow an empty object.
+  if (isOpenObject(schema)) adapted.additionalProperties = {};
+  return adapted;
+}
+
+function adaptNested(value: Json, part: string): Json {
+  if (Array.isArray(value)) return value.map((each) => adaptNested(each, part));
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.keys(value).length === 0 ? { description: 'Any JSON value' } : adapt(value as JsonObject, part);
+}
+
+function isOpenObject({ type, properties, additionalProperties }: JsonObject): boolean {
+  if (additionalProperties !== undefined) return additionalProperties === true;
+  return properties === undefined && [type].flat().includes('object');
+}
+
+function mapValues(object: JsonObject, change: (value: Json, name: string) => Json): JsonObject {
+  return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, change(value, name)]));
 }
