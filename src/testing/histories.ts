@@ -3,6 +3,9 @@ import path from 'node:path';
 import type { Client } from '@temporalio/client';
 import { formatHistory, type History } from './history-json.ts';
 
+// A run's ID can take 200 of a file name's 255 bytes.
+const MAX_TYPE_LENGTH = 40;
+
 /** Writes the histories of workflows and of their children as `NAME.1-governedRun.json` and so on. Returns the files. */
 export async function saveHistories(
   client: Client,
@@ -19,13 +22,20 @@ export async function saveHistories(
       for (const { childWorkflowExecutionStartedEventAttributes: child } of events)
         if (child?.workflowExecution?.workflowId) pending.add(child.workflowExecution.workflowId);
       if (!hasCompletedTask(history)) continue;
-      const type = events[0]?.workflowExecutionStartedEventAttributes?.workflowType?.name;
-      const file = path.join(folder, `${name.replaceAll(/[^\w.-]/g, '_')}.${files.length + 1}-${type}.json`);
+      const type = events[0]?.workflowExecutionStartedEventAttributes?.workflowType?.name ?? '';
+      const file = path.join(
+        folder,
+        `${toFileName(name)}.${files.length + 1}-${toFileName(type).slice(0, MAX_TYPE_LENGTH)}.json`,
+      );
       await writeFile(file, formatHistory(history));
       files.push(file);
     }
   }
   return files;
+}
+
+function toFileName(text: string): string {
+  return text.replaceAll(/[^\w.-]/g, '_');
 }
 
 /** Returns whether workflow code has run. Before that, a history has nothing to replay. */
