@@ -9,14 +9,16 @@ import { formatHistory } from '../src/testing/history-json.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { startImpatientServer } from './support/impatient-server.ts';
 import { MAIL_SECRET } from './support/mail-world.ts';
-import { openMandate, type Mandate } from './support/open-mandate.ts';
+import { LAX_RULES, openMandate, type Mandate } from './support/open-mandate.ts';
 import { startReceiver } from './support/receiver.ts';
 import { PATHS } from './support/recorded/index.ts';
 import type { Recorded } from './support/recorded/path.ts';
+import { AGENT_WORKFLOWS } from './support/recorded/workflow-agents.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
 // Low enough that one path continues in a new history, and high enough that no other does.
 const CONTINUES_AT = 60;
+const IDENTITY = `${process.pid}@${os.hostname()}`;
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PATHS);
 const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-record-'));
@@ -30,8 +32,11 @@ const binary = await ensureTemporal({
 });
 const server = await startImpatientServer(binary.path, CONTINUES_AT);
 const receiver = await startReceiver();
+const config = path.join(folder, 'config.json');
+await writeFile(config, JSON.stringify({ approvals: { rules: LAX_RULES }, workflows: AGENT_WORKFLOWS }));
 const env = {
   ...receiver.env,
+  MANDATE_CONFIG: config,
   MANDATE_NOTIFY_WEBHOOKS: `ops ${receiver.url}/ok,down ${receiver.url}/answer/503`,
   MANDATE_MAIL_SECRET: MAIL_SECRET,
   MANDATE_NOTIFY_SECRET: receiver.env['MANDATE_WEBHOOK_SECRET'] ?? '',
@@ -76,6 +81,8 @@ function withoutMachine(key: string, value: unknown): unknown {
   if (key === 'identity') return 'recorder';
   if (key === 'stackTrace') return undefined;
   if (typeof value !== 'string') return value;
+  // A worker's sticky queue is named after its identity.
+  if (key === 'name' && value.startsWith(IDENTITY)) return value.replace(IDENTITY, 'recorder');
   const plain = key === 'data' ? Buffer.from(value, 'base64').toString() : value;
   for (const trace of [os.hostname(), process.cwd(), os.homedir()]) {
     if (!asWord(trace).test(plain)) continue;

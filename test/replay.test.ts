@@ -8,7 +8,8 @@ import { PATHS } from './support/recorded/index.ts';
 
 const HISTORIES = path.join(import.meta.dirname, 'histories');
 const names = readdirSync(HISTORIES).sort();
-const files = names.map((name) => path.join(HISTORIES, name));
+// replay.all.test.ts replays those of workflow agents, which need a second bundle.
+const files = names.filter((name) => !name.startsWith('workflow-agent-')).map((name) => path.join(HISTORIES, name));
 const bundle = { codePath: inject('workflowBundle') };
 
 describe('every path through the workflows', () => {

@@ -6,6 +6,7 @@ import type { Path } from './path.ts';
 import { REPLIES } from './replies.ts';
 import { RUNS } from './runs.ts';
 import { TASKS } from './tasks.ts';
+import { WORKFLOW_AGENTS } from './workflow-agents.ts';
 
 /** All recorded paths through the workflows, by name. */
 export const PATHS: Readonly<Record<string, Path>> = {
@@ -16,4 +17,5 @@ export const PATHS: Readonly<Record<string, Path>> = {
   ...REPLIES,
   ...RUNS,
   ...TASKS,
+  ...WORKFLOW_AGENTS,
 };

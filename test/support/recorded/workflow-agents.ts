@@ -1,0 +1,91 @@
+import { fileURLToPath } from 'node:url';
+import { NativeConnection, Worker } from '@temporalio/worker';
+import { createMandate } from '../../../src/client.ts';
+import { agentWorkflowId, turnWorkflowId } from '../../../src/contract/ids.ts';
+import { castVote } from '../cast-vote.ts';
+import type { Mandate } from '../open-mandate.ts';
+import { anAgentStage, aRunRequest } from '../pipelines.ts';
+import { until } from '../until.ts';
+import type { Path } from './path.ts';
+
+const taskQueue = 'ops';
+const items = ['first', 'second', 'third', 'fourth', 'planned', 'withdrawn'];
+const ANA = { approvers: [{ id: 'ana' }] };
+
+export const AGENTS_PATH = fileURLToPath(new URL('fixtures/agents.ts', import.meta.url));
+export const AGENT_WORKFLOWS = ['callEverything', 'closeItem', 'withdraw'].map((name) => ({ name, taskQueue }));
+
+export const WORKFLOW_AGENTS: Record<string, Path> = {
+  'workflow-agent-calls': withWorker(async ({ mandate }) => {
+    const run = await start(mandate, 'callEverything', { actions: [{ kind: 'ledger_done', approval: 'none' }] }, 120);
+    await until('the turn', () =>
+      run
+        .turn(1)
+        .describe()
+        .catch(() => undefined),
+    );
+    await run.turn(1).result();
+    return [{ workflowId: run.turn(1).workflowId }, await run.findEvent(1, 3)];
+  }),
+  'workflow-agent-past-deadline': withWorker(async ({ mandate }) => {
+    const run = await start(mandate, 'closeItem', { plan: { agent: true, approval: ANA } });
+    await run.approve();
+    await until('the wait after the deadline', async () => {
+      const { events } = await run.agent.fetchHistory();
+      return events?.some((event) => Number(event.timerStartedEventAttributes?.startToFireTimeout?.seconds) === 86_400);
+    });
+    await run.approve();
+    await run.agent.result();
+    return [{ workflowId: run.agent.workflowId }, await run.findEvent(2, 0)];
+  }),
+  'workflow-agent-stopped': withWorker(async ({ mandate }) => {
+    const run = await start(mandate, 'withdraw', {}, 120);
+    await run.waitForRequest();
+    await run.turn(1).signal('withdraw');
+    const event = await run.findEvent(1, 0);
+    await mandate.client.workflow.getHandle(event.workflowId).result();
+    await run.cancel();
+    await run.agent.result().catch(() => undefined);
+    return [{ workflowId: run.agent.workflowId }, event];
+  }),
+};
+
+function withWorker(drive: Path): Path {
+  return async (surroundings) => {
+    const connection = await NativeConnection.connect({ address: surroundings.mandate.address });
+    const worker = await Worker.create({ connection, taskQueue, workflowsPath: AGENTS_PATH });
+    return worker.runUntil(() => drive(surroundings)).finally(() => connection.close());
+  };
+}
+
+async function start(
+  { client }: Mandate,
+  workflow: string,
+  overrides: Parameters<typeof anAgentStage>[1],
+  timeoutSeconds = 10,
+) {
+  const library = createMandate(client);
+  const stage = anAgentStage([], {
+    agent: { id: workflow, workflow, objective: 'Close the items.', timeoutSeconds },
+    actions: [{ kind: 'ledger_done', approval: ANA }],
+    ...overrides,
+  });
+  const { runId } = await library.start(aRunRequest([stage], { items }));
+  const agent = client.workflow.getHandle(agentWorkflowId(runId, stage.name));
+  const turn = (number: number) => client.workflow.getHandle(turnWorkflowId(agent.workflowId, number));
+  const waitForRequest = () => until('a request', async () => (await library.inbox({ run: runId }))[0]?.requestId);
+  return {
+    agent,
+    turn,
+    waitForRequest,
+    approve: async () => castVote(library, await waitForRequest(), { by: 'ana', verdict: 'approve' }),
+    cancel: () => library.operate(runId, { order: 'cancel', by: 'gus', reason: 'not needed' }),
+    async findEvent(turnNumber: number, index: number) {
+      const { events } = await turn(turnNumber).fetchHistory();
+      const ids = events?.flatMap(
+        (event) => event.startChildWorkflowExecutionInitiatedEventAttributes?.workflowId ?? [],
+      );
+      return { workflowId: ids?.[index] ?? '' };
+    },
+  };
+}
