@@ -15,6 +15,7 @@ const PROGRAM = `
 import { Client, Connection } from '@temporalio/client';
 import { createMandate, definePipeline } from 'mandate';
 import { readPacket } from 'mandate/agent';
+import { output } from 'mandate/turn';
 
 const mandate = createMandate(new Client({ connection: Connection.lazy() }));
 const [first] = await mandate.inbox();
@@ -28,6 +29,10 @@ const { objective } = await readPacket();
 export const words: string = objective;
 // @ts-expect-error An objective is a text.
 export const wrongWords: number = objective;
+
+export const outcome: 'recorded' | 'refused' = (await output('count', 1)).outcome;
+// @ts-expect-error An output is JSON data.
+await output('count', 1n);
 `;
 
 interface SourceMap {
@@ -95,7 +100,7 @@ export function checkInstallation({ source, packages = [], resolutions }: Instal
     // Node 20 and 22 warn that require of an ES module is an experiment.
     await inProject('node', ['--no-warnings', '--input-type=commonjs', '-e', `(async () => {${load}})()`]);
 
-    expect(names).toContain('mandate/ask');
+    expect(names).toEqual(expect.arrayContaining(['mandate/ask', 'mandate/turn']));
   });
 
   it.each(resolutions)(

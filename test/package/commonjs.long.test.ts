@@ -40,7 +40,7 @@ it('loads mandate-tools in Jest 29', async () => {
   const config = JSON.stringify({ testRegex: 'refund.test.cjs', transform: {} });
   const { stderr } = await run(join(tools, 'jest', 'bin', 'jest.js'), '--config', config, '--no-cache');
 
-  expect(stderr).toMatch(/Tests: .*3 passed.*, 3 total/);
+  expect(stderr).toMatch(/Tests: .*4 passed.*, 4 total/);
 });
 
 it('compiles a CommonJS module with TypeScript 5.7', async () => {
