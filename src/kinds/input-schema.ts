@@ -47,7 +47,7 @@ function adapt(schema: JsonObject, part: string): JsonObject {
 function adaptNested(value: Json, part: string): Json {
   if (Array.isArray(value)) return value.map((each) => adaptNested(each, part));
   if (typeof value !== 'object' || value === null) return value;
-  return Object.keys(value).length === 0 ? { description: 'Any JSON value' } : adapt(value as JsonObject, part);
+  return Object.keys(value).length === 0 ? { description: 'Any JSON value' } : adapt(value, part);
 }
 
 function isOpenObject({ type, properties, additionalProperties }: JsonObject): boolean {

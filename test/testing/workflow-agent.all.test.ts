@@ -16,6 +16,7 @@ const stage = anAgentStage([], {
 const { pipeline } = aRunRequest([stage], { items: ['mocked'] });
 
 let mandate: TestMandate;
+let connection: NativeConnection;
 let code: string;
 let run: TestRun;
 let files: string[];
@@ -24,19 +25,20 @@ beforeAll(async () => {
   const config = { workflows: [{ name: 'oncall', taskQueue: 'ops' }] };
   mandate = await startWithWorkflows({ config, people: ['lea'], timeoutSeconds: 120 }, bundle);
   ({ code } = await bundleWorkflowCode({ workflowsPath, logger: new DefaultLogger('ERROR') }));
-  const connection = await NativeConnection.connect({ address: mandate.address });
+  connection = await NativeConnection.connect({ address: mandate.address });
   const activities = { chooseItem: async () => 'mocked' };
   const worker = await Worker.create({ connection, taskQueue: 'ops', workflowBundle: { code }, activities });
-  await worker
-    .runUntil(async () => {
-      run = await mandate.start({ pipeline, runId: 'night' });
-      await (await run.waitForRequest()).skipTime('30d');
-      await run.result();
-    })
-    .finally(() => connection.close());
+  await worker.runUntil(async () => {
+    run = await mandate.start({ pipeline, runId: 'night' });
+    await (await run.waitForRequest()).skipTime('30d');
+    await run.result();
+  });
   files = await run.saveHistories(path.join(mandate.dataFolder, 'histories'));
 });
-afterAll(() => mandate.close());
+afterAll(async () => {
+  await connection.close();
+  await mandate.close();
+});
 
 const replay = (options?: ReplayOptions) => replayFiles(files, bundle, options);
 

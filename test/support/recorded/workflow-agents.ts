@@ -54,7 +54,11 @@ function withWorker(drive: Path): Path {
   return async (surroundings) => {
     const connection = await NativeConnection.connect({ address: surroundings.mandate.address });
     const worker = await Worker.create({ connection, taskQueue, workflowsPath: AGENTS_PATH });
-    return worker.runUntil(() => drive(surroundings)).finally(() => connection.close());
+    try {
+      return await worker.runUntil(() => drive(surroundings));
+    } finally {
+      await connection.close();
+    }
   };
 }
 

@@ -104,7 +104,7 @@ it('follows an approved plan with two actions, although its worker is killed whi
 
   expect(await run.result()).toMatchObject({ status: 'completed', summary: 'Checkout is fast again.' });
   expect(await run.effects()).toEqual(['scale', 'post_status']);
-  expect(await run.entries('violation.detected')).toEqual([]);
+  expect(await run.entries('violation')).toEqual([]);
   expect(requests).toEqual([]);
 });
 
