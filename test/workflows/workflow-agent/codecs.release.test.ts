@@ -63,3 +63,9 @@ it("names the encoding in the timeout if the user's worker has no codec", async 
     effects: [],
   });
 });
+
+it("points to the keys in the timeout if the user's worker has another one", async () => {
+  const { worker, run } = await start(createDataConverter(`two:${randomBytes(32).toString('hex')}`), 15);
+
+  expect((await worker.runUntil(run.result())).stages[0]?.error).toContain('the same codec and keys');
+});

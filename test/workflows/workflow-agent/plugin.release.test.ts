@@ -70,6 +70,9 @@ it("doesn't stop the turn's clock for a call of MandatePlugin, and withdraws the
   const run = await world.start({ agent: { timeoutSeconds: 15 } });
   const requestId = await callGovernedActivity(run);
 
-  expect(await run.result()).toMatchObject({ status: 'failed', error: expect.stringContaining('within 15 seconds') });
+  expect(await run.result()).toMatchObject({
+    status: 'failed',
+    error: expect.stringContaining('waiting in MandatePlugin'),
+  });
   await until('the withdrawal', async () => (await world.client.request(requestId)).status === 'cancelled');
 });

@@ -19,6 +19,7 @@ const SCHEDULED = 1;
 // Hundreds of busy agents must not multiply the load on Temporal.
 const BETWEEN_TURNS_MS = 100;
 const MAX_WORKFLOWS = 20;
+const UNREADABLE = { message: "Mandate can't decode the error. Give your worker the same codec and keys as Mandate." };
 
 /** Records when an agent's workflow gets stuck and when it continues, so that nobody has to wait for its timeout. */
 export async function recordStalls(
@@ -78,6 +79,11 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
   }
   const { activityType, lastFailure } = pending.activities.find((activity) => activity.lastFailure) ?? {};
   if (!lastFailure) return undefined;
+  // MandatePlugin waits by failing an activity, and its message is meant for a model.
+  if (lastFailure.applicationFailureInfo?.type === 'Mandate.waiting') {
+    const message = `The activity ${activityType?.name} is waiting in MandatePlugin, which counts toward agent.timeoutSeconds.`;
+    return { code: 'plugin_waiting', message };
+  }
   const message = `The activity ${activityType?.name} failed and is being retried: ${await quote(workflows, lastFailure)}`;
   return { code: 'activity_failing', message };
 }
@@ -101,6 +107,6 @@ async function findMissingWorker(
 
 /** With encryption, a failure's message is in a payload. */
 async function quote(workflows: WorkflowClient, { message, encodedAttributes }: ProtoFailure): Promise<string> {
-  const decoded = (await readPayload(workflows, encodedAttributes).catch(() => undefined)) as ProtoFailure | undefined;
+  const decoded = (await readPayload(workflows, encodedAttributes).catch(() => UNREADABLE)) as ProtoFailure | undefined;
   return toSafeText(redactSecrets(decoded?.message ?? message ?? ''), 1_000);
 }
