@@ -36,3 +36,9 @@ it.each(PAGES)('$page quotes its examples exactly', ({ page, section, languages,
   expect(blocks).not.toEqual([]);
   expect(blocks.filter((code) => !files.some((file) => file.includes(code)))).toEqual([]);
 });
+
+it('the guide to workflow agents shows the workflow that is tested with the AI SDK', () => {
+  expect(read('docs/guides/workflow-agents.md')).toContain(
+    read('test/temporal-plugin/fixtures/oncall-workflows.ts.txt'),
+  );
+});
