@@ -65,7 +65,10 @@ export class Attempts {
 export async function isAnswerLost(workflows: WorkflowClient, sender: EventSender): Promise<boolean> {
   const [parent] = sender.lineage;
   const described = parent && (await describeWorkflow(workflows, parent.workflowId, parent.runId));
-  return !isWorkflowOpen(described?.status.name) || isEventAbandoned(workflows, sender);
+  if (described === undefined) return true;
+  // The sender may have received its answer and returned since the agent's record was read.
+  const isPending = described.pending.children.some(({ workflowId }) => workflowId === sender.eventWorkflowId);
+  return (isPending && !isWorkflowOpen(described.status.name)) || isEventAbandoned(workflows, sender);
 }
 
 /** If `mandateEvent` is cancelled or terminated, the model may see an error although the action continues. */
