@@ -170,10 +170,12 @@ describe.concurrent("Mandate's activities", () => {
   });
 });
 
-/** Fails the nth attempt of each activity after its nth write about a run. Returns the types of these activities. */
+/** Fails each activity after its first write about a run, then after its second, and so on. Returns their types. */
 function crashAfterEachWrite(run: string): Set<string> {
   const { agents, ledger } = world.mandate.store;
   const crashed = new Set<string>();
+  // Not the attempt's number, because an activity also fails in order to wait.
+  const crashCounts = new Map<string, number>();
   const writes = new WeakMap<Context, number>();
   const wrap =
     <Args extends unknown[], Result>(write: (...args: Args) => Promise<Result>) =>
@@ -181,8 +183,11 @@ function crashAfterEachWrite(run: string): Set<string> {
       const result = await write(...args);
       const context = asyncLocalStorage.getStore();
       if (context === undefined || !JSON.stringify(args[0]).includes(`agent/${run}/`)) return result;
-      writes.set(context, (writes.get(context) ?? 0) + 1);
-      if (writes.get(context) !== context.info.attempt) return result;
+      const activity = `${context.info.workflowExecution?.runId}/${context.info.activityId}`;
+      const count = (writes.get(context) ?? 0) + 1;
+      writes.set(context, count);
+      if (count <= (crashCounts.get(activity) ?? 0)) return result;
+      crashCounts.set(activity, count);
       crashed.add(context.info.activityType);
       throw ApplicationFailure.create({ message: 'The worker died', nextRetryDelay: 1 });
     };
