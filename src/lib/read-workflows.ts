@@ -26,9 +26,9 @@ export interface DescribedWorkflow extends WorkflowInfo {
   readonly firstRunId: string | undefined;
   readonly isCancelRequested: boolean;
   readonly pending: {
-    readonly task: RawDescription['pendingWorkflowTask'];
-    readonly activities: NonNullable<RawDescription['pendingActivities']>;
-    readonly children: NonNullable<RawDescription['pendingChildren']>;
+    readonly task: DescribeWorkflowExecutionResponse['pendingWorkflowTask'];
+    readonly activities: NonNullable<DescribeWorkflowExecutionResponse['pendingActivities']>;
+    readonly children: NonNullable<DescribeWorkflowExecutionResponse['pendingChildren']>;
   };
 }
 
@@ -43,7 +43,6 @@ export interface StartedEvent {
   readonly continuedRunId: string | undefined;
 }
 
-type RawDescription = DescribeWorkflowExecutionResponse;
 type Execution = Pick<WorkflowInfo, 'workflowId' | 'runId'>;
 type RawInfo = WorkflowExecutionInfo['raw'];
 

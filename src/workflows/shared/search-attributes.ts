@@ -19,6 +19,13 @@ const MAX_SEARCH_ATTRIBUTE = 2_048;
 // Encryption adds 55 bytes.
 const MAX_SUMMARY = 400 - 60;
 
+export function createAgentAttributes(run: string, agent: string): SearchAttributePair[] {
+  return [
+    { key: MandateRun, value: run },
+    { key: MandateAgent, value: agent },
+  ];
+}
+
 /** Returns the search attributes of a request, with as many approvers as fit. */
 export function createSearchAttributes({
   run,

@@ -151,12 +151,8 @@ it("completes with a warning if the worker restarts while an agent that isn't re
   const agent = await Refunder.start({ approval: ANA, agent: { repeatable: false } });
   const { runId } = agent;
   await agent.refund('1', 'wet box');
-  await mandate.rest(['agents']);
-  await mandate.work(['agents']);
-  // A new worker loads the kinds from its configuration.
-  replaceConfiguredKinds([bank.kind]);
-  const [request] = await client.inbox({ run: runId });
-  await castVote(client, request?.requestId ?? '', { by: 'ana', verdict: 'approve' });
+  await restartWorker();
+  await agent.decide('approve');
 
   const warned = { status: 'completed', warnings: [{ code: 'agent_interrupted', stage: 'work' }] };
   expect(await client.result(runId)).toMatchObject(warned);

@@ -1,4 +1,5 @@
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
+import type { EarlierAction } from '../../../contract/agent/protocol.ts';
 import { agentWorkflowId } from '../../../contract/ids.ts';
 import type { LedgerEntry } from '../../../contract/ledger.ts';
 import { RunContinuation } from '../../../contract/run/run.ts';
@@ -7,6 +8,15 @@ import type { Store } from '../../../store/open.ts';
 import { PAGE, readPages } from '../../../store/operations/pages.ts';
 
 const Continues = RunContinuation.pick({ from: true, of: true });
+
+/** Returns the actions of an agent and of its predecessors, oldest first. */
+export async function listStageActions(
+  id: string,
+  spec: AgentRunInput,
+  store: Pick<Store, 'agents' | 'ledger' | 'runs'>,
+): Promise<EarlierAction[]> {
+  return store.agents.listEarlierActions([id, ...(await listStagePredecessors(spec, store))]);
+}
 
 /** Returns the workflow IDs of a stage in the runs that its run restarts with `--of`, and in their other restarts. */
 export async function listStagePredecessors(

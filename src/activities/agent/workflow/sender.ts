@@ -1,5 +1,5 @@
-import { createHash } from 'node:crypto';
 import { Context } from '@temporalio/activity';
+import { sha256Hex } from '../../../contract/canonical.ts';
 import { parseTurnWorkflowId } from '../../../contract/ids.ts';
 import { createFailure } from '../../../failures.ts';
 import { readStartedEvent } from '../../../lib/read-workflows.ts';
@@ -58,7 +58,7 @@ export async function requireSender({
 }
 
 function toShortHash(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 12);
+  return sha256Hex(text).slice(0, 12);
 }
 
 function createStrangerFailure(): Error {
