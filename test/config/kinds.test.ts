@@ -105,7 +105,7 @@ describe('a kind of the configuration file', () => {
     const result = await loading.then(() => 'loaded', errorMessage);
 
     const { typescript } = process.features as { readonly typescript?: unknown };
-    expect(result).toMatch(typescript ? /^loaded$/ : /cannot load TypeScript; use Node 22.18 or newer, or compile it/);
+    expect(result).toMatch(typescript ? /^loaded$/ : /cannot load TypeScript; use Node 22.18 or newer, install tsx/);
   });
 
   it.each([
