@@ -1,5 +1,6 @@
 import { WorkflowNotFoundError, type Client } from '@temporalio/client';
 import { z } from 'zod';
+import { truncateSummary } from './contract/temporal-metadata.ts';
 import { newRunId } from './lib/new-id.ts';
 import { sendDecision } from './client/approval/decide.ts';
 import { createInvalidInputError, parseInput, rejectLargeIntegers } from './client/error.ts';
@@ -29,7 +30,7 @@ import { isFinalStatus } from './policy/dispatch/draft-state.ts';
 import { validateRunRequest } from './policy/run/admission.ts';
 import { startWorkflowOnce } from './lib/start-workflow-once.ts';
 import { reconcileUpdate } from './workflows/messages.ts';
-import { MandateRun, truncateSummary } from './workflows/shared/search-attributes.ts';
+import { MandateRun } from './workflows/shared/search-attributes.ts';
 
 export type { ApprovalRequestInput, ApprovalResult, DecisionAnswer, InboxItem } from './contract/approval/request.ts';
 export type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from './contract/dispatch/dispatch.ts';

@@ -1,5 +1,6 @@
 import { WorkflowNotFoundError, type Client, type WorkflowOptions } from '@temporalio/client';
 import { TASK_QUEUES } from '../contract/ids.ts';
+import { escapeTemporalMarkup } from '../contract/temporal-metadata.ts';
 import { truncate } from '../contract/text.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
@@ -69,6 +70,6 @@ function createStart({ workflowId, draft }: CallRequest): WorkflowOptions & { re
     args: [draft.request],
     workflowIdReusePolicy: 'ALLOW_DUPLICATE',
     workflowIdConflictPolicy: 'USE_EXISTING',
-    staticSummary: truncate(draft.call.question.title, 100),
+    staticSummary: truncate(escapeTemporalMarkup(draft.call.question.title), 100),
   };
 }

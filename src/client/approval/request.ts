@@ -1,5 +1,6 @@
 import type { Client } from '@temporalio/client';
 import type { z } from 'zod';
+import { truncateSummary } from '../../contract/temporal-metadata.ts';
 import { newId } from '../../lib/new-id.ts';
 import { Promotion, createPromotionAction } from '../../contract/agent/trust.ts';
 import { ApprovalRequest, type ApprovalRequestInput, type ApprovalResult } from '../../contract/approval/request.ts';
@@ -10,7 +11,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
-import { createSearchAttributes, truncateSummary } from '../../workflows/shared/search-attributes.ts';
+import { createSearchAttributes } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput } from '../error.ts';
 import { precheckInput } from '../read-from-worker.ts';
 import { requireSameAction } from '../same-action.ts';

@@ -9,6 +9,7 @@ import {
 } from '@temporalio/client';
 import { runIdOf, runWorkflowId, scheduleId, scheduleNameOf, TASK_QUEUES } from '../../contract/ids.ts';
 import { createFault } from '../../contract/issues.ts';
+import { truncateSummary } from '../../contract/temporal-metadata.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { RunRequest } from '../../contract/run/run.ts';
 import {
@@ -20,7 +21,6 @@ import {
 } from '../../contract/run/schedule.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { isTemporalInvalidArgument } from '../../temporal/status-codes.ts';
-import { truncateSummary } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from '../error.ts';
 import { signProof } from '../prove-order.ts';
 import { precheckInput } from '../read-from-worker.ts';

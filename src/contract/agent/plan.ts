@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { JsonObject } from '../json.ts';
+import { isRecord } from '../../values/own-value.ts';
+import { JsonObject, type Json } from '../json.ts';
 import { TargetPattern } from '../target-pattern.ts';
 
 const KindName = z.string().min(1).max(100);
@@ -20,6 +21,12 @@ export const Plan = z.intersection(
   z.looseObject({ actions: z.array(PlannedAction).max(200).exactOptional() }),
 );
 export type Plan = JsonObject & { readonly actions?: PlannedAction[] };
+
+/** Returns the text of a plan that contains nothing else, such as one that a workflow returned as a string. */
+export function readPlanText(plan: Json | undefined): string | undefined {
+  const text = isRecord(plan) && Object.keys(plan).length === 1 ? plan['text'] : plan;
+  return typeof text === 'string' ? text : undefined;
+}
 
 /**
  * New instructions for an agent that repeated one error, or that an operator redirected. All agents of the run

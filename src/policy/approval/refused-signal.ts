@@ -1,4 +1,5 @@
 import { MAX_SHOWN_REFUSALS } from '../../contract/approval/request-progress.ts';
+import { escapeTemporalMarkup } from '../../contract/temporal-metadata.ts';
 import { truncate } from '../../contract/text.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 
@@ -21,8 +22,7 @@ export function describeRefusals(refusals: readonly RefusedMessage[]): string[] 
     const from = by === undefined ? '' : ` from ${by}`;
     const about = requestId === undefined ? '' : ` for request ${requestId}`;
     const line = escapeControls(truncate(`${name}${from}${about} (${outcome}): ${message}`, MAX_LINE));
-    // The interface renders Markdown, and senders choose parts of the line.
-    return line.replaceAll(/[\\[<]/g, '\\$&');
+    return escapeTemporalMarkup(line);
   });
   return [...new Set(lines)].slice(-MAX_SHOWN_REFUSALS);
 }

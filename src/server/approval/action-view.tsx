@@ -1,4 +1,5 @@
 import type { Action } from '../../contract/action.ts';
+import { readPlanText } from '../../contract/agent/plan.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
 import { toLabel } from '../../values/label.ts';
@@ -35,7 +36,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
   const { kind, payload, target } = action;
   const createCaption = (words: string): string => (isEdited ? `Version of ${who}` : `${who} ${words}`);
   const [textName = '', wish = ''] = TEXTS.get(kind) ?? [];
-  const text = payload[textName];
+  const text = kind === 'plan' ? readPlanText(payload[textName]) : payload[textName];
   if (typeof text === 'string') {
     return (
       <Quote who={createCaption(wish)}>

@@ -1,3 +1,4 @@
+import { readPlanText } from '../../contract/agent/plan.ts';
 import { ownValue } from '../../values/own-value.ts';
 import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
@@ -109,11 +110,8 @@ export function findAuthor({ question }: RequestState): string | undefined {
 /** Returns whether a request is the plan or the answer of an agent: a text that is only read, and never sent. */
 export function isAgentText(item: InboxItem): boolean {
   const { kind, action } = item;
-  return (
-    (kind === 'plan' || kind === 'answer') &&
-    typeof action.payload[kind] === 'string' &&
-    !doesMandateExecuteAction(item)
-  );
+  const text = kind === 'plan' ? readPlanText(action.payload[kind]) : action.payload[kind];
+  return (kind === 'plan' || kind === 'answer') && typeof text === 'string' && !doesMandateExecuteAction(item);
 }
 
 export function isAnswer(item: InboxItem): boolean {

@@ -13,6 +13,7 @@ import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason, type PageNotic
 import { loadEntryNames } from '../record/ledger-rows.ts';
 import { ordersOf } from '../orders.ts';
 import { addCodingAgentSessionRoutes } from '../session/session-routes.tsx';
+import { loadAcceptedPlans, loadFinalAnswers } from './agent-texts.tsx';
 import { ReportPage } from './report.tsx';
 import { loadRunTitles } from './run-titles.ts';
 import { RunPage } from './run.tsx';
@@ -164,9 +165,11 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
       return context.html(<MessagePage title="Not found" text="This run doesn't exist. Check the address." />, 404);
     const ids = run.effects.map(({ draftId }) => draftId);
     const viewer = context.get('viewer');
-    const [waiting, titles, continues, record] = await Promise.all([
+    const [waiting, titles, plans, answers, continues, record] = await Promise.all([
       store.requests.listInbox({ run: runId, waitingFirst: true, limit: PAGE }),
       loadRunTitles(ids, store, viewer.clock),
+      loadAcceptedPlans(run, store),
+      loadFinalAnswers(run, store),
       findEarlierContinuedRun(runId),
       store.runs.get(runId),
     ]);
@@ -174,7 +177,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const stopping = record?.stopping;
     return context.html(
       <RunPage
-        {...{ viewer, run, waits, titles, continues, stopping, newRunId: newRunId(), notice }}
+        {...{ viewer, run, waits, titles, plans, answers, continues, stopping, newRunId: newRunId(), notice }}
         name={await readName(run)}
       />,
       status,

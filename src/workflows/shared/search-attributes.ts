@@ -2,6 +2,7 @@ import { defineSearchAttributeKey, type SearchAttributePair } from '@temporalio/
 import { patched, upsertMemo, upsertSearchAttributes } from '@temporalio/workflow';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import type { RunReport } from '../../contract/run/run.ts';
+import { countJsonBytes } from '../../contract/temporal-metadata.ts';
 
 /**
  * Search attributes for Temporal's web interface, registered by `mandate migrate` and the embedded server. They contain
@@ -13,11 +14,8 @@ const MandateApprovers = defineSearchAttributeKey('MandateApprovers', 'KEYWORD_L
 const MandatePriority = defineSearchAttributeKey('MandatePriority', 'KEYWORD');
 const MandateStatus = defineSearchAttributeKey('MandateStatus', 'KEYWORD');
 
-// Beyond these limits the server ends the workflow or fails its tasks forever. They are its defaults for
-// limit.searchAttributesSizeOfValue and limit.userMetadataSummarySize, in bytes of JSON.
+// Temporal's default for limit.searchAttributesSizeOfValue, in bytes of JSON. Beyond it, the server ends the workflow.
 const MAX_SEARCH_ATTRIBUTE = 2_048;
-// Encryption adds 55 bytes.
-const MAX_SUMMARY = 400 - 60;
 
 export function createAgentAttributes(run: string, agent: string): SearchAttributePair[] {
   return [
@@ -54,18 +52,4 @@ export function showOutcome(report: RunReport, hasStatusAttribute: boolean | und
   upsertMemo({ status: report.status });
   if (hasStatusAttribute) upsertSearchAttributes([{ key: MandateStatus, value: report.status }]);
   return report;
-}
-
-/** Truncates a text to what Temporal's web interface accepts. */
-export function truncateSummary(text: string): string {
-  let cut = '';
-  for (const character of text) {
-    if (countJsonBytes(cut + character) > MAX_SUMMARY) break;
-    cut += character;
-  }
-  return cut;
-}
-
-function countJsonBytes(value: unknown): number {
-  return new TextEncoder().encode(JSON.stringify(value)).length;
 }

@@ -15,6 +15,7 @@ import {
 } from '../../contract/approval/request-progress.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
+import { escapeTemporalMarkup } from '../../contract/temporal-metadata.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { waitingSignal } from '../messages.ts';
 import { createSearchAttributes } from './search-attributes.ts';
@@ -41,7 +42,7 @@ class CurrentDetails {
   show(waitsFor: string | undefined): void {
     this.waitsFor = waitsFor;
     const refused = this.refusals.map((line) => `- ${line}`).join('\n');
-    const parts = [this.warning, waitsFor, refused && `Refused:\n\n${refused}`];
+    const parts = [this.warning, waitsFor && escapeTemporalMarkup(waitsFor), refused && `Refused:\n\n${refused}`];
     setCurrentDetails(parts.filter(Boolean).join('\n\n'));
   }
 

@@ -2,13 +2,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { WorkflowNotFoundError, type WorkflowClient, type WorkflowExecutionStatusName } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
+import type { Action } from '../../../contract/action.ts';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import type { DraftStatus } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../../../contract/ids.ts';
+import { escapeTemporalMarkup, truncateSummary } from '../../../contract/temporal-metadata.ts';
+import { parseActionWithItsKind } from '../../../kinds/table.ts';
 import type { ProposedDraft } from '../../../policy/agent/record.ts';
 import { isFinalStatus } from '../../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../../store/open.ts';
 import { startWorkflowOnce } from '../../../lib/start-workflow-once.ts';
+import { redactSecrets } from '../../../values/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import type { AgentWork } from './agent-work.ts';
@@ -21,16 +25,24 @@ const MandateRun = defineSearchAttributeKey('MandateRun', 'KEYWORD');
 /**
  * Starts the workflow that executes a draft. It reads the proposal from the database. Repeated calls have no effect.
  */
-export async function startActionWorkflow(draftId: string, run: string, agent: string): Promise<void> {
+export async function startActionWorkflow(draftId: string, run: string, agent: string, action?: Action): Promise<void> {
   await startWorkflowOnce(Context.current().client, 'action', {
     taskQueue: TASK_QUEUES.worker,
     workflowId: actionWorkflowId(draftId),
     args: [null],
+    ...(action && { staticSummary: summarizeForTemporal(action) }),
     typedSearchAttributes: [
       { key: MandateRun, value: run },
       { key: MandateAgent, value: agent },
     ],
   });
+}
+
+/** Returns the title of an action's workflow. It can't change, so it doesn't include an approver's edits. */
+export function summarizeForTemporal(action: Action): string {
+  const parsed = parseActionWithItsKind(action);
+  const title = redactSecrets(parsed.ok ? parsed.summary : action.kind);
+  return truncateSummary(escapeTemporalMarkup(title));
 }
 
 /** Starts the actions whose worker died after it had accepted their proposals. */

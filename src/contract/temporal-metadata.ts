@@ -1,0 +1,22 @@
+// Temporal's default for limit.userMetadataSummarySize is 400 bytes of JSON, and encryption adds 55. Beyond it, the
+// workflow's tasks fail forever.
+const MAX_SUMMARY = 400 - 60;
+
+/** Truncates a text to what Temporal's web interface accepts. */
+export function truncateSummary(text: string): string {
+  let cut = '';
+  for (const character of text) {
+    if (countJsonBytes(cut + character) > MAX_SUMMARY) break;
+    cut += character;
+  }
+  return cut;
+}
+
+/** The Temporal UI renders summaries and details as Markdown, in which an agent's text could hide a link. */
+export function escapeTemporalMarkup(text: string): string {
+  return text.replaceAll(/[\\[<]/g, '\\$&');
+}
+
+export function countJsonBytes(value: unknown): number {
+  return new TextEncoder().encode(JSON.stringify(value)).length;
+}
