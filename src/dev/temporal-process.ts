@@ -9,14 +9,16 @@ import { dirname, join } from 'node:path';
 
 const LAST_LINES = 12;
 
-// The shell becomes the server. Its helper reads from a pipe that this process holds open. When this process ends, even
-// if it is killed, the pipe closes and the helper kills the server. While the helper runs, the system cannot assign the
-// group's ID to other processes. The umask makes the server's files readable only for this user.
-const SUPERVISED = `
-umask 077
+// The shell becomes the program. Its helper reads from a pipe that this process holds open. When this process ends, even
+// if it is killed, the pipe closes and the helper kills the process group. While the helper runs, the system cannot
+// assign the group's ID to other processes. The shell must be spawned with `detached`, to get a group of its own.
+export const END_WITH_PARENT = `
 exec 3<&0
-( read -r _ <&3; kill -KILL $$ ) >/dev/null 2>&1 &
+( read -r _ <&3; kill -KILL -$$ ) >/dev/null 2>&1 &
 exec "$@" </dev/null 3<&-`;
+
+// Only this user may read the server's files.
+const SUPERVISED = `umask 077${END_WITH_PARENT}`;
 
 /**
  * A program that ends when this process ends, even if this process is killed. It does not receive Ctrl-C from the

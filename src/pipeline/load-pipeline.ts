@@ -19,7 +19,8 @@ export async function readValidPipeline(file: string, config: Config): Promise<P
 
 /** Does the same for the library, which has variables but does not know Mandate's settings. */
 export async function readPipelineIn(env: NodeJS.ProcessEnv, file: string): Promise<Pipeline> {
-  return readValidPipeline(file, readConfig(env));
+  // The application's own database may be of any kind, and no check needs it.
+  return readValidPipeline(file, readConfig({ ...env, DATABASE_URL: undefined }));
 }
 
 async function validateWithConfig(pipeline: Pipeline, config: Config): Promise<readonly Fault[]> {

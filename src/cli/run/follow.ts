@@ -186,7 +186,7 @@ const EXIT_INTERRUPTED = 130;
 const EXIT_TERMINATED = 143;
 
 /** Returns the address of a request, or undefined without a page. At a terminal, the local page's link signs in. */
-async function findRequestLink(requestId: string, config: Config): Promise<string | undefined> {
+export async function findRequestLink(requestId: string, config: Config): Promise<string | undefined> {
   const path = `/requests/${encodeURIComponent(requestId)}`;
   const remote = config.url ?? config.page.url;
   if (remote !== undefined) return `${remote.replace(/\/$/, '')}${path}`;

@@ -50,7 +50,7 @@ export async function attachToRun(config: Config, order: RunCommand): Promise<vo
     const report = await followed.follow(runId, isBrief);
     if (report === undefined) return;
     printAnswer(json, { type: 'report', ...report }, () => (isBrief ? resultText : summaryText)(report));
-    process.exitCode = getExitCode(report);
+    process.exitCode = getRunExitCode(report);
   } finally {
     await followed.shutDown();
   }
@@ -138,7 +138,7 @@ async function findRunToFollow(mandate: Mandate, idOrOnlyUnfinished: string | tr
   );
 }
 
-function getExitCode({ status }: RunReport): number {
+export function getRunExitCode({ status }: RunReport): number {
   if (status === 'completed') return EXIT.ok;
   return status === 'rejected' ? EXIT.denied : EXIT.failed;
 }

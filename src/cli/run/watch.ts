@@ -33,9 +33,9 @@ export interface WatchOptions {
   readonly screen: Screen;
   readonly lines: InputLines;
   /** Uses a line that answers another question. Returns false if it may be a decision. */
-  readonly handleOtherAnswer: (line: string) => boolean;
+  readonly handleOtherAnswer?: (line: string) => boolean;
   /** Receives all events, for programs. */
-  readonly printEventIfJson: (event: RunEvent | TypedDecision) => void;
+  readonly printEventIfJson?: (event: RunEvent | TypedDecision) => void;
 }
 
 type TypedDecision = { readonly type: 'decision'; readonly requestId: string } & DecisionOutcome;
@@ -130,7 +130,7 @@ export class Watcher {
     this.run = run;
     this.position = position;
     screen.redraw();
-    printEventIfJson(event);
+    printEventIfJson?.(event);
   }
 
   /** Keeps the place of a proposed action among the open requests, because requests can open in another order. */
@@ -297,7 +297,7 @@ export class Watcher {
     };
     const takeLine = (): string | undefined => lines.takeLine(lines.isTypedAtTerminal ? undefined : mayBeForRequest);
     for (let line = takeLine(); line !== undefined; line = takeLine()) {
-      if (lines.isTypedAtTerminal && handleOtherAnswer(line)) continue;
+      if (lines.isTypedAtTerminal && handleOtherAnswer?.(line) === true) continue;
       const isReason = isAwaitingReason(view);
       if (!isReason && !mayBeForRequest(line)) {
         screen.printLine(
@@ -342,7 +342,7 @@ export class Watcher {
     if (decider === undefined) return undefined;
     const signed = decider.attribute(requestId, { ...decision, digest, ...(despite && { despite }) });
     const answer = await mandate.decide(requestId, signed);
-    printEventIfJson({ type: 'decision', requestId, ...answer });
+    printEventIfJson?.({ type: 'decision', requestId, ...answer });
     // The event of an accepted decision follows.
     if (answer.outcome === 'accepted') return answer.outcome;
     screen.printLine(unacceptedDecisionText(decision.verdict, answer));

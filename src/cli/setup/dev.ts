@@ -9,7 +9,7 @@ import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer, type DevServer } from '../../dev/environment.ts';
 import { readSharingState } from '../../dev/sharing.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
-import { quoteInvalidValue } from '../../values/plain-text.ts';
+import { quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
 import { warnAboutLimits } from '../../config/implicit-limits.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 import { warnAboutStop } from '../access/reader.ts';
@@ -18,6 +18,7 @@ import { endOnDemand } from '../../hook/on-demand.ts';
 import { releaseServerStart } from '../../hook/start-in-background.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
+import { enterProject, PROJECT_DATA } from '../project/settings.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
@@ -34,6 +35,9 @@ interface DevOptions {
   /** Absent keeps the earlier choice. */
   readonly listen?: string | boolean;
   readonly json?: boolean;
+  readonly project?: boolean;
+  readonly worker?: string;
+  readonly client?: string;
 }
 
 export function addDevCommand(program: Command): void {
@@ -52,10 +56,26 @@ export function addDevCommand(program: Command): void {
     )
     .option('--no-listen', 'stop serving other machines')
     .option('--stop', 'stop the running server, even if it runs in the background')
+    .addOption(
+      new Option(
+        '--project',
+        `start a separate server with ./mandate.yaml and ./${PROJECT_DATA}, and show its runs`,
+      ).conflicts(['detach', 'stop', 'json']),
+    )
+    .addOption(
+      new Option('--worker <command>', 'keep your Temporal worker running; implies --project (default: none)').implies({
+        project: true,
+      }),
+    )
+    .addOption(
+      new Option('--client <command>', 'start a run with this command; implies --project (default: none)').implies({
+        project: true,
+      }),
+    )
     .option('--json', 'print one JSON document when everything is ready')
     .addHelpText(
       'after',
-      '\nIf Mandate is already running, for example because a hook started it in the\nbackground, this command prints its addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach --listen\n  mandate dev --stop',
+      '\nIf Mandate is already running, for example because a hook started it in the\nbackground, this command prints its addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach --listen\n  mandate dev --stop\n  mandate dev --project --worker "npx tsx src/worker.ts"',
     )
     .action((options: DevOptions) => (options.stop === true ? stopDevServer(options) : runDevServer(options)));
 }
@@ -71,7 +91,8 @@ async function stopDevServer({ json = false }: DevOptions): Promise<void> {
 }
 
 async function runDevServer(options: DevOptions): Promise<void> {
-  const { idleTimeout, detach = false, listen } = options;
+  const { idleTimeout, detach = false, listen, worker, client } = options;
+  const projectEnv = options.project === true ? enterProject(process.env, process.cwd()) : undefined;
   const config = readConfig(process.env);
   const idleMs = idleTimeout === undefined ? undefined : parseIdleTimeoutMs(idleTimeout);
   if (isTemporalConfigured(process.env)) {
@@ -108,11 +129,17 @@ async function runDevServer(options: DevOptions): Promise<void> {
       const { createMandate } = await import('../../client.ts');
       const mandate = createMandate(environment.client);
       await warnAboutStop(mandate);
-      printToStderr(
-        'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but command agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
-      );
       const idle = idleMs === undefined ? [] : [usage.waitUntilIdle(mandate, idleMs)];
-      await Promise.race([...signals, ...idle, environment.keepRunning?.()]);
+      const stopped = Promise.race([...signals, ...idle, environment.keepRunning?.()]);
+      if (projectEnv === undefined) {
+        printToStderr(
+          'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but command agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
+        );
+        await stopped;
+      } else {
+        const { runProject } = await import('../project/run-project.ts');
+        await runProject({ worker, client, projectEnv, config, environment, mandate }, stopped);
+      }
       printToStderr('Completing running actions ...');
     } finally {
       await page.close();
@@ -143,6 +170,11 @@ function parseIdleTimeoutMs(text: string): number {
 /** Describes the server that is already running. Returns false if there is none. */
 async function reportRunningServer(config: Config, options: DevOptions): Promise<boolean> {
   if (!(await printRunningAddresses(config, options))) return false;
+  if (options.worker !== undefined || options.client !== undefined) {
+    throw new CommandError('AlreadyRunning', 'This project is already running, so nothing was started.', {
+      hint: `Press Ctrl-C in its terminal, or run: MANDATE_DATA=${PROJECT_DATA} mandate dev --stop`,
+    });
+  }
   releaseServerStart(join(config.dataFolder, HOOK_FOLDER));
   if (options.idleTimeout === undefined) endOnDemand(config.dataFolder);
   if (options.listen !== undefined) return true;
@@ -170,7 +202,7 @@ async function printAddresses(
   { address, uiAddress, pid }: Pick<DevServer, 'address' | 'uiAddress' | 'pid'>,
   { page, signIn }: RunningPage['shown'],
   config: Config,
-  { json = false, detach = false, listen }: DevOptions,
+  { json = false, detach = false, project = false, listen }: DevOptions,
 ): Promise<void> {
   const { dataFolder } = config;
   if (listen !== undefined) await requireSharing(config, pid);
@@ -185,8 +217,15 @@ async function printAddresses(
     ['Temporal UI', uiAddress],
     ['data folder', dataFolder],
   ] as const;
+  const projectRows = [
+    ['Mandate UI', signIn ?? page],
+    ['for colleagues', shared],
+    ['Temporal UI', uiAddress],
+    ['other terminals', `export MANDATE_DATA=${quoteForShell(dataFolder)} TEMPORAL_ADDRESS=${address}`],
+  ] as const;
   const shown = { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn, shared }) };
-  printAnswer(json, shown, () => formatFields(detach ? rows : [...rows, ...details]));
+  const serverRows = detach ? rows : [...rows, ...details];
+  printAnswer(json, shown, () => formatFields(project ? projectRows : serverRows));
   if (error !== undefined) printToStderr(error);
   if (listen === false) printToStderr('Other machines cannot reach the page.');
   if (shared === undefined) return;

@@ -1,0 +1,141 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Mandate } from '../../client.ts';
+import { MandateError } from '../../client/error.ts';
+import type { Config } from '../../config/config.ts';
+import { loadConfiguredKinds } from '../../config/kinds.ts';
+import type { TemporalEnvironment } from '../../dev/environment.ts';
+import { countQueuePollers } from '../../lib/pollers.ts';
+import { escapeControls } from '../../values/plain-text.ts';
+import { CommandError, EXIT } from '../errors.ts';
+import { getRunExitCode } from '../run/start.ts';
+import { PROJECT_DATA, toApplicationEnv } from './settings.ts';
+import { startShellCommand, wasKilled, type ShellCommand } from './shell-command.ts';
+import { ProjectTerminal } from './terminal.ts';
+
+const POLL_MS = 250;
+const RESTART_MS = 1_000;
+// After this, the client starts anyway, and its run reports the task queue that has no worker.
+const WORKER_START_MS = 30_000;
+
+interface ProjectOptions {
+  readonly worker: string | undefined;
+  readonly client: string | undefined;
+  readonly projectEnv: NodeJS.ProcessEnv;
+  readonly config: Config;
+  readonly environment: TemporalEnvironment;
+  readonly mandate: Mandate;
+}
+
+interface Project extends ProjectOptions {
+  readonly terminal: ProjectTerminal;
+  readonly signal: AbortSignal;
+  start(name: string, command: string): ShellCommand;
+}
+
+/**
+ * Runs a project's worker and client, and follows its runs until `stopped` settles. Without a terminal, it also returns
+ * once the client and the runs have finished. Sets the exit code.
+ */
+export async function runProject(options: ProjectOptions, stopped: Promise<unknown>): Promise<void> {
+  const { worker, projectEnv, config, environment } = options;
+  const env = toApplicationEnv(projectEnv, environment.address, await loadConfiguredKinds(config));
+  const terminal = new ProjectTerminal();
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const start = (name: string, command: string): ShellCommand =>
+    startShellCommand(command, env, signal, (line) => terminal.print(`[${name}] ${escapeControls(line)}`));
+  const project = { ...options, terminal, signal, start };
+
+  const tasks = [showRuns(project)];
+  if (worker !== undefined) tasks.push(keepWorkerRunning(worker, project));
+  try {
+    await Promise.race([stopped, ...tasks]);
+  } finally {
+    stopping.abort();
+    await Promise.allSettled(tasks);
+    terminal.close();
+  }
+}
+
+async function keepWorkerRunning(command: string, project: Project): Promise<void> {
+  const { terminal, signal } = project;
+  for (let verb = 'Started'; ; verb = 'Restarted') {
+    const worker = project.start('worker', command);
+    terminal.print(`${verb} your worker (process ${worker.pid}).`);
+    const exitCode = await worker.exitCode;
+    if (!wasKilled(exitCode)) throw createExitError('worker', exitCode);
+    await sleep(RESTART_MS, undefined, { signal });
+  }
+}
+
+/** Follows one run at a time, oldest first. */
+async function showRuns(project: Project): Promise<void> {
+  const { client, mandate, terminal, signal } = project;
+  const earlier = await mandate.runs({ limit: Infinity });
+  const done = new Set(earlier.filter(({ endedAt }) => endedAt !== undefined).map(({ runId }) => runId));
+  const hasUnfinished = done.size < earlier.length;
+
+  let clientExit: number | undefined;
+  if (client !== undefined && hasUnfinished) {
+    // The client would ask for the same work again.
+    terminal.print(
+      `Continuing an unfinished run instead of starting your client. To start over, end the run in the web UI, or stop Mandate and delete ${PROJECT_DATA}.`,
+    );
+    clientExit = EXIT.ok;
+  } else if (client !== undefined) {
+    await waitForWorker(project);
+    void project.start('client', client).exitCode.then((code) => (clientExit = code));
+  }
+
+  for (; ; await sleep(POLL_MS, undefined, { signal })) {
+    const exitCode = clientExit;
+    const runs = await mandate.runs({ limit: Infinity });
+    const next = runs.findLast(({ runId }) => !done.has(runId));
+    if (next !== undefined) {
+      done.add(next.runId);
+      await followRun(next.runId, project);
+    } else if (exitCode !== undefined && !(await hasOpenRun(project))) {
+      if (exitCode !== EXIT.ok) throw createExitError('client', exitCode);
+      if (!process.stdin.isTTY) return;
+      terminal.print('\nBoth web UIs stay open until you press Ctrl-C.');
+      clientExit = undefined;
+    }
+  }
+}
+
+async function followRun(runId: string, { terminal, mandate, config, signal }: Project): Promise<void> {
+  try {
+    const report = await terminal.follow(runId, mandate, config, signal);
+    process.exitCode ||= getRunExitCode(report);
+  } catch (error) {
+    // A run that was terminated has no report.
+    if (!(error instanceof MandateError)) throw error;
+    terminal.print(escapeControls(error.message));
+    process.exitCode = EXIT.failed;
+  }
+}
+
+/** A client that doesn't wait for its run can exit before Mandate has recorded the run. */
+async function hasOpenRun({ environment }: Project): Promise<boolean> {
+  const { count } = await environment.client.workflow.count(
+    "WorkflowType = 'governedRun' AND ExecutionStatus = 'Running'",
+  );
+  return count > 0;
+}
+
+async function waitForWorker({ worker, config, environment, signal }: Project): Promise<void> {
+  if (worker === undefined || config.agentWorkflows.length === 0) return;
+  const { client, namespace } = environment;
+  const giveUpAtMs = performance.now() + WORKER_START_MS;
+  while (performance.now() < giveUpAtMs) {
+    for (const { taskQueue } of config.agentWorkflows)
+      if ((await countQueuePollers(client.workflow, namespace, taskQueue, 'workflow')) > 0) return;
+    await sleep(POLL_MS, undefined, { signal });
+  }
+}
+
+function createExitError(name: string, exitCode: number): CommandError {
+  return new CommandError('CommandFailed', `Your ${name} exited with code ${exitCode}.`, {
+    hint: 'Fix the error above, and start again. Unfinished runs will continue.',
+  });
+}

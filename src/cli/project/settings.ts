@@ -1,0 +1,45 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { removeCredentialsOfOtherRoles } from '../../config/config.ts';
+import { takeCredentials } from '../../config/kinds.ts';
+import { usageError } from '../errors.ts';
+
+export const PROJECT_DATA = '.mandate-data';
+
+// These belong to another installation of Mandate, or to another Temporal server.
+const OTHER_SERVER = /^(?:TEMPORAL_(?!CLI_PATH$).*|MANDATE_(?:URL|TOKEN|AGENT_KEY)(?:_FILE)?)$/;
+const DATABASE = ['DATABASE_URL', 'DATABASE_URL_FILE'];
+const NEEDED_BY_APPLICATION = [...DATABASE, 'MANDATE_PAYLOAD_KEYS', 'MANDATE_PAYLOAD_KEYS_FILE'];
+
+/**
+ * Points `env` at the configuration and the data in a project's folder. Returns a copy that still has `DATABASE_URL`,
+ * which is probably the application's own database.
+ */
+export function enterProject(env: NodeJS.ProcessEnv, folder: string): NodeJS.ProcessEnv {
+  const configFile = path.join(folder, 'mandate.yaml');
+  if (!existsSync(configFile)) {
+    throw usageError("This folder isn't a project, because it has no mandate.yaml.", {
+      hint: 'Create a project with: mandate new NAME --template workflow',
+    });
+  }
+  for (const name of Object.keys(env)) if (OTHER_SERVER.test(name)) delete env[name];
+  env['MANDATE_CONFIG'] = configFile;
+  env['MANDATE_DATA'] = path.join(folder, PROJECT_DATA);
+
+  const withDatabase = { ...env };
+  for (const name of DATABASE) delete env[name];
+  return withDatabase;
+}
+
+/** Returns the environment of the user's worker and client. An agent must not hold the credentials for its actions. */
+export function toApplicationEnv(
+  projectEnv: NodeJS.ProcessEnv,
+  address: string,
+  credentials: readonly string[],
+): NodeJS.ProcessEnv {
+  const env: NodeJS.ProcessEnv = { ...projectEnv, TEMPORAL_ADDRESS: address, TEMPORAL_NAMESPACE: 'default' };
+  takeCredentials(env, credentials);
+  removeCredentialsOfOtherRoles(env, []);
+  for (const name of NEEDED_BY_APPLICATION) if (name in projectEnv) env[name] = projectEnv[name];
+  return env;
+}
