@@ -13,7 +13,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     do: async () => (await import('./do/do.ts')).addDoCommand,
     init: async () => (await import('./agent/init.ts')).addInitCommand,
     mcp: async () => (await import('./mcp/mcp.ts')).addMcpCommands,
-    new: async () => (await import('./new.ts')).addCreatePipelineCommand,
+    new: async () => (await import('./new/new.ts')).addCreatePipelineCommand,
     dev: async () => (await import('./setup/dev.ts')).addDevCommand,
     open: async () => (await import('./setup/open.ts')).addOpenCommand,
   },

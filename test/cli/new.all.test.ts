@@ -60,7 +60,7 @@ it('creates a playground whose agents do nothing until they are under rules', as
   ]);
 });
 
-it.each(['pipeline', 'playground'])('refuses a folder with files for a %s', async (template) => {
+it.each(['pipeline', 'playground', 'workflow'])('refuses a folder with files for a %s', async (template) => {
   const file = join(cli.folder, 'pipeline.yaml');
   await writeFile(file, 'mine');
 
@@ -71,6 +71,8 @@ it.each(['pipeline', 'playground'])('refuses a folder with files for a %s', asyn
 it.each([
   [['new'], 2, /name/],
   [['new', 'my release'], 2, /"my release" is not a name.*\n +Try: mandate new my-release$/],
+  [['new', 'on call', '--template', 'workflow'], 2, /Try: mandate new on-call --template workflow$/],
+  [['new', 'oncall', '--template', 'workflow', '--language', 'python'], 2, /only available in TypeScript/],
   [['new', '/dev/null/x'], 1, /^mandate: Cannot create the folder \/dev\/null\/x: part of the path is a file/],
 ])('refuses %j', async (args, exitCode, message) => {
   expect(await cli.run(args)).toMatchObject({ exitCode, stderr: expect.stringMatching(message) });

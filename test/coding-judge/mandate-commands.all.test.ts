@@ -25,6 +25,7 @@ it.each([
   'mandate --all --help',
   'mandate standing --all',
   'mandate new playground --template tools',
+  'mandate new oncall --template workflow',
 ])('allows %s', (command) => expect(findRule(command)).toBe(''));
 
 it.each([

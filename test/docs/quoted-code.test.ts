@@ -5,7 +5,8 @@ const ROOT = new URL('../../', import.meta.url);
 
 /** On each page, or in one section of it, the code blocks in these languages are quoted from the examples. */
 const PAGES = [
-  { page: 'docs/start/governed-run.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
+  { page: 'docs/start/governed-run.md', languages: ['ts'], examples: ['workflow/src', 'workflow/test'] },
+  { page: 'docs/guides/temporal-clients.md', languages: ['js', 'json', 'ts'], examples: ['orders'] },
   { page: 'docs/guides/tools.md', languages: ['js'], examples: ['chat-ai-sdk'] },
   { page: 'docs/guides/python.md', section: 'Chats', languages: ['python'], examples: ['chat-langgraph', 'chat-adk'] },
   { page: 'docs/reference/enforcement.md', section: 'Detectors', languages: ['js'], examples: ['agents'] },

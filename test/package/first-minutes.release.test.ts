@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { installNpmPackages } from '../support/npm-packages.ts';
 import { ONLINE } from '../support/registries.ts';
-import { useOwnTemporal } from './governed-run-tutorial.ts';
+import { useOwnTemporal } from './temporal-clients-guide.ts';
 import { Reader } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));

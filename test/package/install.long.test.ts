@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it } from 'vitest';
 import { checkInstallation, packTarball } from './check-installation.ts';
-import { followGovernedRunTutorial, listExamplePackages } from './governed-run-tutorial.ts';
+import { followTemporalClientsGuide, listExamplePackages } from './temporal-clients-guide.ts';
 import { Reader } from './tutorial.ts';
 import { RUNS_REPETITIONS, selectRepetitions } from '../support/repetitions.ts';
 
@@ -30,11 +30,24 @@ it(
 );
 
 it.runIf(RUNS_REPETITIONS)(
-  'does what docs/start/governed-run.md shows, and no stray signal opens a gate, with and without proofs',
+  'does what docs/guides/temporal-clients.md shows, and no stray signal opens a gate, with and without proofs',
   async () => {
-    const paid = await followGovernedRunTutorial(path.join(getProject(), 'node_modules'));
+    const paid = await followTemporalClientsGuide(path.join(getProject(), 'node_modules'));
 
     expect(paid).toBe('Paid 250 for order-17\nPaid 250 for order-21\n');
+  },
+  TUTORIALS_MS,
+);
+
+it.runIf(RUNS_REPETITIONS)(
+  'installs, starts, tests and type-checks the project of docs/start/governed-run.md',
+  async () => {
+    const installed = path.join(getProject(), 'node_modules', 'mandate');
+    const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
+
+    await reader.follow(await readFile(path.join(installed, 'docs', 'start', 'governed-run.md'), 'utf8'));
+
+    expect(await reader.run('npm run --silent typecheck')).toBe('');
   },
   TUTORIALS_MS,
 );

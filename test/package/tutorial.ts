@@ -9,9 +9,10 @@ import { tryTo } from '../../packages/tools/values.ts';
 import { ONLINE } from '../support/registries.ts';
 import { until } from '../support/until.ts';
 
-const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK|DIGEST)\b/g;
+const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK|DIGEST|PID)\b/g;
 const ANSWER = /^> (approve)$/;
 const WAITS = 'In another terminal';
+const KILL_WORKER = 'kill -9 PID';
 const SERVER = /temporal server start-dev|npm run worker/;
 const LOOK = /^temporal workflow (query|describe|list) /;
 const NETWORK_SETTING = /^(PIP_.*|npm_config_registry|SSL_CERT_FILE|(https?|no)_proxy)$/i;
@@ -79,7 +80,8 @@ export class Reader {
         // The page leaves it to the reader to do what the agent says.
         await new Command(`mandate approve ${await findRequest(home)}`, home, 'second').expectSuccess();
       }
-      if (next !== undefined && next.command === undefined) continue;
+      const isStillRunning = next !== undefined && (next.command === undefined || next.command === KILL_WORKER);
+      if (isStillRunning) continue;
       await current.expectSuccess();
       current = undefined;
     }

@@ -66,5 +66,5 @@ export function isHarmlessMandateCommand(args: readonly string[]): boolean {
 function mayNamePlayground(arg: string, index: number, args: readonly string[]): boolean {
   if (hasPlaceholder(arg)) return true;
   const template = args[index - 1] === '--template' ? arg : /^--template=(.*)/s.exec(arg)?.[1];
-  return template !== undefined && template !== 'pipeline' && template !== 'tools';
+  return template !== undefined && !['pipeline', 'workflow', 'tools'].includes(template);
 }

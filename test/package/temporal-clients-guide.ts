@@ -10,7 +10,7 @@ import { Reader } from './tutorial.ts';
 const PROOFS_HEADING = '## Prove who decides';
 const CLEAN_UP = 'Stop the worker and the server';
 
-/** Returns the dependencies of the tutorial's project, as arguments of `npm install`. */
+/** Returns the dependencies of the guide's project, as arguments of `npm install`. */
 export function listExamplePackages(): string[] {
   const text = readFileSync(new URL('../../examples/orders/package.json', import.meta.url), 'utf8');
   const { dependencies, devDependencies } = JSON.parse(text) as Record<string, Record<string, string>>;
@@ -18,13 +18,13 @@ export function listExamplePackages(): string[] {
 }
 
 /**
- * Follows the tutorial with the packages in `modules`, and sends stray signals to the worker of each of its halves.
+ * Follows the guide with the packages in `modules`, and sends stray signals to the worker of each of its halves.
  * Returns what the example's bank has paid.
  */
-export async function followGovernedRunTutorial(modules: string): Promise<string> {
+export async function followTemporalClientsGuide(modules: string): Promise<string> {
   const installed = path.join(modules, 'mandate');
   const reader = await Reader.create(path.join(installed, 'bin', 'mandate.js'));
-  const page = await readFile(path.join(installed, 'docs', 'start', 'governed-run.md'), 'utf8');
+  const page = await readFile(path.join(installed, 'docs', 'guides', 'temporal-clients.md'), 'utf8');
   const linked = page.replace(/^\$ npm install .*/m, `$ ln -s '${modules}' node_modules`);
   const [withoutProofs = '', withProofs = ''] = (await useOwnTemporal(linked, reader)).split(PROOFS_HEADING);
   const [withTokens = '', cleanUp = ''] = withProofs.split(CLEAN_UP);

@@ -1,23 +1,26 @@
-import { copyFile, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Option, type Command } from 'commander';
 import { stringify } from 'yaml';
-import { expandHome } from '../files/home.ts';
-import { Name } from '../contract/text.ts';
-import { escapeControls, quoteForShell, quoteInvalidValue } from '../values/plain-text.ts';
-import { CommandError, usageError } from './errors.ts';
+import { CODE_FOLDER } from '../../code-folder.ts';
+import { expandHome } from '../../files/home.ts';
+import { Name } from '../../contract/text.ts';
+import { escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
+import { CommandError, usageError } from '../errors.ts';
 import { fillPlayground } from './playground.ts';
+import { createEmptyFolder, openFolder } from './project-folder.ts';
+import { fillWorkflowProject } from './workflow-project.ts';
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+const ROOT = fileURLToPath(new URL('../', CODE_FOLDER));
 const TEMPLATES = path.join(ROOT, 'examples', 'new');
 const PROGRAMS = ['write', 'check', 'publish'];
 
 type Language = 'typescript' | 'javascript' | 'python';
 
 interface Options {
-  readonly template: 'pipeline' | 'tools' | 'playground';
+  readonly template: 'pipeline' | 'workflow' | 'tools' | 'playground';
   readonly language: Language;
 }
 
@@ -31,14 +34,14 @@ const TOOLS_FILES: Readonly<Record<Language, Readonly<Record<string, string>>>> 
 export function addCreatePipelineCommand(program: Command): void {
   program
     .command('new')
-    .description('create a pipeline, a playground or a copy of govern()')
+    .description('create a project, a pipeline or a copy of govern()')
     .argument('[name]', 'path of the new folder, whose name becomes the name of the pipeline')
     .addOption(
       new Option(
         '--template <template>',
-        'playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
+        'workflow: a Temporal project with an agent; playground: a repository with scripted agents; tools: a copy of govern(), by default in the current folder',
       )
-        .choices(['pipeline', 'playground', 'tools'])
+        .choices(['pipeline', 'workflow', 'playground', 'tools'])
         .default('pipeline'),
     )
     .addOption(
@@ -48,12 +51,13 @@ export function addCreatePipelineCommand(program: Command): void {
     )
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new shop --template playground\n  mandate new src --template tools',
+      '\nExamples:\n  mandate new oncall --template workflow\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new shop --template playground\n  mandate new src --template tools',
     )
     .action(async (name: string | undefined, options: Options, command: Command) => {
       if (options.template === 'tools') return copyToolsClient(name ?? '.', options.language);
       if (name === undefined)
         command.error("error: missing required argument 'name'", { code: 'commander.missingArgument' });
+      if (options.template === 'workflow') return createWorkflowProject(name, options);
       return options.template === 'playground' ? createPlayground(name) : createPipelineFolder(name, options);
     });
 }
@@ -76,14 +80,38 @@ async function copyToolsClient(folderPath: string, language: Language): Promise<
   process.stdout.write(`Created ${files.join(', ')}\nUse it: ${usage}\nGet a key: mandate keys create NAME\n`);
 }
 
+async function createWorkflowProject(folderPath: string, { language }: Options): Promise<void> {
+  if (language !== 'typescript') {
+    throw usageError('The workflow template is only available in TypeScript. Remove --language.', {
+      field: 'language',
+      given: language,
+    });
+  }
+  const folder = path.resolve(expandHome(folderPath));
+  const pipeline = path.basename(folder);
+  requireValidPipelineName(folderPath, pipeline, ' --template workflow');
+  await createEmptyFolder(folder);
+  await fillWorkflowProject(folder, ROOT);
+  const pipelineFile = path.join(folder, 'pipeline.yaml');
+  await writeFile(pipelineFile, setPipelineName(await readFile(pipelineFile, 'utf8'), pipeline));
+  printCreated(folder, 'a Temporal project with an on-call agent, its actions and tests', 'npm install && npm start');
+}
+
 async function createPlayground(folderPath: string): Promise<void> {
   const folder = path.resolve(expandHome(folderPath));
   await createEmptyFolder(folder);
   await fillPlayground(folder, ROOT);
+  printCreated(
+    folder,
+    'a repository with a bug, a local remote, rules and scripted agents',
+    'mandate do "fix the cart total" --check "npm test" --program scripted-agent.mjs --no-sandbox',
+  );
+}
+
+function printCreated(folder: string, contents: string, command: string): void {
   const shown = escapeControls(path.relative('', folder) || '.');
-  process.stdout.write(`Created ${shown}: a repository with a bug, a local remote, rules and scripted agents
-Try it: ${shown === '.' ? '' : `cd ${quotePath(shown)} && `}mandate do "fix the cart total" --check "npm test" --program scripted-agent.mjs --no-sandbox
-`);
+  const changeFolder = shown === '.' ? '' : `cd ${quotePath(shown)} && `;
+  process.stdout.write(`Created ${shown}: ${contents}\nTry it: ${changeFolder}${command}\n`);
 }
 
 async function createPipelineFolder(folderPath: string, { language }: Options): Promise<void> {
@@ -107,7 +135,7 @@ function quotePath(file: string): string {
   return quoteForShell(file.replaceAll(path.sep, '/'));
 }
 
-function requireValidPipelineName(folderArgument: string, name: string): void {
+function requireValidPipelineName(folderArgument: string, name: string, options = ''): void {
   const { error } = Name.safeParse(name);
   if (error === undefined) return;
   const better = name
@@ -118,61 +146,9 @@ function requireValidPipelineName(folderArgument: string, name: string): void {
     field: 'name',
     given: folderArgument,
     ...(better !== '' && {
-      hint: `Try: mandate new ${quotePath(path.join(path.dirname(folderArgument), better))}`,
+      hint: `Try: mandate new ${quotePath(path.join(path.dirname(folderArgument), better))}${options}`,
     }),
   });
-}
-
-const REASONS: Readonly<Partial<Record<string, string>>> = {
-  ENOENT: 'the file system does not support new folders',
-  EACCES: 'permission denied',
-  EPERM: 'permission denied',
-  EROFS: 'the file system is read-only',
-  EEXIST: 'a file has the name of the new folder',
-  ENOTDIR: 'part of the path is a file',
-  ENOSPC: 'the disk is full',
-};
-
-/** Returns the names in a folder, which it creates if necessary. */
-async function openFolder(folder: string): Promise<readonly string[]> {
-  try {
-    await createFolderWithParents(folder);
-    return await readdir(folder);
-  } catch (cause) {
-    const code = String((cause as NodeJS.ErrnoException).code);
-    const message = `Cannot create the folder ${folder}: ${REASONS[code] ?? code}.`;
-    throw new CommandError('NotCreated', message, {
-      cause,
-      hint: 'Choose another folder with: mandate new PATH/NAME',
-    });
-  }
-}
-
-async function createEmptyFolder(folder: string): Promise<void> {
-  if ((await openFolder(folder)).length === 0) return;
-  throw new CommandError(
-    'NotCreated',
-    `The folder ${folder} already has files, so nothing was created. Choose a new or an empty folder.`,
-    {
-      hint: 'Repeat the command with another name.',
-    },
-  );
-}
-
-/**
- * Creates a folder with its parents. Node's recursive mkdir never returns in file systems without new folders, such as
- * /proc.
- */
-async function createFolderWithParents(folder: string): Promise<void> {
-  try {
-    await mkdir(folder);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST' && (await stat(folder)).isDirectory()) return;
-    if (code !== 'ENOENT' || path.dirname(folder) === folder) throw error;
-    await createFolderWithParents(path.dirname(folder));
-    await mkdir(folder);
-  }
 }
 
 async function createNodeFiles(folder: string, pipeline: string, language: Language): Promise<string[]> {

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { git } from '../git/git.ts';
+import { git } from '../../git/git.ts';
 
 /** The files of a playground, and their sources in the package. */
 const FILES: Readonly<Record<string, string>> = {

@@ -1,0 +1,16 @@
+import { appendFile } from 'node:fs/promises';
+import { defineKind } from 'mandate/kinds';
+import { z } from 'zod';
+
+export const kind = defineKind({
+  description: 'Adds servers to a cluster.',
+  target: z.strictObject({ cluster: z.string() }),
+  payload: z.strictObject({ count: z.int().min(1).max(10) }),
+  undo: 'yes',
+  summarize: ({ cluster }, { count }) => `Add ${count} ${count === 1 ? 'server' : 'servers'} to ${cluster}`,
+  // Mandate calls this at most once, after approval. The file stands in for your cloud's API.
+  async execute({ target, payload }) {
+    await appendFile(process.env.CLOUD_LOG ?? 'cloud.log', `${target.cluster}: added ${payload.count}\n`);
+    return { happened: { added: payload.count } };
+  },
+});

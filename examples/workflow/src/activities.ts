@@ -1,0 +1,21 @@
+import { OpenAI } from 'openai';
+import { scriptedReply } from './scripted-model.ts';
+
+export type Message = OpenAI.ChatCompletionMessageParam;
+export type Reply = OpenAI.ChatCompletionMessage;
+
+export async function callModel(messages: Message[], functions: OpenAI.FunctionDefinition[]): Promise<Reply> {
+  const { MODEL_URL, MODEL_NAME = 'default', MODEL_API_KEY = 'none' } = process.env;
+  if (!MODEL_URL) return scriptedReply(messages, functions);
+
+  // Temporal retries a failed call, so give up before the activity's timeout.
+  const openai = new OpenAI({ baseURL: MODEL_URL, apiKey: MODEL_API_KEY, timeout: 110_000, maxRetries: 0 });
+  const tools = functions.map((each) => ({ type: 'function' as const, function: each }));
+  const { choices } = await openai.chat.completions.create({ model: MODEL_NAME, messages, tools });
+  return choices[0]!.message;
+}
+
+/** Stands in for your monitoring system. */
+export async function readMetrics(): Promise<object> {
+  return { service: 'checkout', cluster: 'web-4711', servers: 4, cpuPercent: 97 };
+}

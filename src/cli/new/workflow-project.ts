@@ -1,0 +1,54 @@
+import { existsSync } from 'node:fs';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { PROJECT_DATA } from '../project/settings.ts';
+
+interface Manifest {
+  readonly version: string;
+  readonly files: readonly string[];
+  readonly dependencies: Readonly<Record<string, string>>;
+}
+
+// What running an example leaves behind. Its data folder contains keys.
+const LEFTOVER = /^(?:\..*|node_modules|__pycache__|data|package-lock\.json|.*\.(?:log|tgz|db))$/;
+
+/** Fills an empty folder with the workflow template. `root` is the folder of Mandate's package. */
+export async function fillWorkflowProject(folder: string, root: string): Promise<void> {
+  await cp(path.join(root, 'examples', 'workflow'), folder, { recursive: true, filter: isSource });
+  // npm doesn't pack a .gitignore, so the template can't contain it.
+  await writeFile(path.join(folder, '.gitignore'), `node_modules/\n${PROJECT_DATA}/\n*.log\n`);
+
+  const tarball = await packMandate(root, folder);
+  const template = await readManifest(folder);
+  const dependencies = { ...template.dependencies, mandate: `file:${tarball}` };
+  const manifest = { ...template, name: path.basename(folder).toLowerCase(), dependencies };
+  await writeFile(path.join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+}
+
+/**
+ * Packs this installation, because `mandate` on npm is another project. `npm pack` wouldn't work: npm 10 always runs
+ * the `prepare` script, which only a clone has.
+ */
+async function packMandate(root: string, folder: string): Promise<string> {
+  const { create } = await import('tar');
+  const { version, files } = await readManifest(root);
+  const tarball = `mandate-${version}.tgz`;
+  // The container image leaves out some of these.
+  const entries = ['package.json', 'README.md', 'LICENSE', ...files].filter((each) =>
+    existsSync(path.join(root, each)),
+  );
+  const filter = (entry: string): boolean => !entry.startsWith('examples/') || isSource(entry);
+  await create(
+    { file: path.join(folder, tarball), cwd: root, prefix: 'package', gzip: true, portable: true, filter },
+    entries,
+  );
+  return tarball;
+}
+
+function isSource(file: string): boolean {
+  return !LEFTOVER.test(path.basename(file));
+}
+
+async function readManifest(folder: string): Promise<Manifest> {
+  return JSON.parse(await readFile(path.join(folder, 'package.json'), 'utf8')) as Manifest;
+}

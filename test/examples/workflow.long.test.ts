@@ -1,0 +1,196 @@
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { extract } from 'tar';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { built } from '../cli/support/built.ts';
+import { HAS_TERMINAL } from '../cli/support/narrow-terminal.ts';
+import { listProcessesIn } from '../support/processes.ts';
+import { RUNS_REPETITIONS } from '../support/repetitions.ts';
+import { until } from '../support/until.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const EFFECTS = /^web-4711: added 2\ncheckout: posted .*\n$/;
+const REQUEST = /title +Add 2 servers to web-4711.*mandate approve/s;
+
+let folder: string;
+let project: string;
+
+// Unpacks the project's tarball, but borrows the other packages. test/package installs them for real.
+beforeAll(async () => {
+  await built();
+  folder = mkdtempSync(join(tmpdir(), "ana's work "));
+  project = join(folder, 'pager');
+  await execa(join(ROOT, 'bin', 'mandate.js'), ['new', project, '--template', 'workflow']);
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  const modules = join(project, 'node_modules');
+  for (const name of ['mandate', '.bin']) mkdirSync(join(modules, name), { recursive: true });
+  const tarball = JSON.parse(read('package.json')).dependencies.mandate.replace('file:', '');
+  await extract({ file: join(project, tarball), cwd: join(modules, 'mandate'), strip: 1 });
+  symlinkSync('../mandate/bin/mandate.js', join(modules, '.bin', 'mandate'));
+});
+beforeEach(() => {
+  rmSync(join(project, '.mandate-data'), { recursive: true, force: true });
+  writeFileSync(join(project, 'cloud.log'), '');
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const read = (file: string) => readFileSync(join(project, file), 'utf8');
+
+function edit(file: string, before: string, after: string): void {
+  const original = read(file);
+  expect(original).toContain(before);
+  writeFileSync(join(project, file), original.replace(before, after));
+  onTestFinished(() => writeFileSync(join(project, file), original));
+}
+
+function launch([program = '', ...args]: string[], env: Record<string, string> = {}) {
+  const variables = { NO_COLOR: '1', MODE: undefined, ...env };
+  const child = execa(program, args, { cwd: project, env: variables, all: true, reject: false });
+  onTestFinished(() => void child.kill());
+  let printed = '';
+  child.all.on('data', (part: Buffer) => (printed += part.toString()));
+  async function waitFor(pattern: RegExp): Promise<string | undefined> {
+    await until(pattern.source, () => pattern.test(printed) || child.exitCode !== null, 180);
+    expect(printed).toMatch(pattern);
+    return pattern.exec(printed)?.[1];
+  }
+  return { child, waitFor, type: (line: string) => child.stdin.write(`${line}\n`) };
+}
+
+const npm = (...args: string[]) => launch(['npm', ...args]).child;
+const start = (env?: Record<string, string>) => launch(['npm', 'start'], env);
+const waitForNoProcesses = () => until('all processes to exit', () => listProcessesIn(project).length === 0);
+
+it('passes its type check and its tests', async () => {
+  expect(await npm('run', '--silent', 'typecheck')).toMatchObject({ all: '', exitCode: 0 });
+  expect(await npm('test')).toMatchObject({ all: expect.stringContaining('4 passed (4)'), exitCode: 0 });
+});
+
+it('continues on a new worker after kill -9, on its own server, and leaves no process behind', async () => {
+  const others = { TEMPORAL_ADDRESS: '?', MANDATE_URL: '?', MANDATE_TOKEN: '?', MANDATE_DATA: join(folder, 'other') };
+  const { child, waitFor, type } = start({ ...others, DATABASE_URL: 'mysql:shop' });
+  await waitFor(/Mandate UI +http.*\nTemporal UI +http/);
+  type('approve');
+  await waitFor(REQUEST);
+
+  process.kill(Number(await waitFor(/your worker \(process (\d+)/)), 'SIGKILL');
+  await waitFor(/Restarted your worker/);
+  type('approve');
+
+  await waitFor(/of pager completed.*I added 2 servers to web-4711 and posted a status/s);
+  expect(await child).toMatchObject({ exitCode: 0, all: expect.stringMatching(/\[client] Run .*: completed/) });
+  expect(read('cloud.log')).toMatch(EFFECTS);
+  expect(readdirSync(folder)).not.toContain('other');
+  await waitForNoProcesses();
+});
+
+describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
+  it('fails its replay test after a nondeterministic change, until the run is recorded again', async () => {
+    edit('src/workflows.ts', 'const actions =', 'await readMetrics(); const actions =');
+
+    expect(await npm('test', 'replay')).toMatchObject({ exitCode: 1, all: expect.stringMatching(/nondeterminism/i) });
+    expect(await npm('run', 'record')).toMatchObject({ exitCode: 0 });
+    expect(await npm('test', 'replay')).toMatchObject({ exitCode: 0 });
+  });
+
+  it('refuses a second start, and continues its run after Mandate was killed', async () => {
+    const first = start();
+    first.type('approve');
+    await first.waitFor(REQUEST);
+    expect(await start().child).toMatchObject({ exitCode: 1, all: expect.stringContaining('already running') });
+
+    process.kill(JSON.parse(read('.mandate-data/dev.json')).pid, 'SIGKILL');
+    await waitForNoProcesses();
+    const second = start();
+    second.type('approve');
+
+    expect(await second.child).toMatchObject({ exitCode: 0, all: expect.not.stringContaining('[client]') });
+    expect(read('cloud.log')).toMatch(EFFECTS);
+  });
+
+  it.runIf(HAS_TERMINAL)('keeps the web UIs open in a terminal until Ctrl-C', async () => {
+    const { child, waitFor, type } = launch(['script', '-qec', 'stty cols 200 rows 50; exec npm start', '/dev/null']);
+    await waitFor(/mandate approve/);
+    type('y');
+    await waitFor(REQUEST);
+    type('reject because it costs too much');
+    await waitFor(/I didn't add any servers.*until you press Ctrl-C/s);
+    expect(await fetch((await waitFor(/Temporal UI +(\S+)/)) ?? '')).toMatchObject({ status: 200 });
+
+    child.stdin.write('\u0003');
+
+    expect(await child).toMatchObject({ exitCode: 0 });
+    expect(read('cloud.log')).toBe('');
+    await waitForNoProcesses();
+  });
+
+  it("follows the run of a client that doesn't wait, and exits with its failure", async () => {
+    edit('src/client.ts', 'workflow.execute', 'workflow.start');
+    const { child, type } = start();
+
+    type('reject because the plan is wrong');
+
+    expect(await child).toMatchObject({ failed: true, all: expect.stringContaining('the plan is wrong') });
+  });
+
+  it.each(['worker', 'client'])('shows the error of a broken %s, and stops', async (name) => {
+    edit(`src/${name}.ts`, 'const ', 'misspelt(); const ');
+
+    const { all, exitCode } = await start().child;
+
+    expect(all).toMatch(new RegExp(`misspelt is not defined.*Your ${name} exited with code 1`, 's'));
+    expect(exitCode).toBe(1);
+    await waitForNoProcesses();
+  });
+
+  it("answers each mistake of the model at MODEL_URL, and accepts an ID once it's been read", async () => {
+    const scaling = JSON.stringify({ target: { cluster: 'web-4711' }, payload: { count: 3 } });
+    const script = [
+      ['add_servers', scaling],
+      'I will add servers.',
+      ['add_servers', '{"target":'],
+      ['add_servers', 'null'],
+      ['add_servers', scaling],
+      ['read_metrics', ''],
+      ['add_servers', scaling],
+      'Done.',
+    ];
+    const results: unknown[] = [];
+    const model = createServer((request, response) => {
+      void json(request).then((body) => {
+        const last = (body as { messages: { role: string; content: string }[] }).messages.at(-1);
+        if (last?.role === 'tool') results.push(JSON.parse(last.content));
+        const step = script.shift() ?? '';
+        const call = { id: 'call', type: 'function', function: { name: step[0], arguments: step[1] } };
+        const message = {
+          role: 'assistant',
+          ...(typeof step === 'string' ? { content: step } : { tool_calls: [call] }),
+        };
+        return response.setHeader('content-type', 'application/json').end(JSON.stringify({ choices: [{ message }] }));
+      });
+    });
+    await once(model.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void model.close());
+
+    const { child, type } = start({ MODEL_URL: `http://127.0.0.1:${(model.address() as AddressInfo).port}/v1` });
+    type('approve\napprove');
+
+    expect(await child).toMatchObject({ exitCode: 0 });
+    expect(results).toMatchObject([
+      "You can't call add_servers now.",
+      'The arguments must be valid JSON.',
+      { outcome: 'refused' },
+      { outcome: 'refused', reason: expect.stringContaining('web-4711') },
+      { cluster: 'web-4711' },
+      { outcome: 'completed' },
+    ]);
+    expect(read('cloud.log')).toBe('web-4711: added 3\n');
+  });
+});
