@@ -6,6 +6,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { readNamedValue } from '../policy/approval/edit-paths.ts';
 import { joinWarnings } from '../policy/approval/warnings.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { listApproverSets, type LineApprovers, type LineTerms } from '../judge/terms.ts';
@@ -131,7 +132,7 @@ export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuest
 
 /** If an approver could change order 7 to 8, order 8 would run under the key of 7, and then again under its own. */
 function isKey({ key, input }: ToolCall, name: string): boolean {
-  const value = input[name];
+  const value = readNamedValue(input, name);
   return (typeof value === 'string' || typeof value === 'number') && String(value) === key;
 }
 

@@ -48,7 +48,14 @@ function intersectEditable(all: readonly LineTerms[]): string[] | undefined {
   const [first, ...others] = all.flatMap(({ editable }) => (editable === undefined ? [] : [editable]));
   if (first === undefined || all.length === 1) return first;
   const isSilent = others.length + 1 < all.length;
-  return first.filter((name) => !isSilent && others.every((names) => names.includes(name))).toSorted();
+  if (isSilent) return [];
+  const lists = [first, ...others];
+  return [...new Set(lists.flat())].filter((name) => lists.every((names) => coversPath(names, name))).toSorted();
+}
+
+/** Returns whether a list has a path such as `fields.stage`, or a value that contains it, such as `fields`. */
+export function coversPath(names: readonly string[], path: string): boolean {
+  return names.some((name) => `${path}.`.startsWith(`${name}.`));
 }
 
 /** Sorts sets, and drops each that is met whenever another one is. */

@@ -6,7 +6,7 @@ import { omitUndefined } from '../values/omit-undefined.ts';
 import { ownValue } from '../values/own-value.ts';
 import type { RowDecision } from '../contract/request-table.ts';
 import type { RequestState } from './approval/request-state.ts';
-import { listValidVotes, TAKEN_BACK, takesBack, type ApprovalState } from './approval/state.ts';
+import { getAppliedEdits, listValidVotes, TAKEN_BACK, takesBack, type ApprovalState } from './approval/state.ts';
 import { findChanges } from './call/call-request.ts';
 import { redactSecrets, redactSecretsIn } from '../values/secrets.ts';
 
@@ -23,7 +23,8 @@ export function listDecisions(state: RequestState | undefined): RowDecision[] {
   let payload = action.payload;
 
   const accepted = approval.accepted.map(({ decision, atMs }, index): RowDecision => {
-    const { by, verdict, decisionId, reason, edits } = decision;
+    const { by, verdict, decisionId, reason } = decision;
+    const edits = getAppliedEdits(approval.accepted[index]);
     const at = new Date(atMs).toISOString();
     // A restore gives the votes new ids.
     const vote = [...unlisted].find((each) => [decisionId, `${by}/${at}`].includes(each.decisionId));

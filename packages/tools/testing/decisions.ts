@@ -95,6 +95,9 @@ function checkEdits(state: State, action: Action, edited: JsonObject): void {
   const changed = Object.keys(findChanges(getArguments(action), edited) ?? {});
   for (const name of changed) {
     const value = call.input[name];
+    const [outer = ''] = name.split('.');
+    if (value === undefined && Object.hasOwn(call.input, outer))
+      throw new Error(`Cannot approve: the fake doesn't support paths such as ${name}. Pass all of ${outer}.`);
     if (typeof value !== 'object' && call.key !== undefined && String(value) === call.key)
       throw new Error(`Cannot approve: ${name} is the key of ${call.tool}, so approvers cannot edit it.`);
   }

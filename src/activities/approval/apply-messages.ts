@@ -4,6 +4,7 @@ import type { JudgedMessages, JudgeInput } from '../../contract/approval/request
 import type { DecisionAnswer, EditAdmission } from '../../contract/approval/request.ts';
 import type { Approver } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import { tryExpandEdits } from '../../policy/approval/edit-paths.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import type { GlobalStop } from '../../contract/global-stop.ts';
@@ -133,7 +134,8 @@ function listObjectors(
   // Someone who approves 90 instead of 900 objects to the 900. An edit that was merely repeated changes nothing.
   const { verdict, edits } = message.wire;
   const isInvalidEdit = answer.outcome === 'Invalid' && edits !== undefined && question !== undefined;
-  const wantsChange = isInvalidEdit && findChanges(question.approval.action.payload, edits) !== undefined;
+  const payload = question?.approval.action.payload ?? {};
+  const wantsChange = isInvalidEdit && findChanges(payload, tryExpandEdits(payload, edits)) !== undefined;
   return verdict === 'reject' || wantsChange ? [message.verified.by] : [];
 }
 

@@ -2,7 +2,7 @@ import { Context } from '@temporalio/activity';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Edits } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
-import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded } from '../../policy/approval/state.ts';
@@ -34,7 +34,7 @@ export async function findEarlierRejections(
   if (subject?.run === undefined || approval === undefined || isEnded(approval)) return new Map();
   const edited = edits.flatMap((each) => {
     try {
-      return [digestOf(applyEditsToPayload(approval.action, each))];
+      return [digestOf(previewEditedAction(approval.action, each))];
     } catch {
       // An edit without a digest is refused when it is judged.
       return [];

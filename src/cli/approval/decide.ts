@@ -20,7 +20,7 @@ import {
   type RequestSnapshot,
   unacceptedDecisionText,
 } from './decision-text.ts';
-import { previewEdit, parseEditOptions, addEditOption, refuseDecimalCents } from './edits.ts';
+import { previewEdit, parseEditOptions, addEditOption, refuseDecimalCents, splitEditOptions } from './edits.ts';
 import { resolveId } from '../ids.ts';
 
 interface DecideOptions {
@@ -41,7 +41,7 @@ const NOTES =
 export function addApproveCommand(program: Command): void {
   addEditOption(
     addDecisionCommand(program, 'approve', 'approve a request'),
-    "amounts are in the tool's unit, such as cents; the value of a text field is read as JSON only if it starts with a quote, bracket or brace",
+    "the field can be a path, such as fields.stage; amounts are in the tool's unit, such as cents",
   )
     .option(
       '--session',
@@ -100,13 +100,13 @@ async function runDecision(
   const { changes, group, session = false, json = false } = options;
   const reason = verdict === 'reject' ? readRejectionReason(options) : options.reason;
   // Reports invalid options before connecting.
-  const typed = parseEditOptions(options.edit);
+  const hasEdits = splitEditOptions(options.edit).length > 0;
   const decider = createDeciderFromOptions(options.as);
   const requestId = await resolveId(typedId, 'request', 'change');
   const notFound = `Request ${quoteInvalidValue(requestId)} not found`;
   const { after, editSentences, digest, edited, by, decided, isAlone } = await withMandate(
     async (mandate, { source }) => {
-      const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
+      const needed = hasEdits || changes !== undefined || session || (decider.hasToken && options.digest === undefined);
       const item = needed ? await mandate.request(requestId) : undefined;
       if (changes !== undefined && item !== undefined) requireRounds(item);
       refuseDecimalCents(options.edit, item?.inCents);

@@ -3,10 +3,10 @@ import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { DisplayedCall } from '../../contract/call/call-display.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
+import { readNamedValue } from '../../policy/approval/edit-paths.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
 import { readRefusedEdit } from '../../policy/legacy-sentences.ts';
-import { ownValue } from '../../values/own-value.ts';
 import { ensureEndPunctuation, escapeControls } from '../../values/plain-text.ts';
 import { localizeTimes } from '../times.ts';
 
@@ -72,7 +72,7 @@ export function listEditSentences(
       return shown.map(({ path, label, text }) =>
         describeEdit(label, before.call?.values.find((old) => old.path === path)?.text, text),
       );
-    const old = ownValue(before.item.action.payload, field);
+    const old = readNamedValue(before.item.action.payload, field);
     const unit = before.item.inCents?.includes(field) === true ? " (in the currency's smallest unit)" : '';
     return describeEdit(field, old === undefined ? undefined : JSON.stringify(old), JSON.stringify(value) + unit);
   });

@@ -1,12 +1,15 @@
 import type { Command } from 'commander';
-import { ownValue } from '../../values/own-value.ts';
+import { readEditPath, readNamedValue, resolveEditPath } from '../../policy/approval/edit-paths.ts';
+import { isRecord } from '../../values/own-value.ts';
 import type { Action } from '../../contract/action.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
-import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { escapeControls, quoteInvalidValue } from '../../values/plain-text.ts';
 import { explainCents } from '../../values/typed-money.ts';
+import { normalizeTyped, parseTypedNumber, type Typed } from '../../values/typed-number.ts';
+import { findRecipientList, isSimpleList, parseTypedBoolean, parseTypedList } from '../../values/typed-value.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 
@@ -21,15 +24,27 @@ export function addEditOption(command: Command, format: string): Command {
 }
 
 /**
- * Returns the changed fields with their new values, or undefined without changes. Valid JSON is read as JSON. Fields
- * that are text in `payload` stay text, unless the value starts with a quote, a bracket or a brace.
+ * Returns the changed fields with their new values, or undefined without changes. Valid JSON is read as JSON, and
+ * anything else as the type of the value in `payload`. Text is only replaced by JSON that starts with a quote, a bracket
+ * or a brace.
  */
 export function parseEditOptions(
   editOptions: readonly string[] = [],
   payload: JsonObject = {},
 ): JsonObject | undefined {
   if (editOptions.length === 0) return undefined;
-  const edits = editOptions.map((text) => parseEditOption(text, payload));
+  const edits = splitEditOptions(editOptions).map(([field, text]) => {
+    const parsed = parseFieldValue(field, text, payload);
+    if ('value' in parsed) return [field, parsed.value];
+    throw usageError(`--edit ${escapeControls(field)}: ${parsed.problem}`, { field: 'edit', given: text });
+  });
+  // fromEntries also works for a field named __proto__.
+  return Object.fromEntries(edits) as JsonObject;
+}
+
+/** Returns each option's field and text. */
+export function splitEditOptions(editOptions: readonly string[] = []): [string, string][] {
+  const edits = editOptions.map(splitEditOption);
   const names = edits.map(([name]) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);
   if (twice !== undefined)
@@ -37,8 +52,7 @@ export function parseEditOptions(
       field: 'edit',
       given: twice,
     });
-  // fromEntries also works for a field named __proto__.
-  return Object.fromEntries(edits) as JsonObject;
+  return edits;
 }
 
 /** Refuses `amount=100.00` for a tool that counts cents. Mandate would get the number 100, and the tool would pay 1.00. */
@@ -46,7 +60,7 @@ export function refuseDecimalCents(editOptions: readonly string[] = [], inCents:
   for (const text of editOptions) {
     const field = text.slice(0, text.indexOf('='));
     const value = text.slice(field.length + 1).trim();
-    if (!inCents.includes(field) || !/^-?\d+\.0+$/.test(value)) continue;
+    if (!inCents.includes(field) || !/\d[.,](?:0+|-+)$/.test(normalizeTyped(value))) continue;
     throw usageError(`--edit ${escapeControls(field)}: ${value} has decimals. ${explainCents(undefined)}`, {
       field: 'edit',
       given: text,
@@ -67,14 +81,14 @@ interface Change {
 }
 
 export function previewEdit(action: Action, edits: JsonObject): Edit {
-  const edited = applyEditsToPayload(action, edits);
+  const edited = previewEditedAction(action, edits);
   const changes = Object.fromEntries(
-    Object.entries(edits).map(([field, after]) => [field, { before: ownValue(action.payload, field), after }]),
+    Object.entries(edits).map(([field, after]) => [field, { before: readNamedValue(action.payload, field), after }]),
   );
   return { digest: digestOf(edited), action: edited, changes };
 }
 
-function parseEditOption(text: string, payload: JsonObject): [string, unknown] {
+function splitEditOption(text: string): [string, string] {
   const at = text.indexOf('=');
   const field = text.slice(0, Math.max(at, 0));
   if (field.trim() === '')
@@ -82,23 +96,40 @@ function parseEditOption(text: string, payload: JsonObject): [string, unknown] {
       `--edit ${quoteInvalidValue(text)} is not a change. Use FIELD=VALUE, for example: --edit title="Good morning"`,
       { field: 'edit', given: text },
     );
-  const value = text.slice(at + 1);
-  if (typeof payload[field] === 'string' && !BEGINS_AS_JSON.test(value)) return [field, value];
-  return [field, parseFieldValue(field, value)];
+  return [field, text.slice(at + 1)];
 }
 
-function parseFieldValue(field: string, text: string): unknown {
+function parseFieldValue(field: string, text: string, payload: JsonObject): Typed<unknown> {
+  const found = resolveEditPath(payload, field);
+  const path = 'path' in found ? found.path : [field];
+  const before =
+    readEditPath(payload, path) ?? findRecipientList(path.at(-1) ?? '', readEditPath(payload, path.slice(0, -1)));
+  if (typeof before === 'string' && !BEGINS_AS_JSON.test(text)) return { value: text };
+  // `52.000` is ambiguous, but scripts may rely on it being JSON for a top-level field.
+  if (typeof before === 'number' && path.length > 1 && /^\s*-?\d+\.\d{3}\s*$/.test(text))
+    return parseTypedNumber(text, before);
   try {
-    return parseStrictJsonInput(text);
+    return { value: parseStrictJsonInput(text) };
   } catch (error) {
     if (!(error instanceof InvalidJson)) throw error;
-    // A typing error must not turn JSON into text.
     const isJson = error.cause === undefined;
-    if (!isJson && !BEGINS_AS_JSON.test(text)) return text;
-    throw usageError(`--edit ${field}: ${isJson ? '' : 'invalid JSON: '}${error.message}.`, {
-      field: 'edit',
-      given: text,
-      cause: error,
-    });
+    if (isJson) return { problem: `${error.message}.` };
+    if (typeof before === 'string') return { value: text };
+    // A typing error must not turn JSON into text.
+    return BEGINS_AS_JSON.test(text) ? { problem: `invalid JSON: ${error.message}.` } : parseLike(before, text);
   }
+}
+
+function parseLike(before: Json | undefined, text: string): Typed<unknown> {
+  if (typeof before === 'number') return parseTypedNumber(text, before);
+  if (typeof before === 'boolean') return parseTypedBoolean(text);
+  if (isRecord(before))
+    return { problem: 'This is a record. Edit one of its fields by path, or give the record as JSON.' };
+  if (!Array.isArray(before)) return { value: text };
+  if (!isSimpleList(before)) return { problem: 'Give this list as JSON, or edit one of its items by path.' };
+  const parsed = parseTypedList(text, before);
+  const maySplit = !text.includes('\n') && 'value' in parsed && parsed.value.some((item) => /[,;]/.test(String(item)));
+  return maySplit
+    ? { problem: `${quoteInvalidValue(text)} could be one item or several. Use JSON, like ["a", "b"].` }
+    : parsed;
 }

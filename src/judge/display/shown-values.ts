@@ -28,9 +28,9 @@ export function listArgumentRows(
   { zone, editable = [] }: { readonly zone?: string | undefined; readonly editable?: readonly string[] } = {},
 ): ShownValue[] {
   const named = show.filter((field) => !isFact(field)).map((field) => toRow(field, values, zone));
-  const isEditable = (path: string): boolean => editable.includes(path.split('.')[1] ?? '');
+  const isEditable = (path: string): boolean => editable.some((name) => name.split('.')[0] === path.split('.')[1]);
   const shown = named.flatMap(({ path = '', field }) => [
-    // An approver edits a whole argument, so one that is only partly shown keeps its own row.
+    // The fields for editing are in an argument's own row, so one that is only partly shown keeps that row.
     ...(path.split('.').length > 2 && isEditable(path) ? [] : [path]),
     ...(field && formatField(field, values, zone) !== undefined && findCurrency(field, values)
       ? [field.currency ?? '']

@@ -11,13 +11,14 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
 import { nextReminderMs, nextDueMs, advanceRequest, eligibleApproversWithoutVote } from './deadline.ts';
 import { cancelRequest, completeDecision, applyDecision, supersedeRequest, type DecisionResult } from './decide.ts';
+import { redactEditsByPath } from './edit-paths.ts';
 import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
 import { objectionSuffix } from './objection.ts';
 import { hasQuorum } from './quorum.ts';
 import { compareApprovers, listDeciders } from './replace-approvers.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
-import { currentApprovers, isEnded, TAKEN_BACK, type ApprovalState, type Vote } from './state.ts';
+import { getAppliedEdits, currentApprovers, isEnded, TAKEN_BACK, type ApprovalState, type Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
 import { describeStatusToApprover } from '../notification/request-progress.ts';
 import { NO_REASON } from '../pause.ts';
@@ -321,7 +322,8 @@ export class ApprovalLifecycle {
     const edited = after.digest !== before.digest;
     if (edited) {
       this.question = { ...this.question, nonDelegable: admitted?.ok === true ? admitted.nonDelegable : [] };
-      const changed = { from: before.digest, to: after.digest, edits: edits ?? {}, action: after.action };
+      const applied = getAppliedEdits(after.accepted.at(-1)) ?? {};
+      const changed = { from: before.digest, to: after.digest, edits: applied, action: after.action };
       const { summary } = context;
       this.addFact('approval.edited', {
         by,
@@ -330,6 +332,7 @@ export class ApprovalLifecycle {
         ...(summary !== undefined && { context: { summary } }),
       });
     }
+    const recorded = edits === undefined ? wire : { ...wire, edits: redactEditsByPath(before.action.payload, edits) };
     this.addFact('approval.decision', {
       by,
       verdict,
@@ -339,7 +342,7 @@ export class ApprovalLifecycle {
       at: toTime(vote.atMs),
       provenBy: { ...provenBy },
       // Contains everything that is needed to verify the signature without the database.
-      ...(provenBy.kind === 'token' && { proof, proven: { ...toSignableDecision(this.asker.requestId, wire) } }),
+      ...(provenBy.kind === 'token' && { proof, proven: { ...toSignableDecision(this.asker.requestId, recorded) } }),
       ...omitUndefined({ reason, group }),
       ...(after.digests.length === 1 ? {} : { digests: [...after.digests] }),
     });

@@ -6,6 +6,7 @@ import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { advanceRequest } from './deadline.ts';
+import { expandEdits, isEditableName, tryExpandEdits } from './edit-paths.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
 import {
@@ -120,9 +121,11 @@ function judgeParsedDecision(
   }
   const place = findVoteGroup(state, decision);
   if ('outcome' in place) return { state, answer: place };
-  const edited = applyEdits(state, decision, checkEditedAction);
+  const permitted = expandPermittedEdits(state, decision);
+  if ('outcome' in permitted) return { state, answer: permitted };
+  const edited = applyEdits(state, permitted.expanded, checkEditedAction);
   if ('outcome' in edited) return { state, answer: edited };
-  return { state: applyVote(edited, decision, place.group), answer: { outcome: 'accepted' } };
+  return { state: applyVote(edited, decision, place.group, permitted.expanded), answer: { outcome: 'accepted' } };
 }
 
 /** Returns the group that a vote counts for, if any, or a refusal. */
@@ -149,20 +152,29 @@ function findVoteGroup(
   return refuseInvalidDecision(`group: is missing; choose one of the person's groups that are asked: ${listed}`);
 }
 
-/** Returns the request with the edited action and without votes. Returns it unchanged if the digest stays the same. */
-function applyEdits(
+function expandPermittedEdits(
   state: ApprovalState,
   { edits = {} }: Decision,
-  checkEditedAction: (action: Action) => Admission,
-): RefusedDecision | ApprovalState {
+): RefusedDecision | { readonly expanded: Edits } {
   const { editable } = state.terms;
-  const fixed = Object.keys(edits).filter((field) => !editable.includes(field));
+  const { payload } = state.action;
+  const fixed = Object.keys(edits).filter((field) => !isEditableName(payload, field, editable));
   if (fixed.length > 0) {
     const allowed = editable.map((field) => JSON.stringify(field)).join(', ') || 'none';
     const given = fixed.map((field) => JSON.stringify(field)).join(', ');
     return refuseInvalidDecision(`edits: ${given} cannot be edited; editable fields: ${allowed}`);
   }
-  const action = applyEditsToPayload(state.action, edits);
+  const result = expandEdits(payload, edits);
+  return 'problem' in result ? refuseInvalidDecision(`edits: ${result.problem}`) : result;
+}
+
+/** Returns the request with the edited action and without votes. Returns it unchanged if the digest stays the same. */
+function applyEdits(
+  state: ApprovalState,
+  expanded: Edits,
+  checkEditedAction: (action: Action) => Admission,
+): RefusedDecision | ApprovalState {
+  const action = applyEditsToPayload(state.action, expanded);
   const digest = digestOf(action);
   if (digest === state.digest) return state;
   const admission = checkEditedAction(action);
@@ -174,6 +186,12 @@ function applyEdits(
   return { ...state, action, digest, digests, approvals: [], rejections: [] };
 }
 
+/** Returns the action that a decision's edits would create, if they're accepted. */
+export function previewEditedAction(action: Action, edits: Edits): Action {
+  return applyEditsToPayload(action, tryExpandEdits(action.payload, edits));
+}
+
+/** Replaces top-level values. */
 export function applyEditsToPayload(action: Action, edits: Edits): Action {
   // `fromEntries` also creates a member named `__proto__` as an own property.
   const payload = Object.fromEntries([...Object.entries(action.payload), ...Object.entries(edits)]);
@@ -181,11 +199,17 @@ export function applyEditsToPayload(action: Action, edits: Edits): Action {
 }
 
 /** Counts a vote, and ends the request if the vote decides it. */
-function applyVote(state: ApprovalState, decision: Decision, group: string | undefined): ApprovalState {
-  const { by, decisionId, verdict, reason, despite } = decision;
+function applyVote(
+  state: ApprovalState,
+  decision: Decision,
+  group: string | undefined,
+  expanded: Edits,
+): ApprovalState {
+  const { by, decisionId, verdict, reason, despite, edits = {} } = decision;
   const atMs = state.clockMs;
   const vote: Vote = { by, decisionId, ...omitUndefined({ reason, group, despite }), atMs };
-  const accepted = [...state.accepted, { decision, atMs }];
+  const hasPaths = Object.keys(edits).some((name) => !Object.hasOwn(expanded, name));
+  const accepted = [...state.accepted, { decision, atMs, ...(hasPaths && { expanded }) }];
   if (verdict === 'approve') {
     const approved = { ...state, accepted, approvals: [...state.approvals, vote] };
     return hasQuorum(approved) ? endOpenRequest(approved, 'approved') : approved;

@@ -7,6 +7,7 @@ import { factRows } from '../call/fact-rows.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../../values/plain-text.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
+import { isEditableName, readNamedValue } from './edit-paths.ts';
 import type { Needs } from './quorum.ts';
 import { listNamedFiles } from './request-files.ts';
 import { findActionReversibility } from './request-undo.ts';
@@ -98,8 +99,11 @@ function codingAgentCallRequestRows(
 /** `--edit` takes the tool's unit, which a formatted amount hides. */
 function centsText(path: string, item: InboxItem, shown: DisplayedCall | undefined): string {
   const text = shown?.values.find((value) => value.path === path)?.text;
-  const raw = item.action.payload[path];
-  const hasExample = item.editable.includes(path) && typeof raw === 'number' && text?.startsWith(`${raw} (`) === false;
+  const raw = readNamedValue(item.action.payload, path);
+  const hasExample =
+    isEditableName(item.action.payload, path, item.editable) &&
+    typeof raw === 'number' &&
+    text?.startsWith(`${raw} (`) === false;
   return escapeControls(hasExample ? `${path} (--edit ${path}=${raw} means ${text})` : path);
 }
 

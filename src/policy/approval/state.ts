@@ -50,6 +50,13 @@ export interface Vote {
 export interface AcceptedDecision {
   readonly decision: Decision;
   readonly atMs: number;
+  /** Its edits as top-level values, if any of them had a path. Up to 0.5.0, every name was a top-level one. */
+  readonly expanded?: NonNullable<Decision['edits']>;
+}
+
+/** Returns the top-level values that a decision has replaced. */
+export function getAppliedEdits(accepted: AcceptedDecision | undefined): Decision['edits'] {
+  return accepted?.expanded ?? accepted?.decision.edits;
 }
 
 /** The start of the reason of a rejection that takes an approval back. */

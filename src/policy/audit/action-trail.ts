@@ -4,7 +4,8 @@ import type { Edits } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { isRedacted } from '../../values/secrets.ts';
-import { applyEditsToPayload } from '../approval/decide.ts';
+import { applyEditsToPayload, previewEditedAction } from '../approval/decide.ts';
+import { tryExpandEdits } from '../approval/edit-paths.ts';
 import { isContentErased } from '../ledger-content.ts';
 
 /** `changed`: the entries contradict each other. The others mean that the action can't be compared with its digest. */
@@ -20,7 +21,7 @@ export interface ActionTrail {
   /** Kept while approvers can still edit it. */
   readonly action?: Action | undefined;
   /** Set between an edit and the decision that made it. */
-  readonly edit?: { readonly from: string; readonly edits: Edits } | undefined;
+  readonly edit?: { readonly from: string; readonly before: Action | undefined; readonly edits: Edits } | undefined;
   readonly fault?: TrailFault | undefined;
   readonly hasEnded?: boolean;
   /** The request whose approval this action reuses. */
@@ -60,7 +61,7 @@ export function followTrail(trail: ActionTrail | undefined, entry: LedgerEntry):
       const isResult = (): boolean =>
         before !== undefined && digestOf(applyEditsToPayload(before, edits)) === to && digestOf(action) === to;
       const fault = check(isResult, before === undefined ? 'changed' : unlessRedacted);
-      return { ...trail, digest: to, action, edit: { from, edits }, fault };
+      return { ...trail, digest: to, action, edit: { from, before, edits }, fault };
     }
     case 'approval.decision':
       return { ...trail, edit: undefined, fault: check(hasSameDigest) };
@@ -90,12 +91,17 @@ function explainOtherAction({ hasEnded }: ActionTrail): TrailFault {
 
 /** Returns whether a decision was signed for the action that its approver saw, and for the edit that it made. */
 export function isSignedFor({ digest, action, edit }: ActionTrail, proven: ProvenDecision): boolean {
-  if (edit !== undefined) return proven.digest === edit.from && digestOf(proven.edits ?? {}) === digestOf(edit.edits);
+  if (edit !== undefined) {
+    // The entry has top-level values. Up to 0.5.0, a signed name such as `fields.stage` was a top-level one too.
+    const signed = proven.edits ?? {};
+    const meanings = [signed, tryExpandEdits(edit.before?.payload ?? {}, signed)];
+    return proven.digest === edit.from && meanings.some((each) => digestOf(each) === digestOf(edit.edits));
+  }
   if (proven.digest !== digest) return false;
   // An edit that changes nothing gets no entry.
   return (
     proven.edits === undefined ||
-    (action !== undefined && digestOf(applyEditsToPayload(action, proven.edits)) === digest)
+    (action !== undefined && digestOf(previewEditedAction(action, proven.edits)) === digest)
   );
 }
 

@@ -1,3 +1,4 @@
+import { coversPath } from '../../judge/terms.ts';
 import { listOpenSets } from '../approval/sets.ts';
 import type { CallRequest } from './call-request.ts';
 import type { CallQuestion } from './call-state.ts';
@@ -8,7 +9,7 @@ type Terms = Pick<CallQuestion, 'approvers' | 'rule' | 'sets' | 'editable'>;
 export function meetsTerms({ draft, question }: CallRequest, needed: Terms): boolean {
   const asked = draft.call.question;
   const isOpen = draft.status === 'pending';
-  if (isOpen && !(asked.editable ?? []).every((name) => needed.editable?.includes(name))) return false;
+  if (isOpen && !(asked.editable ?? []).every((name) => coversPath(needed.editable ?? [], name))) return false;
   if (asksEnough(asked, needed)) return true;
   const voters = isOpen ? [] : (question?.approval.approvals.map(({ by }) => ({ id: by })) ?? []);
   if (needed.sets !== undefined)

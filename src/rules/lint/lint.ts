@@ -137,7 +137,7 @@ function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
   const named = [
     ...[line.when, ...listBudgetExpressions(line)].flatMap(readArguments),
     ...shown.flatMap((name) => /^input\.([^.]+)/.exec(name)?.[1] ?? []),
-    ...(line.terms?.editable ?? []),
+    ...(line.terms?.editable ?? []).flatMap((name) => (seen.includes(name) ? name : name.split('.', 1))),
   ];
   return [...new Set(named)].flatMap((name) => {
     const meant = findMeant(name, seen);

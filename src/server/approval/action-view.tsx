@@ -1,12 +1,14 @@
 import type { Action } from '../../contract/action.ts';
 import { readPlanText } from '../../contract/agent/plan.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { isWithinPath, type EditPath } from '../../policy/approval/edit-paths.ts';
 import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
 import { toLabel } from '../../values/label.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Diff } from './diff.tsx';
-import { ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
+import type { EditField } from './edit-fields.ts';
+import { EditableValue, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import { listArgumentRows, type ShownValue } from '../../judge/display/shown-values.ts';
@@ -40,7 +42,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
   if (typeof text === 'string') {
     return (
       <Quote who={createCaption(wish)}>
-        <ValueWithOptionalEditField name={textName} edits={edits}>
+        <EditableValue path={[textName]} edits={edits}>
           {isMarkdown ? (
             <Markdown text={text} />
           ) : (
@@ -48,7 +50,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
               <Paragraphs text={text} />
             </CollapsibleText>
           )}
-        </ValueWithOptionalEditField>
+        </EditableValue>
         <RemainingMembers target={target} payload={omitMember(payload, textName)} edits={edits} />
       </Quote>
     );
@@ -57,11 +59,11 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
   if (typeof command === 'string') {
     return (
       <Quote who={createCaption('wants to run')} look="command">
-        <ValueWithOptionalEditField name="command" edits={edits}>
+        <EditableValue path={['command']} edits={edits}>
           <pre>
             <code>{escapeNonAscii(command)}</code>
           </pre>
-        </ValueWithOptionalEditField>
+        </EditableValue>
         <RemainingMembers target={target} payload={omitMember(payload, 'command')} edits={edits} />
       </Quote>
     );
@@ -71,9 +73,9 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
     return (
       <Quote who={createCaption('wants to change')}>
         <RemainingMembers target={target} payload={omitMember(payload, 'diff')} edits={edits} />
-        <ValueWithOptionalEditField name="diff" edits={edits}>
+        <EditableValue path={['diff']} edits={edits}>
           <Diff files={parseDiff(diff)} name={findFileName(action)} />
-        </ValueWithOptionalEditField>
+        </EditableValue>
       </Quote>
     );
   }
@@ -89,19 +91,30 @@ export function ActionRows({ target, payload, rows, edits }: Where & { rows: rea
   // A command or a diff has the fields of all arguments.
   const isQuoted = Object.keys(payload).length === 0;
   const what = rows.map((row): Pair => {
-    const name = row.path?.slice('input.'.length) ?? '';
-    // A rule can show an argument twice, and the form takes one field for it.
-    const isArgument = Object.hasOwn(payload, name);
-    const isPart = edits?.fields.some(({ shown }) => shown !== undefined && shown.path === row.path) === true;
-    const hasField = (isArgument || isPart) && rows.find(({ path }) => path === row.path) === row && !isQuoted;
+    const path = toEditPath(row);
+    // A rule can show a value twice, and the form takes one field for it.
+    const fields = isQuoted ? [] : (edits?.fields.filter((field) => findRowOf(field, rows) === row) ?? []);
     return [
       row.label,
-      <ValueWithOptionalEditField name={name} edits={hasField ? edits : undefined}>
+      <EditableValue path={path} edits={edits && { ...edits, fields }}>
         <FormattedValue shown={row} />
-      </ValueWithOptionalEditField>,
+      </EditableValue>,
     ];
   });
   return <ValueRows pairs={[...where, ...what]} />;
+}
+
+/** Only the paths of `show` lead into an argument. Any other dot is part of the argument's name. */
+function toEditPath({ path = '', field }: ShownValue): EditPath {
+  const name = path.slice('input.'.length);
+  return field === undefined ? [name] : name.split('.');
+}
+
+/** Returns the value's own row, or else that of its argument. */
+function findRowOf({ path }: EditField, rows: readonly ShownValue[]): ShownValue | undefined {
+  const containing = rows.filter((row) => row.value !== undefined && isWithinPath(path, toEditPath(row)));
+  const atDepth = (depth: number): ShownValue | undefined => containing.find((row) => toEditPath(row).length === depth);
+  return atDepth(path.length) ?? atDepth(1);
 }
 
 function findFileName({ target, payload }: Action): string | undefined {
@@ -132,9 +145,9 @@ function ActionMembers({ target, payload, edits }: Where): Html {
   ]);
   const what = Object.entries(payload).map(([name, value]): Pair => [
     name,
-    <ValueWithOptionalEditField name={name} edits={edits}>
+    <EditableValue path={[name]} edits={edits}>
       <Values value={value} depth={1} />
-    </ValueWithOptionalEditField>,
+    </EditableValue>,
   ]);
   if (Object.keys(target).every((name) => !Object.hasOwn(payload, name))) return <Pairs pairs={[...where, ...what]} />;
   return (

@@ -17,7 +17,7 @@ import type { Clock } from '../frame/clock.ts';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { findSessionPlace } from '../session/session-name.ts';
 import { ActionRows, ActionView } from './action-view.tsx';
-import type { EditableFields } from './editable.tsx';
+import { OmittedArguments, type EditableFields } from './editable.tsx';
 import type { RequestRules, WrittenLine } from './rule-line.ts';
 import type { ShownValue } from '../../judge/display/shown-values.ts';
 
@@ -38,7 +38,7 @@ interface AgentCallProps {
 /** Shows the arguments of a call, and where it runs. */
 export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, input, session, folder, isForSession } = call;
-  const quoted = toQuotedAction(call, edits?.fields.map(({ name }) => name) ?? []);
+  const quoted = toQuotedAction(call, edits?.fields.flatMap(({ path }) => path.slice(0, 1)) ?? []);
   // A command and a diff have all arguments, but not the links of the rule.
   const shown = quoted === undefined ? rows : rows.filter(({ link }) => link !== undefined);
   return (
@@ -53,6 +53,7 @@ export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, cl
         <ActionView action={quoted} who={editor ?? nameAgent(client)} isEdited={editor !== undefined} edits={edits} />
       )}
       <ActionRows target={{}} payload={quoted === undefined ? input : {}} rows={shown} edits={edits} />
+      <OmittedArguments edits={edits} />
       <ul class="call-place small">
         {isTitled && <li>Tool: {escapeNonAscii(nameToolInWords(call.tool))}</li>}
         {folder !== undefined && (

@@ -1,10 +1,13 @@
+import { isDeepStrictEqual } from 'node:util';
 import { diffWordsWithSpace } from 'diff';
 import type { Action } from '../../contract/action.ts';
-import type { CallValues } from '../../judge/show.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { writePath, type CallValues } from '../../judge/show.ts';
 import type { Html } from '../frame/icon.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { listEditFields, readValues, type EditSetting } from './edit-fields.ts';
+import { listFieldsAt, type EditField } from './edit-fields.ts';
 import { readField } from './form-edits.ts';
+import { readValues, type EditSetting } from './value-editors.ts';
 
 // Comparing more words takes seconds, and the result is unreadable.
 const MOST_MARKS = 500;
@@ -31,24 +34,38 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
   const asked = { ...setting, item: { ...setting.item, action: before, editable } };
   const old = readValues(asked);
   const now = { ...old, input: after.payload };
-  const changes = listEditFields(asked).map((field): Change => {
+  const fields = editable.flatMap((name) => selectClearestFields(listFieldsAt([name], asked), old, now));
+  const changes = fields.map((field): Change => {
     const isFormatted = field.kind === 'money' || field.kind === 'date';
     const format = (values: CallValues): string => {
       const value = readField(field, values);
       return value === undefined ? '' : field.format(value, values);
     };
     const [was, willBe] = [format(old), format(now)];
-    // The page shows a time without its seconds.
-    if (isFormatted && was === willBe)
+    // The page shows a time without its seconds, and 5 like "5".
+    if (was === willBe)
       return {
         label: field.label,
-        was: JSON.stringify(readField(field, old)),
-        willBe: JSON.stringify(readField(field, now)),
+        was: JSON.stringify(readField(field, old)) ?? '',
+        willBe: JSON.stringify(readField(field, now)) ?? '',
         isFormatted,
       };
     return { label: field.label, was, willBe, isFormatted };
   });
   return changes.filter(({ was, willBe }) => was !== willBe);
+}
+
+/** Shows a record by its fields, unless they would hide a change, such as a new field. */
+function selectClearestFields(
+  [whole, ...parts]: [EditField, ...EditField[]],
+  old: CallValues,
+  now: CallValues,
+): EditField[] {
+  if (parts.length === 0) return [whole];
+  let { input } = old;
+  for (const part of parts) input = writePath(input, part.path, readField(part, now) ?? null) as JsonObject;
+  const isComplete = isDeepStrictEqual(readField(whole, { input }), readField(whole, now));
+  return isComplete ? parts : [whole, ...parts.filter(({ shown }) => shown !== undefined)];
 }
 
 /** Shows the changes of an approver beside the proposed text. */

@@ -4,6 +4,7 @@ import type { ShownCall, ShownWarning } from '../../contract/call/shown-call.ts'
 import type { Json } from '../../contract/json.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
+import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { toLabel } from '../../values/label.ts';
 import { ensureEndPunctuation } from '../../values/plain-text.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -13,7 +14,6 @@ import type { Html } from '../frame/icon.tsx';
 import { RepeatCallOption, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { DecisionCommentField, HiddenDecisionFields, HiddenUnitFields, type FormProps } from './decide-form.tsx';
-import type { EditSetting } from './edit-fields.ts';
 import {
   countMissingApprovals,
   doesMandateExecuteAction,
@@ -21,6 +21,7 @@ import {
   type RequestSummary,
 } from './request-summary.ts';
 import { markSeenDuplicates } from './seen-duplicates.ts';
+import type { EditSetting } from './value-editors.ts';
 import { ValueRows } from './value-rows.tsx';
 import { Values } from './values.tsx';
 import { Warnings } from './warnings.tsx';
@@ -111,12 +112,7 @@ export function ConfirmIrreversibleActionPage({
           />
         )}
         {isEdited && (
-          <PayloadChanges
-            before={action}
-            after={{ ...action, payload: { ...action.payload, ...changes } }}
-            by="you"
-            setting={setting}
-          />
+          <PayloadChanges before={action} after={previewEditedAction(action, changes)} by="you" setting={setting} />
         )}
         <RepeatCallOption item={item} isChecked={edits[ALLOWED_FOR] !== undefined} />
         <DecisionCommentField item={item} comment={comment} />

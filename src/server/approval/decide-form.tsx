@@ -11,7 +11,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
-import { digestUnits, type EditSetting } from './edit-fields.ts';
+import { digestUnits } from './edit-fields.ts';
 import { DECIDE_FORM } from './editable.tsx';
 import type { Form } from './form-edits.ts';
 import {
@@ -22,6 +22,7 @@ import {
   type RequestSummary,
 } from './request-summary.ts';
 import { markSeenDuplicates } from './seen-duplicates.ts';
+import type { EditSetting } from './value-editors.ts';
 
 export interface FormProps {
   readonly item: InboxItem;

@@ -1,39 +1,89 @@
 import type { PropsWithChildren } from 'hono/jsx';
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { isWithinPath, readEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { FieldError } from '../frame/field-error.tsx';
 import type { Html } from '../frame/icon.tsx';
+import type { EditField } from './edit-fields.ts';
 import type { FormEdits } from './form-edits.ts';
+import { FormattedValue, ValueRows } from './value-rows.tsx';
+import type { Pair } from './values.tsx';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */
 export const DECIDE_FORM = 'decide';
 
 /** The fields that the viewer may edit, with the text that they typed before an error or a preview. */
 export interface EditableFields extends FormEdits {
+  readonly payload: JsonObject;
   /** The address that reads the form without deciding. */
   readonly previewPath: string;
   readonly error: FieldError | undefined;
 }
 
 interface EditableProps {
-  readonly name: string;
+  readonly path: EditPath;
   readonly edits: EditableFields | undefined;
 }
 
-/** Shows a value of the payload, with a field to edit it if the viewer may change it. */
-export function ValueWithOptionalEditField({ name, edits, children }: PropsWithChildren<EditableProps>): Html {
-  const field = edits?.fields.find((each) => each.name === name);
-  if (edits === undefined || field === undefined) return <>{children}</>;
-  const { before, kind, unit, hint } = field;
+/** Shows a value of the payload, with fields for whatever the viewer may change in it. */
+export function EditableValue({ path, edits, children }: PropsWithChildren<EditableProps>): Html {
+  const within = edits?.fields.filter((field) => isWithinPath(field.path, path)) ?? [];
+  if (edits === undefined || within.length === 0) return <>{children}</>;
+  const own = within.find((field) => field.path.length === path.length);
+  const parts = within.filter((field) => field !== own);
+  if (own !== undefined && parts.length === 0)
+    return (
+      <FieldEditor field={own} edits={edits}>
+        {children}
+      </FieldEditor>
+    );
+
+  const value = readEditPath(edits.payload, path) ?? {};
+  const names = new Set([...Object.keys(value), ...parts.flatMap((field) => field.path[path.length] ?? [])]);
+  const pairs = [...names].map((name): Pair => [
+    Array.isArray(value) ? String(Number(name) + 1) : toLabel(name),
+    <EditableMember path={[...path, name]} edits={edits} />,
+  ]);
+  return (
+    <>
+      <ValueRows pairs={pairs} />
+      {own && <FieldEditor field={own} edits={edits} />}
+    </>
+  );
+}
+
+/** Shows the editable arguments that the agent has left out. */
+export function OmittedArguments({ edits }: Pick<EditableProps, 'edits'>): Html {
+  if (edits === undefined) return <></>;
+  const omitted = edits.fields.filter(
+    ({ name, path }) => path.length === 1 && name !== ALLOWED_FOR && !Object.hasOwn(edits.payload, name),
+  );
+  return <ValueRows pairs={omitted.map(({ label, path }) => [label, <EditableMember path={path} edits={edits} />])} />;
+}
+
+function EditableMember({ path, edits }: { path: EditPath; edits: EditableFields }): Html {
+  const value = readEditPath(edits.payload, path);
+  return (
+    <EditableValue path={path} edits={edits}>
+      {value === undefined ? <small>Not set</small> : <FormattedValue shown={{ label: '', value }} />}
+    </EditableValue>
+  );
+}
+
+function FieldEditor({ field, edits, children }: PropsWithChildren<{ field: EditField; edits: EditableFields }>): Html {
+  const { name, before, kind, unit, hint } = field;
   const text = edits.typed.get(name) ?? before;
   const error = edits.error?.field === `edit.${name}` ? edits.error : undefined;
   const note = error === undefined ? edits.notes.get(name) : { text: error.text, isProblem: true };
-  const isShort = kind !== 'text' && kind !== 'json';
-  const noteId = `note-${edits.fields.indexOf(field)}`;
+  const isShort = ['money', 'date', 'word'].includes(kind);
+  const noteId = `note-${Buffer.from(name).toString('base64url')}`;
   return (
     <div class="editable">
       <div class="editable-shown">{children}</div>
       <details open={text !== before || note !== undefined}>
-        <summary class="link">Edit</summary>
+        <summary class="link">{kind === 'json' ? 'Edit as JSON' : 'Edit'}</summary>
         <div class="editable-line">
           <div class="editable-field">
             {/* In an input, Enter would approve. */}

@@ -1,14 +1,17 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
-import { ownValue } from '../../values/own-value.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
-import { findCurrency, formatField, readPath, writePath, type CallValues } from '../../judge/show.ts';
+import { findCurrency, formatField, writePath, type CallValues } from '../../judge/show.ts';
+import { coversPath } from '../../judge/terms.ts';
+import { readEditPath } from '../../policy/approval/edit-paths.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../values/money.ts';
 import type { FieldError } from '../frame/field-error.tsx';
-import { digestUnits, listEditFields, readValues, type EditField, type EditSetting } from './edit-fields.ts';
+import { digestUnits, listEditFields, type EditField } from './edit-fields.ts';
+import { readValues, type EditSetting } from './value-editors.ts';
 
 export type Form = Readonly<Record<string, unknown>>;
 
@@ -24,12 +27,13 @@ export interface FormEdits {
   /** By the name of the field, as are the notes. */
   readonly typed: ReadonlyMap<string, string>;
   readonly notes: ReadonlyMap<string, FieldNote>;
-  /** The changed arguments, as the tool takes them. */
+  /** The changed values by their editable name, as the tool takes them. */
   readonly edits: JsonObject;
   /** Set if the form must not approve. */
   readonly problem?: FieldError | string | undefined;
 }
 
+const CHANGED_TWICE = { problem: 'You also changed this value in the JSON. Undo one of the two changes.' };
 const OTHER_UNITS =
   'Not approved: the unit or currency of a value has changed. Check the values below and decide again.';
 
@@ -50,9 +54,13 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
   for (const field of fields.toSorted((a, b) => rankField(a) - rankField(b))) {
     const text = typed.get(field.name);
     if (text === undefined || !needsReading(field, text, before, after)) continue;
-    const parsed = field.parse(isTouched(field, text) ? text : toPlainAmount(text), after);
+    const isChangedTwice =
+      field.shown === undefined && !isDeepStrictEqual(readField(field, before), readField(field, after));
+    const parsed = isChangedTwice
+      ? CHANGED_TWICE
+      : field.parse(isTouched(field, text) ? text : toPlainAmount(text), after);
     if ('problem' in parsed) notes.set(field.name, { text: parsed.problem, isProblem: true });
-    else after = { ...after, input: writePath(after.input, toPath(field), parsed.value) as JsonObject };
+    else after = { ...after, input: writePath(after.input, field.path, parsed.value) as JsonObject };
   }
   for (const field of fields) {
     const note = notes.get(field.name) ?? describeResult(field, { before, after, typed, notes }, setting);
@@ -60,7 +68,8 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
   }
   const wrong = fields.find(({ name }) => notes.get(name)?.isProblem);
   const problem = wrong && { field: `edit.${wrong.name}`, text: `Not approved. ${notes.get(wrong.name)?.text}` };
-  return { fields, typed, notes, edits: findChanges(before.input, after.input) ?? {}, problem };
+  const edits = findChanges(readRoots(fields, before), readRoots(fields, after)) ?? {};
+  return { fields, typed, notes, edits, problem };
 }
 
 /** Places a refusal at the field that it starts with, as in `amount: …`, or else at the first edited one. */
@@ -78,8 +87,9 @@ export function placeEditRefusal(
 }
 
 /** A part of an argument is written into the edited whole, and an amount needs its edited currency. */
-function rankField({ name, argument, kind }: EditField): number {
-  return name !== argument || kind === 'money' ? 1 : 0;
+function rankField({ name, root, kind }: EditField): number {
+  if (kind === 'money') return 2;
+  return name === root ? 0 : 1;
 }
 
 function isTouched({ before }: EditField, text: string | undefined): boolean {
@@ -130,9 +140,24 @@ function describeResult(
     return now === undefined || now === formatField(each, before, setting.zone) ? [] : `${each.label} will be ${now}`;
   });
   if (results.length > 0) return { text: results.join('. '), isProblem: false };
-  return field.kind === 'word'
-    ? { text: `Will be ${JSON.stringify(is)} instead of ${JSON.stringify(was)}`, isProblem: false }
-    : undefined;
+  if (field.kind === 'list' && Array.isArray(is)) return { text: describeListChange(was, is), isProblem: false };
+  if (field.kind !== 'word' && field.kind !== 'new') return undefined;
+  const replaced = was === undefined ? '' : ` instead of ${JSON.stringify(was)}`;
+  return { text: `Will be ${JSON.stringify(is)}${replaced}`, isProblem: false };
+}
+
+/** A removed line leaves almost no trace in a long field. */
+function describeListChange(was: Json | undefined, is: readonly Json[]): string {
+  const quoteAll = (items: readonly Json[]): Set<string> => new Set(items.map((item) => JSON.stringify(item)));
+  const [old, now] = [quoteAll(Array.isArray(was) ? was : []), quoteAll(is)];
+  const removed = [...old].filter((item) => !now.has(item));
+  const added = [...now].filter((item) => !old.has(item));
+  const sentences = [
+    `Will have ${is.length} ${is.length === 1 ? 'item' : 'items'}`,
+    removed.length > 0 && `Removes ${removed.join(', ')}`,
+    added.length > 0 && `Adds ${added.join(', ')}`,
+  ];
+  return sentences.filter(Boolean).join('. ');
 }
 
 /** Cents mean nothing in an unknown currency, and 12990 of them are 129.90 euros, but 12,990 yen. */
@@ -146,20 +171,24 @@ function refuseCurrency(
     const [was, is] = [findCurrency(field, before), findCurrency(field, after)];
     if (was === is || !isKnownCurrency(was)) continue;
     if (!isKnownCurrency(is)) return `${is ?? 'That'} is not a known currency. Type a code such as EUR.`;
-    const [source, argument = ''] = field.path?.split('.') ?? [];
-    const isFixed = source === 'input' && !item.editable.includes(argument);
+    const [source, ...inner] = field.path?.split('.') ?? [];
+    const isFixed = source === 'input' && !coversPath(item.editable, inner.join('.'));
     if (isFixed && countDecimals(was) !== countDecimals(is))
       return `${formatField(field, before, zone)} would become ${formatField(field, after, zone)}, and the amount can't be edited. Reject the request instead.`;
   }
   return undefined;
 }
 
-function toPath({ name, argument }: EditField): string[] {
-  return name === argument ? [name] : name.split('.');
+function readRoots(fields: readonly EditField[], values: CallValues): JsonObject {
+  const entries = fields.flatMap((field) => {
+    const value = field.name === field.root ? readField(field, values) : undefined;
+    return value === undefined ? [] : [[field.name, value] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
-export function readField(field: EditField, { input }: CallValues): Json | undefined {
-  return field.name === field.argument ? ownValue(input, field.name) : readPath(input, field.name);
+export function readField({ path }: EditField, { input }: CallValues): Json | undefined {
+  return readEditPath(input, path);
 }
 
 /** Normalizes text like a browser does in a form: line breaks and NUL characters. */

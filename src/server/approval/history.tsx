@@ -3,6 +3,7 @@ import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { getAppliedEdits } from '../../policy/approval/state.ts';
 import { nameAgent } from '../../policy/display-names.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
@@ -12,8 +13,8 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { explainOtherError } from '../record/outcome-reason.ts';
 import { listShownChanges } from './changes.tsx';
-import type { EditSetting } from './edit-fields.ts';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
+import type { EditSetting } from './value-editors.ts';
 
 interface HistoryProps {
   readonly item: InboxItem;
@@ -88,11 +89,11 @@ function AttemptError({ error }: { error: string }): Html {
 /** Returns ` (Amount from 129.90 EUR to 99.90 EUR)` for the amounts and dates that a decision has changed. */
 function describeNewValues({ question }: RequestState, index: number, setting: EditSetting): string {
   const { accepted = [], terms } = question?.approval ?? {};
-  const edits = accepted[index]?.decision.edits;
+  const edits = getAppliedEdits(accepted[index]);
   if (terms === undefined || edits === undefined) return '';
   const before = accepted
     .slice(0, index)
-    .reduce((action, { decision }) => applyEditsToPayload(action, decision.edits ?? {}), terms.action);
+    .reduce((action, each) => applyEditsToPayload(action, getAppliedEdits(each) ?? {}), terms.action);
   const texts = listShownChanges(before, applyEditsToPayload(before, edits), setting).flatMap(
     ({ label, was, willBe, isFormatted }) => (isFormatted ? `${label} from ${was} to ${willBe}` : []),
   );

@@ -3,7 +3,7 @@ import { refuseCallEdit } from '../../activities/approval/call-edit.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
-import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { readRefusedEdit } from '../../policy/legacy-sentences.ts';
 import { findNewDuplicates, listDuplicateWarnings } from '../../rules/display/duplicate-warnings.ts';
@@ -88,7 +88,7 @@ async function findEditRefusal(
 ): Promise<CodedReason | undefined> {
   if (edits === undefined || digest !== item.digest) return undefined;
   const facts = await options.store.callLog.getFacts(item.requestId);
-  return refuseCallEdit(state.draft, applyEditsToPayload(item.action, edits), facts?.context)?.cause;
+  return refuseCallEdit(state.draft, previewEditedAction(item.action, edits), facts?.context)?.cause;
 }
 
 async function decide(submission: Submission): Promise<Response> {

@@ -7,14 +7,14 @@ import { nameAgent } from '../../policy/display-names.ts';
 import { Fold } from '../frame/fold.tsx';
 import { ActionView } from './action-view.tsx';
 import { PayloadChanges } from './changes.tsx';
-import type { EditSetting } from './edit-fields.ts';
-import type { EditableFields } from './editable.tsx';
+import { OmittedArguments, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { findAgentNamedInRequest, isAgentText } from './request-summary.ts';
 import type { ShownItem } from './requests.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { EditSetting } from './value-editors.ts';
 
 interface RequestedProps {
   readonly item: ShownItem;
@@ -37,6 +37,7 @@ export function RequestedAction({ item, author, editor, edits }: RequestedProps)
         isMarkdown={isAgentText(item)}
         edits={edits}
       />
+      <OmittedArguments edits={edits} />
     </section>
   );
 }

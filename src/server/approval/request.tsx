@@ -17,7 +17,6 @@ import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, DecideForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { EarlierCallsSection, type EarlierCalls } from './earlier-calls.tsx';
-import type { EditSetting } from './edit-fields.ts';
 import { readFormEdits, type Form } from './form-edits.ts';
 import { RequestFacts } from './facts.tsx';
 import { RequestFiles, type RequestFile } from './files.tsx';
@@ -36,6 +35,7 @@ import type { RequestPlace, ShownItem } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
 import { markSeenDuplicates } from './seen-duplicates.ts';
+import type { EditSetting } from './value-editors.ts';
 import { Warnings } from './warnings.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
@@ -92,7 +92,9 @@ export function RequestPage(props: RequestProps): Html {
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
   const previewPath = `${requestPath(item.requestId)}/preview`;
-  const edits = isMine ? { ...readFormEdits(entered ?? {}, setting), previewPath, error } : undefined;
+  const edits = isMine
+    ? { ...readFormEdits(entered ?? {}, setting), payload: item.action.payload, previewPath, error }
+    : undefined;
   // How long an approval lasts is stored as an edit, but changes no argument.
   const isArgumentEdited = Object.keys((state.draft && findEdits(state.draft)) ?? {}).some(
     (name) => name !== ALLOWED_FOR,

@@ -7,7 +7,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { readShownFacts } from '../../activities/approval/shown-facts.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { ShownCallRequest } from '../../contract/call/shown-call.ts';
-import { applyEditsToPayload } from '../../policy/approval/decide.ts';
+import { previewEditedAction } from '../../policy/approval/decide.ts';
 import { listStoredWarnings, showCallRequest } from '../../rules/display/show-request.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
@@ -19,7 +19,6 @@ import type { FieldError } from '../frame/field-error.tsx';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { mayDecide } from './decision-state.ts';
-import type { EditSetting } from './edit-fields.ts';
 import { readFormEdits, type Form } from './form-edits.ts';
 import { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
@@ -34,6 +33,7 @@ import { findApprovalRequest, findPlaceInInbox, extractInboxRows, type FoundRequ
 import type { PageEnv, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
+import type { EditSetting } from './value-editors.ts';
 
 export async function readEditSetting(
   context: Context<PageEnv>,
@@ -68,7 +68,7 @@ export async function showConfirmation(
   const setting = await readEditSetting(context, found, form, options);
   // The approver confirms the call with their changes: "Refund 60.00 EUR (edited)?"
   const asked = { ...item, ...setting.item };
-  const edited = { ...asked, action: applyEditsToPayload(item.action, edits ?? {}) };
+  const edited = { ...asked, action: previewEditedAction(item.action, edits ?? {}) };
   const { call, warnings } = await explainRequest(edited, state, setting.zone, options);
   const page = (
     <ConfirmIrreversibleActionPage

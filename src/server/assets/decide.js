@@ -35,6 +35,8 @@ document.addEventListener('input', ({ target: field }) => {
 
 const line = () => document.querySelector('[data-edited]');
 let asShown = line()?.textContent;
+// An amount or a date has one line.
+const SHORT_KINDS = ['money', 'date', 'word'];
 const edited = [...document.querySelectorAll('[data-before]')];
 
 for (const field of edited) {
@@ -46,8 +48,7 @@ for (const field of edited) {
     showEdits();
     schedulePreview(field);
   });
-  // An amount or a date has one line.
-  const isShort = !['text', 'json'].includes(field.dataset.kind);
+  const isShort = SHORT_KINDS.includes(field.dataset.kind);
   if (isShort) field.addEventListener('keydown', (event) => event.key === 'Enter' && event.preventDefault());
   if (isShort && field.autofocus) field.select();
   const details = field.closest('details');
@@ -138,7 +139,7 @@ function saveDraft() {
 
 function restore(draft) {
   for (const field of decide.elements) {
-    if (field.matches('textarea')) field.value = draft.get(field.name);
+    if (field.matches('textarea')) field.value = draft.get(field.name) ?? field.value;
     if (field.type === 'checkbox') field.checked = draft.has(field.name);
   }
   for (const field of edited) {
@@ -153,7 +154,7 @@ function showEdits() {
   for (const field of edited) {
     const parts = compare(field.dataset.before, field.value);
     const changes = parts.filter(({ isChange }) => isChange).length;
-    count += ['text', 'json'].includes(field.dataset.kind) ? changes : Math.min(changes, 1);
+    count += SHORT_KINDS.includes(field.dataset.kind) ? Math.min(changes, 1) : changes;
     field.previousSibling.replaceChildren(
       ...parts.map(({ text, isChange }) => {
         if (!isChange) return text;

@@ -31,7 +31,7 @@ async function openDirectly(location: StoreLocation): Promise<Database> {
   return database;
 }
 
-async function openRecorded(fresh: Fresh, format: number) {
+async function openRecorded(fresh: Fresh, format: number | string) {
   const database = await fresh({ isEmpty: true });
   const { file } = database.location as { file: string };
   await writeFile(
@@ -56,6 +56,15 @@ async function eraseEverything({ pruning }: Store): Promise<void> {
 }
 
 describeOnSqlite('the data of a released format', (fresh) => {
+  it("keeps the top-level meaning of 0.5.0's edit of fields.stage", async () => {
+    const { store } = await openRecorded(fresh, '7-dotted-edit');
+
+    const [request] = await store.requestTable.list({ limit: 1 });
+
+    expect(request?.row.decisions[0]?.edits).toEqual([{ field: 'fields.stage', after: 'won' }]);
+    expect(await auditDatabase(store)).toMatchObject({ ok: true, signatures: { valid: 1 } });
+  });
+
   it.each([1, 2, 3, 4, 5, 6, 7])('verifies in format %d, before and after its erasure', async (format) => {
     const { store } = await openRecorded(fresh, format);
 

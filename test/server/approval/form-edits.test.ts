@@ -2,8 +2,9 @@ import { expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { refuseEditedValues } from '../../../src/judge/edited-values.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
-import { digestUnits, listEditFields, type EditSetting } from '../../../src/server/approval/edit-fields.ts';
+import { digestUnits, listEditFields } from '../../../src/server/approval/edit-fields.ts';
 import { readFormEdits, type FormEdits } from '../../../src/server/approval/form-edits.ts';
+import type { EditSetting } from '../../../src/server/approval/value-editors.ts';
 
 const RULES = `
 ask:

@@ -5,6 +5,7 @@ import { govern } from '../../../packages/tools/index.ts';
 import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import { auditDatabase } from '../../../src/server/record/audit.ts';
 import { createOneTimeSignInToken } from '../../../src/server/sign-in/session.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
@@ -29,6 +30,7 @@ ask:
       Amount: { money: input.amount, currency: input.currency, cents: true }
       Invoice: { link: 'https://billing.example.com/invoices/{{ input.invoice }}' }
       Payee: context.payee.name
+  - { tool: renew, editable: [to, cc, body, fields, account.stage], irreversible: true }
   - tool: quote
     title: Quote {{ input.amount }}
     editable: [amount, validUntil]
@@ -206,6 +208,47 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     expect(await received).toEqual({ amount: 9_990, validUntil: Date.parse('2021-03-12T13:00Z') / 1_000 });
     await page.goto(`${world.url}/requests/${requestId}`);
     expect(await read(page)).toContain('changed and approved it (Quote from 129.90 EUR to 99.90 EUR; Valid until from');
+  });
+
+  it.each([PHONE, DESK])('edits recipients, a long text and a record at $viewport.width pixels', async (screen) => {
+    const to = Array.from({ length: 25 }, (_, index) => `person${index}@example.org`);
+    const body = `https://example.org/${'a'.repeat(120)}\r\n${'We value your <b>business</b>. '.repeat(55)}We offer 40%`;
+    const fields = { value: 48_000, renews: true, note: 'one\r\ntwo\nthree', id: 2 ** 53 - 1 };
+    const account = { stage: 'open', owner: 'gus' };
+    const options = { url: world.url, agentKey: world.key, session: randomUUID(), name: 'renew', waitSeconds: 200 };
+    const received = govern((input: JsonObject) => input, options)({ to, body, fields, account });
+    const { requestId } = await until('the request', async () =>
+      (await world.client.inbox()).find(({ title }) => title.startsWith('renew')),
+    );
+    const page = await openRequest(requestId, screen);
+    const edit = async (name: string, text: string) => {
+      await page.locator(`details:has([name="edit.${name}"]) > summary`).click();
+      await page.locator(`[name="edit.${name}"]`).fill(text);
+    };
+
+    await edit('to', to.slice(1).join('\n'));
+    await page.getByText('Will have 24 items. Removes "person0@example.org"').waitFor();
+    await edit('cc', 'lea@example.org');
+    await edit('body', body.replace('40%', '10%'));
+    await edit('account.stage', 'won');
+    await edit('fields.value', '52.000');
+    await page.getByText('52.000 is ambiguous').waitFor();
+    await type(page, 'Fields: Value', '52000');
+    expect(await read(page)).toContain('gus');
+    expect(await page.locator('[name="edit.account.owner"], [name="edit.account"]').count()).toBe(0);
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByLabel('To approve, type').fill('approve');
+    expect(await read(page)).toMatch(/Account: Stage, changed by \w+\s+won/);
+    await page.getByRole('button', { name: 'Approve my version' }).click();
+
+    expect(await received).toEqual({
+      to: to.slice(1),
+      cc: ['lea@example.org'],
+      body: body.replace('40%', '10%'),
+      fields: { ...fields, value: 52_000 },
+      account: { ...account, stage: 'won' },
+    });
+    expect(await auditDatabase(world.mandate.store)).toMatchObject({ ok: true });
   });
 
   it('shows the result of an edit without a script, and approves it', async () => {

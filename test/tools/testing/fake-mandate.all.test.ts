@@ -156,6 +156,7 @@ it('refuses decisions that no person could make', async () => {
   expect(() => mandate.reject()).toThrow('2 calls are waiting');
   expect(() => mandate.approve({ edits: {} } as never)).toThrow(TypeError);
   expect(() => mandate.approve(first, { edits: { order: 9 } })).toThrow('order is the key');
+  expect(() => mandate.approve(first, { edits: { 'order.id': 9 } })).toThrow('Pass all of order');
   expect(() => mandate.approve(first, { edits: { amount: 900 } })).toThrow('denies the edited arguments');
   expect(() => mandate.settle(first, 'happened')).toThrow('is not unknown');
   expect(mandate.calls.map(({ status }) => status)).toEqual(['waiting', 'waiting']);

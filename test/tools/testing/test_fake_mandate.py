@@ -186,6 +186,8 @@ def test_refuses_decisions_that_no_person_could_make(mandate):
         mandate.reject()
     with pytest.raises(AssertionError, match="order is the key"):
         mandate.approve(first, edits={"order": 9})
+    with pytest.raises(AssertionError, match="Pass all of order"):
+        mandate.approve(first, edits={"order.id": 9})
     with pytest.raises(AssertionError, match="denies the edited arguments"):
         mandate.approve(first, edits={"amount": 900})
     with pytest.raises(AssertionError, match="is not unknown"):

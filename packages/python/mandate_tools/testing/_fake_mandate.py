@@ -182,6 +182,11 @@ class FakeMandate:
         call = action.call
         changed = find_changes(action.arguments, edited) or {}
         for name in changed:
+            outer = name.split(".")[0]
+            if name not in call.input and outer in call.input:
+                raise AssertionError(
+                    f"Cannot approve: the fake doesn't support paths such as {name}. Pass all of {outer}."
+                )
             if name in call.input and str(call.input[name]) == call.key:
                 raise AssertionError(f"Cannot approve: {name} is the key of {call.tool}, so approvers cannot edit it.")
         if changed and call.context is None and self._state.judge(call, edited).verdict == "deny":

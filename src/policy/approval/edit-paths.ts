@@ -1,0 +1,101 @@
+import type { Edits } from '../../contract/approval/terms.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { writePath } from '../../judge/show.ts';
+import { isRecord, ownValue } from '../../values/own-value.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
+
+/** The names that lead from a payload to one of its values. A name may itself contain dots. */
+export type EditPath = readonly string[];
+
+type Problem = { readonly problem: string };
+
+/** Finds the value that a name such as `fields.stage` refers to. The last part of the name may be a new field. */
+export function resolveEditPath(payload: JsonObject, name: string): { readonly path: EditPath } | Problem {
+  const possible = listPossiblePaths(payload, name);
+  const existing = possible.filter((path) => readEditPath(payload, path) !== undefined);
+  const [path, other] = existing.length > 0 ? existing : possible;
+  const quoted = JSON.stringify(name);
+  if (path === undefined) return { problem: `${quoted} doesn't exist, and there's no record to add it to` };
+  if (other === undefined) return { path };
+  return { problem: `${quoted} is ambiguous: it could mean ${JSON.stringify(path)} or ${JSON.stringify(other)}` };
+}
+
+/** Returns undefined if the name is ambiguous, or has no value. */
+export function readNamedValue(payload: JsonObject, name: string): Json | undefined {
+  const found = resolveEditPath(payload, name);
+  return 'path' in found ? readEditPath(payload, found.path) : undefined;
+}
+
+export function readEditPath(payload: JsonObject, path: EditPath): Json | undefined {
+  let value: Json | undefined = payload;
+  for (const name of path) value = isContainer(value) ? ownValue(value as JsonObject, name) : undefined;
+  return value;
+}
+
+export function isWithinPath(path: EditPath, outer: EditPath): boolean {
+  return outer.every((name, index) => path[index] === name);
+}
+
+/** Returns whether a name is editable itself, or refers to a part of an editable value. */
+export function isEditableName(payload: JsonObject, name: string, editable: readonly string[]): boolean {
+  if (editable.includes(name)) return true;
+  const found = resolveEditPath(payload, name);
+  return editable.some((each) => {
+    // `expandEdits` refuses it, and names the real cause.
+    if ('problem' in found) return name.startsWith(`${each}.`);
+    const outer = resolveEditPath(payload, each);
+    return 'path' in outer && isWithinPath(found.path, outer.path);
+  });
+}
+
+/** Turns edits by path into new top-level values, which is the form that clients merge and that the ledger replays. */
+export function expandEdits(payload: JsonObject, edits: Edits): { readonly expanded: Edits } | Problem {
+  const written = new Map<string, EditPath>();
+  let edited = payload;
+  for (const [name, value] of Object.entries(edits)) {
+    const found = resolveEditPath(payload, name);
+    if ('problem' in found) return found;
+    const { path } = found;
+    for (const [otherName, other] of written) {
+      if (isWithinPath(path, other) || isWithinPath(other, path))
+        return {
+          problem: `${JSON.stringify(otherName)} and ${JSON.stringify(name)} overlap, so edit only one of them`,
+        };
+    }
+    written.set(name, path);
+    edited = writePath(edited, path, value) as JsonObject;
+  }
+  const changed = new Set([...written.values()].map(([first]) => first));
+  return { expanded: Object.fromEntries(Object.entries(edited).filter(([name]) => changed.has(name))) };
+}
+
+/** Returns edits that can't be expanded as they are, for callers that leave their refusal to `applyDecision`. */
+export function tryExpandEdits(payload: JsonObject, edits: Edits): Edits {
+  const result = expandEdits(payload, edits);
+  return 'expanded' in result ? result.expanded : edits;
+}
+
+/** The ledger hides everything inside `credentials`, but wouldn't recognize the name `credentials.user`. */
+export function redactEditsByPath(payload: JsonObject, edits: Edits): Edits {
+  const redactUnder = (value: Json, name: string): Json => Object.values(redactSecretsIn({ [name]: value }))[0] ?? null;
+  const entries = Object.entries(edits).map(([name, value]) => {
+    const found = resolveEditPath(payload, name);
+    const parents = 'path' in found ? found.path.slice(0, -1) : [];
+    return [name, parents.reduce(redactUnder, value)] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+function listPossiblePaths(within: Json, name: string): EditPath[] {
+  if (!isContainer(within)) return [];
+  if (isRecord(within) && !name.includes('.')) return [[name]];
+  return Object.entries(within).flatMap(([first, value]) => {
+    if (first === name) return [[name]];
+    if (!name.startsWith(`${first}.`)) return [];
+    return listPossiblePaths(value, name.slice(first.length + 1)).map((rest) => [first, ...rest]);
+  });
+}
+
+function isContainer(value: Json | undefined): value is JsonObject | Json[] {
+  return typeof value === 'object' && value !== null;
+}

@@ -1,0 +1,169 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { Json } from '../../contract/json.ts';
+import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
+import type { ShowField } from '../../judge/rule-line.ts';
+import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
+import { readEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { formatDateValue, readDateValue } from '../../values/date-text.ts';
+import { formatMoney, isAmountName, readCurrency } from '../../values/money.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
+import { parseTypedDate, type TypingPlace } from '../../values/typed-date.ts';
+import { parseTypedMoney } from '../../values/typed-money.ts';
+import { parseTypedDigits, parseTypedNumber, writeDigits, type Typed } from '../../values/typed-number.ts';
+import {
+  findRecipientList,
+  isSimpleList,
+  parseTypedBoolean,
+  parseTypedList,
+  type SimpleList,
+} from '../../values/typed-value.ts';
+
+/** What the fields of a request depend on. */
+export interface EditSetting extends TypingPlace {
+  readonly item: Pick<InboxItem, 'action' | 'editable' | 'facts'>;
+  readonly show: readonly ShowField[];
+}
+
+/** Turns a value into the text of a field, and the typed text back into a value. */
+export interface ValueEditor {
+  readonly kind: 'text' | 'json' | 'list' | 'new' | 'money' | 'date' | 'word';
+  /** The text with which the field starts. */
+  readonly before: string;
+  /** The currency or the time zone. */
+  readonly unit?: string | undefined;
+  readonly hint?: string | undefined;
+  /** The entry of `show` that formats the value. */
+  readonly shown?: ShowField | undefined;
+  /** `values` have the other changes, because an amount is read in its new currency. */
+  readonly parse: (text: string, values: CallValues) => Typed<Json>;
+  readonly format: (value: Json, values: CallValues) => string;
+}
+
+const INPUT = 'input.';
+
+export function readValues({ item }: Pick<EditSetting, 'item'>): Required<CallValues> {
+  return { input: item.action.payload, context: item.facts?.context ?? {} };
+}
+
+export function toShownEditor(shown: ShowField, setting: EditSetting): ValueEditor | undefined {
+  const { item, zone } = setting;
+  const values = readValues(setting);
+  const value = readPath(values, shown.path ?? '');
+  if (formatField(shown, values, zone) === undefined) return undefined;
+  if (typeof value !== 'number' && typeof value !== 'string') return undefined;
+  if (shown.format === 'date')
+    return { ...toDateEditor(value, setting), before: formatDateValue(value, zone, false) ?? '', shown };
+
+  const { isInCents } = shown;
+  const currency = findCurrency(shown, values);
+  const isCurrencyEditable = item.editable.some((name) => `${shown.currency}.`.startsWith(`${INPUT}${name}.`));
+  return {
+    kind: 'money',
+    before: (formatMoney(value, { currency, isInCents }) ?? '').split(' ')[0] ?? '',
+    unit: isCurrencyEditable ? undefined : currency,
+    shown,
+    parse: (text, now) => parseTypedMoney(text, value, { currency: findCurrency(shown, now), isInCents }),
+    format: (each, now) => formatMoney(each, { currency: findCurrency(shown, now), isInCents }) ?? formatExact(each),
+  };
+}
+
+function toDateEditor(value: number | string, place: TypingPlace): ValueEditor {
+  return {
+    kind: 'date',
+    before: String(value),
+    unit: readDateValue(value)?.isZoned === true ? place.zone : undefined,
+    parse: (text) => parseTypedDate(text, value, place),
+    format: (each) => formatDateValue(each, place.zone) ?? formatExact(each),
+  };
+}
+
+/** Without a format in `show`, the value itself says how it is edited. */
+export function toPlainEditor(path: EditPath, named: ShowField | undefined, setting: EditSetting): ValueEditor {
+  const { payload } = setting.item.action;
+  const name = path.at(-1) ?? '';
+  const value = readEditPath(payload, path) ?? null;
+  const siblings = readEditPath(payload, path.slice(0, -1));
+  if (value === null) return toNewValueEditor(findRecipientList(name, siblings));
+  if (isSimpleList(value)) return toListEditor(value);
+
+  const plain = { before: formatExact(value), format: formatExact };
+  const isFormatted = named !== undefined && named.format !== 'text';
+  if (!isFormatted && (typeof value === 'number' || typeof value === 'string')) {
+    const amount = isAmountName(name) ? formatMoney(value) : undefined;
+    // A whole number may count cents, so it is a plain number.
+    if (amount !== undefined && String(value).includes('.'))
+      return {
+        kind: 'money',
+        before: typeof value === 'string' ? value : amount,
+        parse: (text, { input }) =>
+          parseTypedMoney(text, value, { currency: readCurrency(input['currency']), isGuessed: true }),
+        format: (each) => formatMoney(each) ?? formatExact(each),
+      };
+    if (typeof value === 'string' && amount !== undefined) return { ...plain, kind: 'word', parse: parseNumberAsText };
+    if (typeof value === 'string' && readDateValue(value) !== undefined) return toDateEditor(value, setting);
+  }
+  if (typeof value === 'number') return { ...plain, kind: 'word', parse: (text) => parseTypedNumber(text, value) };
+  if (typeof value === 'boolean') return { ...plain, kind: 'word', parse: parseTypedBoolean };
+  if (typeof value !== 'string') return { ...plain, kind: 'json', parse: parseJson };
+  if (setting.show.some(({ currency }) => currency === INPUT + path.join('.')) && readCurrency(value) !== undefined)
+    return { ...plain, kind: 'word', parse: (text) => parseCurrency(text, value) };
+  if (isFormatted && /^[^\n]*\d[^\n]*$/.test(value)) {
+    const hint = `This is sent exactly as you type it. The agent wrote ${quoteInvalidValue(value)}.`;
+    return { ...plain, kind: 'word', hint, parse: (text) => parseLikeOriginal(text.trim(), value, named) };
+  }
+  // Browsers send the same line breaks for all texts, but programs on Windows may need theirs.
+  const isWindowsText = value.includes('\r\n') && !/(?<!\r)\n/.test(value);
+  return { ...plain, kind: 'text', parse: (text) => ({ value: isWindowsText ? text.replaceAll('\n', '\r\n') : text }) };
+}
+
+function toListEditor(items: SimpleList): ValueEditor {
+  const format = (value: Json): string => (isSimpleList(value) ? value.join('\n') : formatExact(value));
+  const parse = (text: string): Typed<Json> => {
+    const looksLikeJson = /^\s*\[\s*(?:["{\]]|[-\d][^\]]*\]\s*$)/.test(text);
+    const hasBrackets = items.some((item) => String(item).startsWith('['));
+    return looksLikeJson && !hasBrackets ? parseJson(text) : parseTypedList(text, items);
+  };
+  return { kind: 'list', before: format(items), hint: 'One item per line.', parse, format };
+}
+
+/** For a value that is missing or null, and therefore doesn't reveal its type. */
+function toNewValueEditor(similarList: SimpleList | undefined): ValueEditor {
+  if (similarList !== undefined) return { ...toListEditor(similarList), before: '' };
+  const parse = (text: string): Typed<Json> => {
+    if (/^\s*-?(?!0\d)\d[\d.,]*\s*$/.test(text)) return parseTypedNumber(text, 0);
+    return /^\s*(?:[[{"]|(?:true|false|null)\s*$)/.test(text) ? parseJson(text) : { value: text };
+  };
+  return { kind: 'new', before: '', hint: 'Type text, a number or JSON.', parse, format: formatExact };
+}
+
+function formatExact(value: Json | undefined): string {
+  return typeof value === 'string' ? value : JSON.stringify(value ?? null, null, 2);
+}
+
+function parseNumberAsText(text: string): Typed<string> {
+  const digits = parseTypedDigits(text);
+  return 'problem' in digits ? digits : { value: writeDigits(digits.value) };
+}
+
+/** Mandate cannot tell whether `01/05/2027` is in January, so it only checks that a date of digits keeps its pattern. */
+function parseLikeOriginal(text: string, before: string, { format }: ShowField): Typed<string> {
+  const toPattern = (each: string): string => each.replaceAll(/\d/g, '0');
+  if (format !== 'date' || /\p{L}/u.test(before) || toPattern(text) === toPattern(before)) return { value: text };
+  return { problem: `${quoteInvalidValue(text)} is in the wrong format. Type it like ${before}.` };
+}
+
+/** Keeps the case, because payment providers take either `usd` or `USD`. */
+function parseCurrency(text: string, before: string): Typed<string> {
+  const code = readCurrency(text.trim());
+  if (code === undefined) return { problem: `${quoteInvalidValue(text)} is not a currency. Type a code such as EUR.` };
+  return { value: before === before.toLowerCase() ? code.toLowerCase() : code };
+}
+
+function parseJson(text: string): Typed<Json> {
+  try {
+    return { value: parseStrictJsonInput(text) as Json };
+  } catch (error) {
+    if (!(error instanceof InvalidJson)) throw error;
+    return { problem: `The text is not valid JSON: ${error.message}. Write text in quotes, and numbers like 1234.56.` };
+  }
+}
