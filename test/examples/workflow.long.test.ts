@@ -140,6 +140,23 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     expect(await child).toMatchObject({ failed: true, all: expect.stringContaining('the plan is wrong') });
   });
 
+  it('explains a missing credential, and a change that breaks a waiting run', async () => {
+    const first = start();
+    first.type('approve');
+    await first.waitFor(REQUEST);
+    await launch(['npx', 'mandate', 'dev', '--stop'], { MANDATE_DATA: '.mandate-data' }).child;
+    edit('src/workflows.ts', 'const actions =', 'await readMetrics(); const actions =');
+    edit('src/actions/post-status.ts', 'undo:', "credentials: ['BOARD_TOKEN'], undo:");
+
+    const { child, waitFor } = start();
+    const command = await waitFor(/BOARD_TOKEN isn't set.*another terminal, run: ([^\n]+)/s);
+    expect(await npm('exec', '--call', command ?? '')).toMatchObject({ exitCode: 0 });
+
+    await waitFor(/revert the change/);
+    await launch(['npx', 'mandate', 'dev', '--stop'], { MANDATE_DATA: '.mandate-data' }).child;
+    expect((await child).all).not.toContain('u001b');
+  });
+
   it.each(['worker', 'client'])('shows the error of a broken %s, and stops', async (name) => {
     edit(`src/${name}.ts`, 'const ', 'misspelt(); const ');
 

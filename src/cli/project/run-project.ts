@@ -38,16 +38,20 @@ interface Project extends ProjectOptions {
  */
 export async function runProject(options: ProjectOptions, stopped: Promise<unknown>): Promise<void> {
   const { worker, projectEnv, config, environment } = options;
-  const env = toApplicationEnv(projectEnv, environment.address, await loadConfiguredKinds(config));
+  const credentials = await loadConfiguredKinds(config);
+  const env = toApplicationEnv(projectEnv, environment.address, credentials);
   const terminal = new ProjectTerminal();
+  for (const name of credentials.filter((each) => !projectEnv[each] && !projectEnv[`${each}_FILE`]))
+    terminal.print(`Warning: ${name} isn't set, so the actions that need it will be refused. Set it and start again.`);
+
   const stopping = new AbortController();
   const { signal } = stopping;
   const start = (name: string, command: string): ShellCommand =>
     startShellCommand(command, env, signal, (line) => terminal.print(`[${name}] ${escapeControls(line)}`));
   const project = { ...options, terminal, signal, start };
 
-  const tasks = [showRuns(project)];
-  if (worker !== undefined) tasks.push(keepWorkerRunning(worker, project));
+  const tasks = worker === undefined ? [] : [keepWorkerRunning(worker, project)];
+  tasks.push(showRuns(project));
   try {
     await Promise.race([stopped, ...tasks]);
   } finally {
@@ -75,6 +79,8 @@ async function showRuns(project: Project): Promise<void> {
   const done = new Set(earlier.filter(({ endedAt }) => endedAt !== undefined).map(({ runId }) => runId));
   const hasUnfinished = done.size < earlier.length;
 
+  await waitForWorker(project);
+
   let clientExit: number | undefined;
   if (client !== undefined && hasUnfinished) {
     // The client would ask for the same work again.
@@ -83,7 +89,6 @@ async function showRuns(project: Project): Promise<void> {
     );
     clientExit = EXIT.ok;
   } else if (client !== undefined) {
-    await waitForWorker(project);
     void project.start('client', client).exitCode.then((code) => (clientExit = code));
   }
 
@@ -123,12 +128,14 @@ async function hasOpenRun({ environment }: Project): Promise<boolean> {
   return count > 0;
 }
 
-async function waitForWorker({ worker, config, environment, signal }: Project): Promise<void> {
+async function waitForWorker({ worker, config, environment, terminal, signal }: Project): Promise<void> {
   if (worker === undefined || config.agentWorkflows.length === 0) return;
   const { client, namespace } = environment;
+  const queues = new Set(config.agentWorkflows.map(({ taskQueue }) => taskQueue));
+  terminal.print(`Waiting for it to poll the task queue ${escapeControls([...queues].join(' or '))} ...`);
   const giveUpAtMs = performance.now() + WORKER_START_MS;
   while (performance.now() < giveUpAtMs) {
-    for (const { taskQueue } of config.agentWorkflows)
+    for (const taskQueue of queues)
       if ((await countQueuePollers(client.workflow, namespace, taskQueue, 'workflow')) > 0) return;
     await sleep(POLL_MS, undefined, { signal });
   }

@@ -5,6 +5,7 @@ import { takeCredentials } from '../../config/kinds.ts';
 import { usageError } from '../errors.ts';
 
 export const PROJECT_DATA = '.mandate-data';
+export const PROJECT_CLI = `MANDATE_DATA=${PROJECT_DATA} mandate`;
 
 // These belong to another installation of Mandate, or to another Temporal server.
 const OTHER_SERVER = /^(?:TEMPORAL_(?!CLI_PATH$).*|MANDATE_(?:URL|TOKEN|AGENT_KEY)(?:_FILE)?)$/;

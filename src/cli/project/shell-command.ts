@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
+import { stripVTControlCharacters } from 'node:util';
 import { END_WITH_PARENT } from '../../dev/temporal-process.ts';
 
 // Shells report a signal by adding its number to this.
@@ -25,7 +26,8 @@ export function startShellCommand(
 ): ShellCommand {
   signal.throwIfAborted();
   const child = spawn('/bin/sh', ['-c', END_WITH_PARENT, 'sh', '/bin/sh', '-c', command], { env, detached: true });
-  for (const output of [child.stdout, child.stderr]) createInterface(output).on('line', onLine);
+  for (const output of [child.stdout, child.stderr])
+    createInterface(output).on('line', (line) => onLine(stripVTControlCharacters(line)));
 
   // Closing the pipe kills the process group. Node also closes it when the command exits.
   const kill = (): void => void child.stdin.destroy();

@@ -11,6 +11,7 @@ import { summaryText } from '../run/report-text.ts';
 import { Screen } from '../run/screen.ts';
 import { InputLines } from '../run/typed-lines.ts';
 import { isUnavailableError, Watcher } from '../run/watch.ts';
+import { PROJECT_CLI } from './settings.ts';
 
 const RETRY_MS = 2_000;
 
@@ -33,6 +34,7 @@ export class ProjectTerminal {
       decider: user === undefined ? undefined : createDecider(undefined, () => user),
       isBrief: false,
       startCommand: 'mandate dev --project',
+      cli: PROJECT_CLI,
       viewRequest: (item) => viewRequest(item, config),
       linkTo: (requestId) => findRequestLink(requestId, config),
       screen: this.screen,
@@ -42,7 +44,7 @@ export class ProjectTerminal {
       try {
         await watcher.watch(mandate, signal);
         const report = await mandate.result(runId);
-        this.print(`\n${summaryText(report)}`);
+        this.print(`\n${summaryText(report, PROJECT_CLI)}`);
         return report;
       } catch (error) {
         // `mandate dev` restarts a Temporal server that has crashed.

@@ -19,10 +19,11 @@ interface PromptOptions {
   readonly isBrief: boolean;
   readonly link: string | undefined;
   readonly place: PlaceInRun;
+  readonly cli?: string | undefined;
 }
 
 /** Formats a request with the answers that the user can type. The usual requests of a task have a brief form. */
-export function promptText(view: RequestDetails, { isBrief, link, place }: PromptOptions): string {
+export function promptText(view: RequestDetails, { isBrief, link, place, cli = 'mandate' }: PromptOptions): string {
   const { item } = view;
   const layout = { ...LAYOUT, link, width: readWidth(process.stderr) };
   const brief =
@@ -32,7 +33,7 @@ export function promptText(view: RequestDetails, { isBrief, link, place }: Promp
     `\n${colors.bold('A decision is needed')}`,
     `${requestViewText(view, layout, place)}\n`,
     `${choicesText(view)}.`,
-    `To decide from another terminal, run: mandate approve ${escapeControls(item.requestId)}`,
+    `To decide from another terminal, run: ${cli} approve ${escapeControls(item.requestId)}`,
   ].join('\n');
 }
 

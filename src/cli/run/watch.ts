@@ -27,6 +27,8 @@ export interface WatchOptions {
   readonly isBrief: boolean;
   /** The command that starts workers for the server of the run. */
   readonly startCommand: string;
+  /** How to call `mandate` for this server from another terminal. */
+  readonly cli?: string;
   readonly viewRequest: (item: InboxItem) => Promise<RequestDetails>;
   /** Returns the address of a request on the page, if there is a page. */
   readonly linkTo: (requestId: string) => Promise<string | undefined>;
@@ -178,13 +180,13 @@ export class Watcher {
 
   /** Shows a request if this user can decide it. */
   private async offerRequest(mandate: Mandate, requestId: string): Promise<RequestDetails | undefined> {
-    const { screen, isBrief, viewRequest, linkTo } = this.options;
+    const { screen, isBrief, cli, viewRequest, linkTo } = this.options;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
     const view = { ...(await viewRequest(item)), call: await fetchDisplayedCall(mandate, item) };
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
     this.shown.set(requestId, view);
-    screen.printLine(promptText(view, { isBrief, link, place: findRequestOrigin(this.run, requestId) }));
+    screen.printLine(promptText(view, { isBrief, link, cli, place: findRequestOrigin(this.run, requestId) }));
     return view;
   }
 

@@ -18,7 +18,7 @@ import { endOnDemand } from '../../hook/on-demand.ts';
 import { releaseServerStart } from '../../hook/start-in-background.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatFields } from '../output.ts';
-import { enterProject, PROJECT_DATA } from '../project/settings.ts';
+import { enterProject, PROJECT_CLI, PROJECT_DATA } from '../project/settings.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
@@ -172,7 +172,7 @@ async function reportRunningServer(config: Config, options: DevOptions): Promise
   if (!(await printRunningAddresses(config, options))) return false;
   if (options.worker !== undefined || options.client !== undefined) {
     throw new CommandError('AlreadyRunning', 'This project is already running, so nothing was started.', {
-      hint: `Press Ctrl-C in its terminal, or run: MANDATE_DATA=${PROJECT_DATA} mandate dev --stop`,
+      hint: `Press Ctrl-C in its terminal, or run: ${PROJECT_CLI} dev --stop`,
     });
   }
   releaseServerStart(join(config.dataFolder, HOOK_FOLDER));

@@ -16,6 +16,8 @@ import { redactSecrets } from '../../../values/secrets.ts';
 const PICKED_UP_WITHIN_MS = 15_000;
 // PENDING_ACTIVITY_STATE_SCHEDULED
 const SCHEDULED = 1;
+// WORKFLOW_TASK_FAILED_CAUSE_NON_DETERMINISTIC_ERROR
+const NONDETERMINISM = 24;
 // Hundreds of busy agents must not multiply the load on Temporal.
 const BETWEEN_TURNS_MS = 100;
 const MAX_WORKFLOWS = 20;
@@ -73,9 +75,15 @@ async function findFailure(workflows: WorkflowClient, workflow: DescribedWorkflo
     const lastTask = history?.events?.find(
       (event) => event.workflowTaskFailedEventAttributes ?? event.workflowTaskCompletedEventAttributes,
     );
-    const failure = lastTask?.workflowTaskFailedEventAttributes?.failure;
-    if (failure)
-      return { code: 'task_failing', message: `The workflow ${type} is failing: ${await quote(workflows, failure)}` };
+    const { failure, cause } = lastTask?.workflowTaskFailedEventAttributes ?? {};
+    if (failure) {
+      const message = `The workflow ${type} is failing: ${await quote(workflows, failure)}`;
+      const advice =
+        Number(cause) === NONDETERMINISM
+          ? '\nIf its code has changed, revert the change, guard it with patched(), or end the run.'
+          : '';
+      return { code: 'task_failing', message: message + advice };
+    }
   }
   const { activityType, lastFailure } = pending.activities.find((activity) => activity.lastFailure) ?? {};
   if (!lastFailure) return undefined;
@@ -101,7 +109,7 @@ async function findMissingWorker(
   const { namespace } = workflows.options;
   if (isRecent && (await countQueuePollers(workflows, namespace, queue, task ? 'workflow' : 'activity')) > 0)
     return undefined;
-  const message = `No worker has picked up the agent's work on the task queue ${queue}. Check that your worker is running.`;
+  const message = `No worker has picked up the agent's work on the task queue ${queue}. Check that your worker is running, and that it polls this queue.`;
   return { code: 'no_worker', message };
 }
 
