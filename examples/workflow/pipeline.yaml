@@ -7,7 +7,7 @@ stages:
     agent:
       id: oncall
       workflow: oncall
-      objective: 'Read the metrics, fix this alert, and post a status: {{inputs.alert}}'
+      objective: '{{inputs.alert}} Read the metrics, fix the problem and post a status. Call one tool at a time.'
     plan:
       agent: true
       approval: &approval

@@ -6,7 +6,7 @@ const { callModel, readMetrics } = proxyActivities<typeof activities>({ startToC
 
 const METRICS = {
   name: 'read_metrics',
-  description: 'Reads the load.',
+  description: 'Returns the service, its cluster and its load.',
   parameters: { type: 'object', properties: {} },
 };
 
@@ -30,7 +30,7 @@ export async function oncall(turn: Turn): Promise<string> {
 
   for (let step = 0; step < 10; step++) {
     const reply = await callModel(messages, [METRICS, ...tools]);
-    if (!reply.tool_calls?.length) return reply.content ?? '';
+    if (!reply.tool_calls?.length) return reply.content?.trim() ?? '';
     messages.push(reply);
     for (const call of reply.tool_calls.filter((each) => each.type === 'function')) {
       const result = await runTool(call.function.name, call.function.arguments).catch((error: unknown) => {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 
 export const kind = defineKind({
   description: 'Adds servers to a cluster.',
-  target: z.strictObject({ cluster: z.string() }),
+  target: z.strictObject({ cluster: z.string().regex(/^web-[0-9]+$/, 'must be a cluster from read_metrics') }),
   payload: z.strictObject({ count: z.int().min(1).max(10) }),
   undo: 'yes',
   summarize: ({ cluster }, { count }) => `Add ${count} ${count === 1 ? 'server' : 'servers'} to ${cluster}`,
