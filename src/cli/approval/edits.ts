@@ -106,8 +106,8 @@ function parseFieldValue(field: string, text: string, payload: JsonObject): Type
     readEditPath(payload, path) ?? findRecipientList(path.at(-1) ?? '', readEditPath(payload, path.slice(0, -1)));
   if (typeof before === 'string' && !BEGINS_AS_JSON.test(text)) return { value: text };
   // `52.000` is ambiguous, but scripts may rely on it being JSON for a top-level field.
-  if (typeof before === 'number' && path.length > 1 && /^\s*-?\d+\.\d{3}\s*$/.test(text))
-    return parseTypedNumber(text, before);
+  if (field.includes('.') && !Object.hasOwn(payload, field) && /^\s*-?\d+\.\d{3}\s*$/.test(text))
+    return parseTypedNumber(text, typeof before === 'number' ? before : 0);
   try {
     return { value: parseStrictJsonInput(text) };
   } catch (error) {

@@ -6,7 +6,7 @@ import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { advanceRequest } from './deadline.ts';
-import { expandEdits, isEditableName, tryExpandEdits } from './edit-paths.ts';
+import { expandEdits, isEditableName, readNamedValue, tryExpandEdits } from './edit-paths.ts';
 import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
 import {
@@ -165,7 +165,13 @@ function expandPermittedEdits(
     return refuseInvalidDecision(`edits: ${given} cannot be edited; editable fields: ${allowed}`);
   }
   const result = expandEdits(payload, edits);
-  return 'problem' in result ? refuseInvalidDecision(`edits: ${result.problem}`) : result;
+  if ('problem' in result) return refuseInvalidDecision(`edits: ${result.problem}`);
+  // A misspelt path would approve the old value, next to a stray field.
+  const added = Object.keys(edits).find(
+    (name) => !editable.includes(name) && readNamedValue(payload, name) === undefined,
+  );
+  if (added === undefined) return result;
+  return refuseInvalidDecision(`edits: ${JSON.stringify(added)} doesn't exist; to add a field, edit the whole record`);
 }
 
 /** Returns the request with the edited action and without votes. Returns it unchanged if the digest stays the same. */

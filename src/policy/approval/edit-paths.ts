@@ -11,9 +11,7 @@ type Problem = { readonly problem: string };
 
 /** Finds the value that a name such as `fields.stage` refers to. The last part of the name may be a new field. */
 export function resolveEditPath(payload: JsonObject, name: string): { readonly path: EditPath } | Problem {
-  const possible = listPossiblePaths(payload, name);
-  const existing = possible.filter((path) => readEditPath(payload, path) !== undefined);
-  const [path, other] = existing.length > 0 ? existing : possible;
+  const [path, other] = listPossiblePaths(payload, name);
   const quoted = JSON.stringify(name);
   if (path === undefined) return { problem: `${quoted} doesn't exist, and there's no record to add it to` };
   if (other === undefined) return { path };

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { diffWordsWithSpace } from 'diff';
 import type { Action } from '../../contract/action.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { writePath, type CallValues } from '../../judge/show.ts';
 import type { Html } from '../frame/icon.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -30,11 +30,11 @@ interface Change {
 
 /** Returns the changes of an approver. An amount also counts if only its currency has changed. */
 export function listShownChanges(before: Action, after: Action, setting: EditSetting): Change[] {
-  const editable = Object.keys({ ...before.payload, ...after.payload });
-  const asked = { ...setting, item: { ...setting.item, action: before, editable } };
+  const names = Object.keys({ ...before.payload, ...after.payload });
+  const asked = { ...setting, item: { ...setting.item, action: before } };
   const old = readValues(asked);
   const now = { ...old, input: after.payload };
-  const fields = editable.flatMap((name) => selectClearestFields(listFieldsAt([name], asked), old, now));
+  const fields = names.flatMap((name) => selectClearestFields(listFieldsAt([name], asked), old, now));
   const changes = fields.map((field): Change => {
     const isFormatted = field.kind === 'money' || field.kind === 'date';
     const format = (values: CallValues): string => {
@@ -42,17 +42,22 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
       return value === undefined ? '' : field.format(value, values);
     };
     const [was, willBe] = [format(old), format(now)];
-    // The page shows a time without its seconds, and 5 like "5".
-    if (was === willBe)
+    const [oldValue, newValue] = [readField(field, old), readField(field, now)];
+    // The page shows a time without its seconds, and "false" like false.
+    if (was === willBe || (!isFormatted && listTypes(oldValue) !== listTypes(newValue)))
       return {
         label: field.label,
-        was: JSON.stringify(readField(field, old)) ?? '',
-        willBe: JSON.stringify(readField(field, now)) ?? '',
+        was: JSON.stringify(oldValue) ?? '',
+        willBe: JSON.stringify(newValue) ?? '',
         isFormatted,
       };
     return { label: field.label, was, willBe, isFormatted };
   });
   return changes.filter(({ was, willBe }) => was !== willBe);
+}
+
+function listTypes(value: Json | undefined): string {
+  return Array.isArray(value) ? `[${[...new Set(value.map((item) => typeof item))].join()}]` : typeof value;
 }
 
 /** Shows a record by its fields, unless they would hide a change, such as a new field. */

@@ -22,6 +22,8 @@ const INPUT = 'input.';
 // Anything beyond these can only be edited as JSON.
 const MAX_PARTS = 100;
 const MAX_DEPTH = 4;
+// The form sends a record both as JSON and as fields, and has a size limit.
+const MAX_CHARACTERS = 50_000;
 
 /** Returns a field for each editable value, each value in an editable record, and each amount and date in `show`. */
 export function listEditFields(setting: EditSetting): EditField[] {
@@ -79,7 +81,7 @@ function toField(path: EditPath, root: string, setting: EditSetting): EditField 
 
 function listMemberPaths(path: EditPath, setting: EditSetting): EditPath[] {
   const value = readEditPath(setting.item.action.payload, path);
-  if (!isRecord(value) || path.length >= MAX_DEPTH) return [];
+  if (!isRecord(value) || path.length >= MAX_DEPTH || JSON.stringify(value).length > MAX_CHARACTERS) return [];
   return Object.entries(value).flatMap(([name, member]) => {
     if (isRecord(member)) return listMemberPaths([...path, name], setting);
     return Array.isArray(member) && !isSimpleList(member) ? [] : [[...path, name]];

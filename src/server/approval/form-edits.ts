@@ -54,8 +54,7 @@ export function readFormEdits(form: Form, setting: EditSetting): FormEdits {
   for (const field of fields.toSorted((a, b) => rankField(a) - rankField(b))) {
     const text = typed.get(field.name);
     if (text === undefined || !needsReading(field, text, before, after)) continue;
-    const isChangedTwice =
-      field.shown === undefined && !isDeepStrictEqual(readField(field, before), readField(field, after));
+    const isChangedTwice = !isDeepStrictEqual(readField(field, before), readField(field, after));
     const parsed = isChangedTwice
       ? CHANGED_TWICE
       : field.parse(isTouched(field, text) ? text : toPlainAmount(text), after);
@@ -122,7 +121,7 @@ function describeResult(
     return isTouched(field, typed.get(field.name)) ? { text: `Stays ${old}`, isProblem: false } : undefined;
   }
   if (JSON.stringify(was) === JSON.stringify(is)) return undefined;
-  const isWithin = (path = ''): boolean => `${path}.`.startsWith(`input.${field.name}.`);
+  const isWithin = (path = ''): boolean => coversPath([`input.${field.name}`], path);
   const affected = setting.show.filter(
     ({ path, currency, format }) => format !== 'text' && [path, currency].some(isWithin),
   );

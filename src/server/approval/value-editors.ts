@@ -1,5 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { Json } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
@@ -96,7 +96,7 @@ export function toPlainEditor(path: EditPath, named: ShowField | undefined, sett
         kind: 'money',
         before: typeof value === 'string' ? value : amount,
         parse: (text, { input }) =>
-          parseTypedMoney(text, value, { currency: readCurrency(input['currency']), isGuessed: true }),
+          parseTypedMoney(text, value, { currency: findNearestCurrency(input, path), isGuessed: true }),
         format: (each) => formatMoney(each) ?? formatExact(each),
       };
     if (typeof value === 'string' && amount !== undefined) return { ...plain, kind: 'word', parse: parseNumberAsText };
@@ -116,12 +116,18 @@ export function toPlainEditor(path: EditPath, named: ShowField | undefined, sett
   return { ...plain, kind: 'text', parse: (text) => ({ value: isWindowsText ? text.replaceAll('\n', '\r\n') : text }) };
 }
 
+function findNearestCurrency(input: JsonObject, path: EditPath): string | undefined {
+  if (path.length === 0) return undefined;
+  const parent = path.slice(0, -1);
+  return readCurrency(readEditPath(input, [...parent, 'currency'])) ?? findNearestCurrency(input, parent);
+}
+
 function toListEditor(items: SimpleList): ValueEditor {
   const format = (value: Json): string => (isSimpleList(value) ? value.join('\n') : formatExact(value));
   const parse = (text: string): Typed<Json> => {
-    const looksLikeJson = /^\s*\[\s*(?:["{\]]|[-\d][^\]]*\]\s*$)/.test(text);
-    const hasBrackets = items.some((item) => String(item).startsWith('['));
-    return looksLikeJson && !hasBrackets ? parseJson(text) : parseTypedList(text, items);
+    const looksLikeJson = /^\s*(?:\[|null\s*$)/.test(text);
+    const hasSuchItems = items.some((item) => item === 'null' || String(item).startsWith('['));
+    return looksLikeJson && !hasSuchItems ? parseJson(text) : parseTypedList(text, items);
   };
   return { kind: 'list', before: format(items), hint: 'One item per line.', parse, format };
 }

@@ -121,6 +121,22 @@ describe('mandate approve with MANDATE_TOKEN', () => {
     });
   });
 
+  it('edits a nested value, and text that starts with a bracket', async () => {
+    const action = { kind: 'update', target: {}, payload: { fields: { stage: 'open', seats: 4 }, subject: 'Renewal' } };
+    const { requestId } = await anItem({ action, editable: ['fields.stage', 'subject'] });
+
+    const approved = await cli.run(
+      ['approve', requestId, '--edit', 'fields.stage=won', '--edit', 'subject=[Due] Renewal'],
+      { env: { MANDATE_TOKEN: ana } },
+    );
+
+    expect((await itemOf(requestId)).action.payload).toEqual({
+      fields: { stage: 'won', seats: 4 },
+      subject: '[Due] Renewal',
+    });
+    expect(approved.stdout).toContain('Changed fields.stage from "open" to "won".');
+  });
+
   it('keeps text that looks like a number, unless it is written as JSON', async () => {
     const action = { kind: 'refund', target: {}, payload: { amount: '49.00', note: 'hi', count: 1 } };
     const { requestId } = await anItem({ action, editable: ['amount', 'note', 'count'] });

@@ -41,14 +41,17 @@ it.each<[string, JsonObject, string[], JsonObject, JsonObject]>([
 
   expect(item.status).toBe('approved');
   expect(item.action.payload).toEqual(expected);
-  expect(await auditDatabase(shared.store)).toMatchObject({ ok: true });
+  const { length: valid } = await shared.store.ledger.listEntries({ type: 'approval.decision' });
+  expect(await auditDatabase(shared.store)).toMatchObject({ ok: true, signatures: { valid } });
 });
 
 it.each<[string, JsonObject, string[], JsonObject, string]>([
   ['a neighbour of the path', { fields }, ['fields.stage'], { 'fields.seats': 1 }, 'cannot be edited'],
   ['the record around the path', { fields }, ['fields.stage'], won, 'cannot be edited'],
-  ['an argument that only looks like a part', { fields: {}, 'fields.stage': '' }, ['fields'], WIN, 'cannot be edited'],
+  ['an argument that only looks like a part', { 'fields.stage': '' }, ['fields'], WIN, 'cannot be edited'],
   ['an ambiguous path', { fields, 'fields.stage': '' }, ['fields.stage'], WIN, 'is ambiguous'],
+  ['a path that could also be a new field', { fields: {}, 'fields.stage': '' }, ['fields.stage'], WIN, 'is ambiguous'],
+  ['a misspelt path', { fields }, ['fields'], { 'fields.stgae': 'won' }, "doesn't exist"],
   ['a path into text', { fields: '{}' }, ['fields'], WIN, "doesn't exist"],
   ['a path beyond the end of a list', { to: ['a'] }, ['to'], { 'to.1': 'b' }, "doesn't exist"],
   ['a record together with its field', { fields }, ['fields'], { ...won, 'fields.seats': 1 }, 'overlap'],

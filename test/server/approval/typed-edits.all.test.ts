@@ -44,6 +44,7 @@ describe('the web UI and --edit', () => {
     ['fields.value', '52.000', 'is ambiguous'],
     ['fields.renews', 'maybe', 'neither true nor false'],
     ['to', `Anna <${ANNA}>, Ben <${BEN}>`, 'several addresses'],
+    ['to', `[${ANNA}, ${BEN}]`, 'valid JSON'],
     ['ids', '1,2', 'several numbers'],
     ['none', '1\n2', 'a number or text'],
   ])('refuse %s=%j', (name, text, cause) => {
@@ -64,14 +65,25 @@ describe('the web UI', () => {
     });
   });
 
-  it.each<[JsonObject, string[]]>([
-    [{ renews: false }, ['Fields: Renews']],
-    [{ zip: 10_115 }, ['Fields: Zip']],
-    [{ renews: false, added: 1 }, ['Fields']],
-  ])('shows the change %j as %j', (change, labels) => {
+  it('reads a nested amount in the currency next to it', () => {
+    const nested = { ...action, payload: { currency: 'EUR', fee: { amount: 1.5, currency: 'USD' } } };
+    const setting = { ...toSetting(), item: { action: nested, editable: ['fee.amount'] } };
+
+    expect(readFormEdits({ 'edit.fee.amount': '2 USD' }, setting).edits).toEqual({ 'fee.amount': 2 });
+    expect(readFormEdits({ 'edit.fee.amount': '€2' }, setting).problem).toBeDefined();
+  });
+
+  it.each<[JsonObject, object]>([
+    [{ renews: false }, { label: 'Fields: Renews', willBe: 'false' }],
+    [{ renews: 'false' }, { label: 'Fields: Renews', willBe: '"false"' }],
+    [
+      { renews: false, added: 1 },
+      { label: 'Fields', willBe: expect.stringContaining('"added": 1') },
+    ],
+  ])('shows the change %j', (change, shown) => {
     const after = { ...action, payload: { ...payload, fields: { ...fields, ...change } } };
 
-    expect(listShownChanges(action, after, toSetting()).map(({ label }) => label)).toEqual(labels);
+    expect(listShownChanges(action, after, toSetting())).toMatchObject([shown]);
   });
 });
 

@@ -32,6 +32,7 @@ ask:
   - { tool: return, when: context.order.total > 0, editable: [amount, order] }
   - { tool: refund, title: 'Refund \${{ input.amount }}', editable: [amount, order] }
   - { tool: credit, title: 'Credit for {{ input.order }}', editable: [amount], quorum: 2 }
+  - { tool: update, editable: [fields.stage, fields.id] }
   - { tool: pay, editable: [amount] }
   - tool: payout
     title: Pay out {{ input.amount }}
@@ -213,4 +214,18 @@ it('keeps the facts that an approver saw beside those of the claim, until retent
   expect(await findColumns(world.mandate, seen)).toEqual(['call_facts.content', 'call_log.content']);
   await pruneContent(world.mandate);
   for (const secret of [seen, claimed]) expect(await findColumns(world.mandate, secret)).toEqual([]);
+});
+
+it('sends the client the whole argument after an edit by path, protects a nested key, and erases the edit', async () => {
+  const [key, stage, attempt] = [randomUUID(), randomUUID(), randomUUID()];
+  const call = aCall('update', { key, input: { fields: { id: key, stage: 'open' } } });
+  const { id = '' } = await world.call(call);
+
+  await castVote(world.client, id, { by: 'ana', verdict: 'approve', edits: { 'fields.stage': stage } });
+
+  expect((await world.client.request(id)).editable).toEqual(['fields.stage']);
+  expect(await world.call({ ...call, attempt })).toHaveProperty('edits', { fields: { id: key, stage } });
+  await world.report(id, { attempt, outcome: 'happened' });
+  await pruneContent(world.mandate);
+  expect(await findColumns(world.mandate, stage)).toEqual([]);
 });
