@@ -1,7 +1,8 @@
+import { writePath } from '../contract/value-path.ts';
 import { toLabel } from '../values/label.ts';
 import { formatForReader } from './display/shown-values.ts';
 import type { Budget, ShowField } from './rule-line.ts';
-import { isValuePath, type CallValues, writePath } from './show.ts';
+import { isValuePath, type CallValues } from './show.ts';
 
 /** What it takes to write a rule's numbers in the same way as a call's values. */
 export interface ValueFormats {

@@ -19,16 +19,6 @@ export function readPath(values: CallValues | JsonObject, path: string): Json | 
   return value as Json | undefined;
 }
 
-/** Returns a copy with a new value at a path. It stays as it is if the parent of the value is missing. */
-export function writePath(within: Json | undefined, [name, ...rest]: readonly string[], value: Json): Json {
-  if (name === undefined) return value;
-  if (typeof within !== 'object' || within === null) return within ?? null;
-  if (Array.isArray(within))
-    return within.map((each, index) => (String(index) === name ? writePath(each, rest, value) : each));
-  if (rest.length > 0 && !Object.hasOwn(within, name)) return within;
-  return { ...within, [name]: writePath(within[name], rest, value) };
-}
-
 export function isValuePath(text: unknown): text is string {
   return typeof text === 'string' && /^(?:input|context)(?:\.[\p{L}\p{N}_$@-]+)+$/u.test(text);
 }

@@ -1,4 +1,5 @@
 import type { ApproverGroup } from '../contract/approval/terms.ts';
+import { coversPath } from '../contract/value-path.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 
 /** People of whom a number must approve. */
@@ -51,11 +52,6 @@ function intersectEditable(all: readonly LineTerms[]): string[] | undefined {
   if (isSilent) return [];
   const lists = [first, ...others];
   return [...new Set(lists.flat())].filter((name) => lists.every((names) => coversPath(names, name))).toSorted();
-}
-
-/** Returns whether a list has a path such as `fields.stage`, or a value that contains it, such as `fields`. */
-export function coversPath(names: readonly string[], path: string): boolean {
-  return names.some((name) => `${path}.`.startsWith(`${name}.`));
 }
 
 /** Sorts sets, and drops each that is met whenever another one is. */

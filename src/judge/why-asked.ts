@@ -1,6 +1,7 @@
 import type { VerdictReason } from '../contract/call/grounds.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { capitalizeFirstLetter } from '../contract/text.ts';
+import { writePath } from '../contract/value-path.ts';
 import { readGrounds } from '../policy/legacy-sentences.ts';
 import { guessMoney } from '../values/money.ts';
 import { ensureEndPunctuation } from '../values/plain-text.ts';
@@ -9,7 +10,7 @@ import { describeBudget, OVER_BUDGET } from './budget.ts';
 import { listLimits, meetsLimit, negateLimit, type Limit, type Comparator } from './limits.ts';
 import { type RuleLine } from './rule-line.ts';
 import type { RuleSet } from './loaded-rules.ts';
-import { readPath, writePath } from './show.ts';
+import { readPath } from './show.ts';
 import { listToolLines, weighTool } from './tool-rules.ts';
 import type { ClientToolCall } from './tool-names.ts';
 

@@ -66,6 +66,7 @@ function launch([program = '', ...args]: string[], env: Record<string, string> =
 
 const npm = (...args: string[]) => launch(['npm', ...args]).child;
 const start = (env?: Record<string, string>) => launch(['npm', 'start'], env);
+const stop = () => npm('exec', '--call', 'MANDATE_DATA=.mandate-data mandate dev --stop');
 const waitForNoProcesses = () => until('all processes to exit', () => listProcessesIn(project).length === 0);
 
 it('passes its type check and its tests', async () => {
@@ -144,7 +145,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     const first = start();
     first.type('approve');
     await first.waitFor(REQUEST);
-    await launch(['npx', 'mandate', 'dev', '--stop'], { MANDATE_DATA: '.mandate-data' }).child;
+    await stop();
     edit('src/workflows.ts', 'const actions =', 'await readMetrics(); const actions =');
     edit('src/actions/post-status.ts', 'undo:', "credentials: ['BOARD_TOKEN'], undo:");
 
@@ -153,7 +154,7 @@ describe.runIf(RUNS_REPETITIONS)('the workflow template', () => {
     expect(await npm('exec', '--call', command ?? '')).toMatchObject({ exitCode: 0 });
 
     await waitFor(/revert the change/);
-    await launch(['npx', 'mandate', 'dev', '--stop'], { MANDATE_DATA: '.mandate-data' }).child;
+    await stop();
     expect((await child).all).not.toContain('u001b');
   });
 

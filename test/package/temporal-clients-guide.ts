@@ -49,7 +49,7 @@ export async function useOwnTemporal(page: string, reader: Reader): Promise<stri
   const [port, uiPort] = await findFreePorts(2);
   const address = `127.0.0.1:${port}`;
   return page
-    .replaceAll(/^\$ (?=cp |cd )/gm, `$&export TEMPORAL_ADDRESS=${address} NO_COLOR=1 && `)
+    .replaceAll(/^\$ (?=cp |cd )/gm, `$&export TEMPORAL_ADDRESS=${address} && `)
     .replace('$ unset', '$& TEMPORAL_ADDRESS')
     .replace('temporal server start-dev', `$& --port ${port} --ui-port ${uiPort}`)
     .replaceAll('localhost:7233', address);

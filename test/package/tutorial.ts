@@ -165,7 +165,7 @@ function readerOptions(home: string): { cwd: string; env: NodeJS.ProcessEnv; ext
     npm_config_cache: path.join(homedir(), '.npm'),
     npm_config_userconfig: path.join(homedir(), '.npmrc'),
   };
-  return { cwd: home, env: { ...npm, ...network, ...env }, extendEnv: false };
+  return { cwd: home, env: { ...npm, ...network, ...env, NO_COLOR: '1' }, extendEnv: false };
 }
 
 /** A command in a terminal, which keeps its folder and its variables for the next command. */

@@ -1,10 +1,11 @@
 import type { JsonObject } from '../../contract/json.ts';
+import { writePath } from '../../contract/value-path.ts';
 import { withConditions } from '../conditions.ts';
 import { listLimits } from '../limits.ts';
 import { bindConditions } from '../matching.ts';
 import type { RuleLine, ShowField } from '../rule-line.ts';
 import type { RuleSet } from '../loaded-rules.ts';
-import { readPath, hasOtherCurrency, type CallValues, writePath } from '../show.ts';
+import { readPath, hasOtherCurrency, type CallValues } from '../show.ts';
 import { findShow, listToolLines } from '../tool-rules.ts';
 import type { ClientToolCall } from '../tool-names.ts';
 

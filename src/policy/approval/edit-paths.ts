@@ -1,6 +1,6 @@
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { writePath } from '../../judge/show.ts';
+import { writePath } from '../../contract/value-path.ts';
 import { isRecord, ownValue } from '../../values/own-value.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 

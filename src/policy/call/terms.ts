@@ -1,4 +1,4 @@
-import { coversPath } from '../../judge/terms.ts';
+import { coversPath } from '../../contract/value-path.ts';
 import { listOpenSets } from '../approval/sets.ts';
 import type { CallRequest } from './call-request.ts';
 import type { CallQuestion } from './call-state.ts';

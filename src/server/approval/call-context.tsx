@@ -1,7 +1,7 @@
 import type { FactChange, InboxItem } from '../../contract/approval/request.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { writePath } from '../../contract/value-path.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
-import { writePath } from '../../judge/show.ts';
 import { listOutdatedFacts } from '../../policy/call/fact-rows.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';

@@ -1,6 +1,6 @@
 import { digestOf } from '../../contract/canonical.ts';
+import { coversPath } from '../../contract/value-path.ts';
 import { findCurrency } from '../../judge/show.ts';
-import { coversPath } from '../../judge/terms.ts';
 import { isWithinPath, readEditPath, resolveEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
 import { toLabel } from '../../values/label.ts';
 import { isRecord } from '../../values/own-value.ts';

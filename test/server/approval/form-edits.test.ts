@@ -92,7 +92,7 @@ it.each<[Record<string, string>, RegExp]>([
   [{ amount: '99.90', currency: 'JPY' }, /JPY is a whole number/],
   [{ currency: 'XYZ' }, /not a known currency/],
   [{ items: '[{"price": 1.25}]' }, /items.0.price: 1.25 is a fraction of a cent/],
-  [{ items: '[]', 'items.0.price': '2' }, /also changed this value in the JSON/],
+  [{ 'items.0.price': '2', items: '[]' }, /also changed this value in the JSON/],
   [{ items: '[{price: 1}]' }, /not valid JSON/],
   [{ on: '12 Jan' }, /Type it like 05.01.2021/],
   [{ isUrgent: 'maybe' }, /neither true nor false/],
