@@ -98,8 +98,12 @@ it('warns about an agent that is not restarted while people decide', async () =>
 const EXAMPLES = fileURLToPath(new URL('../../../examples', import.meta.url));
 const templates = readdirSync(EXAMPLES).filter((name) => existsSync(join(EXAMPLES, name, 'pipeline.yaml')));
 
-it.each(templates)('accepts the template %s', async (name) => {
-  const { exitCode, stdout, stderr } = await cli.run(['check', join(EXAMPLES, name, 'pipeline.yaml')]);
+it.each(templates)('accepts the template %s', async (folder) => {
+  const config = join(EXAMPLES, folder, 'mandate.yaml');
+  const env = existsSync(config) ? { MANDATE_CONFIG: config } : {};
+  const name = folder === 'workflow' ? 'oncall' : folder;
+
+  const { exitCode, stdout, stderr } = await cli.run(['check', join(EXAMPLES, folder, 'pipeline.yaml')], { env });
 
   expect({ exitCode, stderr, name: stdout.split('\n')[0] }).toEqual({ exitCode: 0, stderr: '', name });
 });
