@@ -4,6 +4,7 @@ const MAX_SUMMARY = 400 - 60;
 
 /** Truncates a text to what Temporal's web interface accepts. */
 export function truncateSummary(text: string): string {
+  if (countJsonBytes(text) <= MAX_SUMMARY) return text;
   let cut = '';
   for (const character of text) {
     if (countJsonBytes(cut + character) > MAX_SUMMARY) break;

@@ -1,4 +1,12 @@
-import type { Json } from './json.ts';
+import { ownValue } from '../values/own-value.ts';
+import type { Json, JsonObject } from './json.ts';
+
+export function readAtPath(within: object, path: readonly string[]): Json | undefined {
+  let value: unknown = within;
+  for (const name of path)
+    value = typeof value === 'object' && value !== null ? ownValue(value as JsonObject, name) : undefined;
+  return value as Json | undefined;
+}
 
 /** Returns a copy with a new value at a path. It stays as it is if the parent of the value is missing. */
 export function writePath(within: Json | undefined, [name, ...rest]: readonly string[], value: Json): Json {

@@ -1,5 +1,5 @@
 import type { Json, JsonObject } from '../contract/json.ts';
-import { ownValue } from '../values/own-value.ts';
+import { readAtPath } from '../contract/value-path.ts';
 import { formatDateValue } from '../values/date-text.ts';
 import { formatMoney, isKnownCurrency, readCurrency } from '../values/money.ts';
 import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
@@ -13,10 +13,7 @@ export interface CallValues {
 
 /** Returns the value at a path such as `input.items.0.price`. */
 export function readPath(values: CallValues | JsonObject, path: string): Json | undefined {
-  let value: unknown = values;
-  for (const name of path.split('.'))
-    value = typeof value === 'object' && value !== null ? ownValue(value as JsonObject, name) : undefined;
-  return value as Json | undefined;
+  return readAtPath(values, path.split('.'));
 }
 
 export function isValuePath(text: unknown): text is string {

@@ -46,11 +46,10 @@ export function combineTerms(lines: readonly (LineTerms | undefined)[], fileAppr
 }
 
 function intersectEditable(all: readonly LineTerms[]): string[] | undefined {
-  const [first, ...others] = all.flatMap(({ editable }) => (editable === undefined ? [] : [editable]));
-  if (first === undefined || all.length === 1) return first;
-  const isSilent = others.length + 1 < all.length;
-  if (isSilent) return [];
-  const lists = [first, ...others];
+  const lists = all.flatMap(({ editable }) => (editable === undefined ? [] : [editable]));
+  if (lists.length === 0 || all.length === 1) return lists[0];
+  // A rule without `editable` permits no edits.
+  if (lists.length < all.length) return [];
   return [...new Set(lists.flat())].filter((name) => lists.every((names) => coversPath(names, name))).toSorted();
 }
 

@@ -22,10 +22,7 @@ beforeAll(async () => {
   vi.stubEnv('CLOUD_LOG', cloudLog);
 });
 
-beforeEach(async () => {
-  callModel.mockClear();
-  await writeFile(cloudLog, '');
-});
+beforeEach(() => writeFile(cloudLog, ''));
 
 afterAll(async () => {
   await connection?.close();

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import { readEditPath, readNamedValue, resolveEditPath } from '../../policy/approval/edit-paths.ts';
+import { readAtPath } from '../../contract/value-path.ts';
+import { readNamedValue, resolveEditPath } from '../../policy/approval/edit-paths.ts';
 import { isRecord } from '../../values/own-value.ts';
 import type { Action } from '../../contract/action.ts';
 import { digestOf } from '../../contract/canonical.ts';
@@ -58,8 +59,8 @@ export function splitEditOptions(editOptions: readonly string[] = []): [string, 
 /** Refuses `amount=100.00` for a tool that counts cents. Mandate would get the number 100, and the tool would pay 1.00. */
 export function refuseDecimalCents(editOptions: readonly string[] = [], inCents: readonly string[] = []): void {
   for (const text of editOptions) {
-    const field = text.slice(0, text.indexOf('='));
-    const value = text.slice(field.length + 1).trim();
+    const [field, typed] = splitEditOption(text);
+    const value = typed.trim();
     if (!inCents.includes(field) || !/\d[.,](?:0+|-+)$/.test(normalizeTyped(value))) continue;
     throw usageError(`--edit ${escapeControls(field)}: ${value} has decimals. ${explainCents(undefined)}`, {
       field: 'edit',
@@ -103,7 +104,7 @@ function parseFieldValue(field: string, text: string, payload: JsonObject): Type
   const found = resolveEditPath(payload, field);
   const path = 'path' in found ? found.path : [field];
   const before =
-    readEditPath(payload, path) ?? findRecipientList(path.at(-1) ?? '', readEditPath(payload, path.slice(0, -1)));
+    readAtPath(payload, path) ?? findRecipientList(path.at(-1) ?? '', readAtPath(payload, path.slice(0, -1)));
   if (typeof before === 'string' && !BEGINS_AS_JSON.test(text)) return { value: text };
   // `52.000` is ambiguous, but scripts may rely on it being JSON for a top-level field.
   if (field.includes('.') && !Object.hasOwn(payload, field) && /^\s*-?\d+\.\d{3}\s*$/.test(text))

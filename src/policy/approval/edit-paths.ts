@@ -1,7 +1,7 @@
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { writePath } from '../../contract/value-path.ts';
-import { isRecord, ownValue } from '../../values/own-value.ts';
+import { coversPath, readAtPath } from '../../contract/value-path.ts';
+import { isRecord } from '../../values/own-value.ts';
 import { redactSecretsIn } from '../../values/secrets.ts';
 
 /** The names that lead from a payload to one of its values. A name may itself contain dots. */
@@ -21,13 +21,7 @@ export function resolveEditPath(payload: JsonObject, name: string): { readonly p
 /** Returns undefined if the name is ambiguous, or has no value. */
 export function readNamedValue(payload: JsonObject, name: string): Json | undefined {
   const found = resolveEditPath(payload, name);
-  return 'path' in found ? readEditPath(payload, found.path) : undefined;
-}
-
-export function readEditPath(payload: JsonObject, path: EditPath): Json | undefined {
-  let value: Json | undefined = payload;
-  for (const name of path) value = isContainer(value) ? ownValue(value as JsonObject, name) : undefined;
-  return value;
+  return 'path' in found ? readAtPath(payload, found.path) : undefined;
 }
 
 export function isWithinPath(path: EditPath, outer: EditPath): boolean {
@@ -38,9 +32,9 @@ export function isWithinPath(path: EditPath, outer: EditPath): boolean {
 export function isEditableName(payload: JsonObject, name: string, editable: readonly string[]): boolean {
   if (editable.includes(name)) return true;
   const found = resolveEditPath(payload, name);
+  // `expandEdits` refuses it, and names the real cause.
+  if ('problem' in found) return coversPath(editable, name);
   return editable.some((each) => {
-    // `expandEdits` refuses it, and names the real cause.
-    if ('problem' in found) return name.startsWith(`${each}.`);
     const outer = resolveEditPath(payload, each);
     return 'path' in outer && isWithinPath(found.path, outer.path);
   });
@@ -48,26 +42,27 @@ export function isEditableName(payload: JsonObject, name: string, editable: read
 
 /** Turns edits by path into new top-level values, which is the form that clients merge and that the ledger replays. */
 export function expandEdits(payload: JsonObject, edits: Edits): { readonly expanded: Edits } | Problem {
-  const written = new Map<string, EditPath>();
-  let edited = payload;
-  for (const [name, value] of Object.entries(edits)) {
+  const paths = new Map<string, EditPath>();
+  for (const name of Object.keys(edits)) {
     const found = resolveEditPath(payload, name);
     if ('problem' in found) return found;
-    const { path } = found;
-    for (const [otherName, other] of written) {
-      if (isWithinPath(path, other) || isWithinPath(other, path))
-        return {
-          problem: `${JSON.stringify(otherName)} and ${JSON.stringify(name)} overlap, so edit only one of them`,
-        };
-    }
-    written.set(name, path);
-    edited = writePath(edited, path, value) as JsonObject;
+    paths.set(name, found.path);
   }
-  const changed = new Set([...written.values()].map(([first]) => first));
-  return { expanded: Object.fromEntries(Object.entries(edited).filter(([name]) => changed.has(name))) };
+  const overlap = findOverlap(paths);
+  if (overlap !== undefined) return overlap;
+
+  const changed = new Set([...paths.values()].map(([first]) => first));
+  // One copy for all edits, because a signal can contain thousands.
+  const expanded = structuredClone(Object.fromEntries(Object.entries(payload).filter(([name]) => changed.has(name))));
+  for (const [name, path] of paths) {
+    // An assignment wouldn't create a field named `__proto__`.
+    const field = { value: edits[name], enumerable: true, writable: true, configurable: true };
+    Object.defineProperty(readAtPath(expanded, path.slice(0, -1)), path.at(-1) ?? '', field);
+  }
+  return { expanded };
 }
 
-/** Returns edits that can't be expanded as they are, for callers that leave their refusal to `applyDecision`. */
+/** Returns invalid edits unchanged, and leaves their refusal to `applyDecision`. */
 export function tryExpandEdits(payload: JsonObject, edits: Edits): Edits {
   const result = expandEdits(payload, edits);
   return 'expanded' in result ? result.expanded : edits;
@@ -84,16 +79,22 @@ export function redactEditsByPath(payload: JsonObject, edits: Edits): Edits {
   return Object.fromEntries(entries);
 }
 
+function findOverlap(paths: ReadonlyMap<string, EditPath>): Problem | undefined {
+  for (const [name, path] of paths) {
+    const parents = path.slice(1).map((_, index) => path.slice(0, index + 1).join('.'));
+    const outer = parents.find((parent) => paths.has(parent));
+    if (outer !== undefined)
+      return { problem: `${JSON.stringify(outer)} and ${JSON.stringify(name)} overlap, so edit only one of them` };
+  }
+  return undefined;
+}
+
 function listPossiblePaths(within: Json, name: string): EditPath[] {
-  if (!isContainer(within)) return [];
+  if (typeof within !== 'object' || within === null) return [];
   if (isRecord(within) && !name.includes('.')) return [[name]];
   return Object.entries(within).flatMap(([first, value]) => {
     if (first === name) return [[name]];
     if (!name.startsWith(`${first}.`)) return [];
     return listPossiblePaths(value, name.slice(first.length + 1)).map((rest) => [first, ...rest]);
   });
-}
-
-function isContainer(value: Json | undefined): value is JsonObject | Json[] {
-  return typeof value === 'object' && value !== null;
 }

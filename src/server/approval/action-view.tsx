@@ -90,10 +90,11 @@ export function ActionRows({ target, payload, rows, edits }: Where & { rows: rea
   ]);
   // A command or a diff has the fields of all arguments.
   const isQuoted = Object.keys(payload).length === 0;
+  // A rule can show a value twice, and the form takes one field for it.
+  const rowOfField = new Map(edits?.fields.map((field) => [field, findRowOf(field, rows)]));
   const what = rows.map((row): Pair => {
     const path = toEditPath(row);
-    // A rule can show a value twice, and the form takes one field for it.
-    const fields = isQuoted ? [] : (edits?.fields.filter((field) => findRowOf(field, rows) === row) ?? []);
+    const fields = isQuoted ? [] : (edits?.fields.filter((field) => rowOfField.get(field) === row) ?? []);
     return [
       row.label,
       <EditableValue path={path} edits={edits && { ...edits, fields }}>

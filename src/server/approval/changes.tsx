@@ -38,12 +38,9 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
   const fields = names.flatMap((name) => selectClearestFields(listFieldsAt([name], asked), old, now));
   const changes = fields.map((field): Change => {
     const isFormatted = field.kind === 'money' || field.kind === 'date';
-    const format = (values: CallValues): string => {
-      const value = readField(field, values);
-      return value === undefined ? '' : field.format(value, values);
-    };
-    const [was, willBe] = [format(old), format(now)];
     const [oldValue, newValue] = [readField(field, old), readField(field, now)];
+    const was = oldValue === undefined ? '' : field.format(oldValue, old);
+    const willBe = newValue === undefined ? '' : field.format(newValue, now);
     // The page shows a time without its seconds, and "false" like false.
     if (was === willBe || (!isFormatted && listTypes(oldValue) !== listTypes(newValue)))
       return {

@@ -1,7 +1,7 @@
 import { digestOf } from '../../contract/canonical.ts';
-import { coversPath } from '../../contract/value-path.ts';
+import { coversPath, readAtPath } from '../../contract/value-path.ts';
 import { findCurrency } from '../../judge/show.ts';
-import { isWithinPath, readEditPath, resolveEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { isWithinPath, resolveEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
 import { toLabel } from '../../values/label.ts';
 import { isRecord } from '../../values/own-value.ts';
 import { explainCents } from '../../values/typed-money.ts';
@@ -13,8 +13,8 @@ export interface EditField extends ValueEditor {
   /** An argument such as `amount`, or a part of one, such as `items.0.price`. */
   readonly name: string;
   readonly path: EditPath;
-  /** The name of the outermost editable value that contains it, which may be its own. */
-  readonly root: string;
+  /** Whether the value is inside a record or a list that has its own field. */
+  readonly isPart: boolean;
   readonly label: string;
 }
 
@@ -38,7 +38,6 @@ export function listEditFields(setting: EditSetting): EditField[] {
 
 /** Returns the field for a value, followed by those for its parts. */
 export function listFieldsAt(path: EditPath, setting: EditSetting): [EditField, ...EditField[]] {
-  const root = path.join('.');
   const shown = setting.show.flatMap((field) => {
     const [source, ...inner] = field.path?.split('.') ?? [];
     const isPart = source === 'input' && inner.length > path.length && isWithinPath(inner, path);
@@ -48,7 +47,8 @@ export function listFieldsAt(path: EditPath, setting: EditSetting): [EditField, 
     hasUsableName(each, setting),
   );
   const unique = new Map(usable.map((each) => [each.join('.'), each]));
-  return [toField(path, root, setting), ...[...unique.values()].map((each) => toField(each, root, setting))];
+  const parts = [...unique.values()].map((each) => ({ ...toField(each, setting), isPart: true }));
+  return [toField(path, setting), ...parts];
 }
 
 /**
@@ -66,7 +66,7 @@ export function digestUnits(setting: Pick<EditSetting, 'item' | 'show'>): string
   return units.length === 0 ? '' : digestOf(units);
 }
 
-function toField(path: EditPath, root: string, setting: EditSetting): EditField {
+function toField(path: EditPath, setting: EditSetting): EditField {
   const name = path.join('.');
   // `show` can't refer to a name that contains a dot.
   const show = path.some((part) => part.includes('.')) ? [] : setting.show;
@@ -76,11 +76,11 @@ function toField(path: EditPath, root: string, setting: EditSetting): EditField 
   const inCents = show.find((field) => field.isInCents && coversPath([INPUT + name], field.path ?? ''));
   const hint =
     inCents && editor.kind !== 'money' ? explainCents(findCurrency(inCents, readValues(setting))) : editor.hint;
-  return { ...editor, name, path, root, label: named?.label ?? path.map(toLabel).join(': '), hint };
+  return { ...editor, name, path, isPart: false, label: named?.label ?? path.map(toLabel).join(': '), hint };
 }
 
 function listMemberPaths(path: EditPath, setting: EditSetting): EditPath[] {
-  const value = readEditPath(setting.item.action.payload, path);
+  const value = readAtPath(setting.item.action.payload, path);
   if (!isRecord(value) || path.length >= MAX_DEPTH || JSON.stringify(value).length > MAX_CHARACTERS) return [];
   return Object.entries(value).flatMap(([name, member]) => {
     if (isRecord(member)) return listMemberPaths([...path, name], setting);

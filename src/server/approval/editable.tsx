@@ -1,7 +1,8 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { isWithinPath, readEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import { readAtPath } from '../../contract/value-path.ts';
+import { isWithinPath, type EditPath } from '../../policy/approval/edit-paths.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { FieldError } from '../frame/field-error.tsx';
@@ -40,7 +41,7 @@ export function EditableValue({ path, edits, children }: PropsWithChildren<Edita
       </FieldEditor>
     );
 
-  const value = readEditPath(edits.payload, path) ?? {};
+  const value = readAtPath(edits.payload, path) ?? {};
   const names = new Set([...Object.keys(value), ...parts.flatMap((field) => field.path[path.length] ?? [])]);
   const pairs = [...names].map((name): Pair => [
     Array.isArray(value) ? String(Number(name) + 1) : toLabel(name),
@@ -64,7 +65,7 @@ export function OmittedArguments({ edits }: Pick<EditableProps, 'edits'>): Html 
 }
 
 function EditableMember({ path, edits }: { path: EditPath; edits: EditableFields }): Html {
-  const value = readEditPath(edits.payload, path);
+  const value = readAtPath(edits.payload, path);
   return (
     <EditableValue path={path} edits={edits}>
       {value === undefined ? <small>Not set</small> : <FormattedValue shown={{ label: '', value }} />}

@@ -2,11 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
-import { coversPath, writePath } from '../../contract/value-path.ts';
+import { coversPath, readAtPath, writePath } from '../../contract/value-path.ts';
 import { explainEditRefusal } from '../../judge/display/refused-edit.ts';
 import { refuseEditedValues } from '../../judge/edited-values.ts';
 import { findCurrency, formatField, type CallValues } from '../../judge/show.ts';
-import { readEditPath } from '../../policy/approval/edit-paths.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import { countDecimals, isKnownCurrency } from '../../values/money.ts';
 import type { FieldError } from '../frame/field-error.tsx';
@@ -86,9 +85,9 @@ export function placeEditRefusal(
 }
 
 /** A part of an argument is written into the edited whole, and an amount needs its edited currency. */
-function rankField({ name, root, kind }: EditField): number {
+function rankField({ isPart, kind }: EditField): number {
   if (kind === 'money') return 2;
-  return name === root ? 0 : 1;
+  return isPart ? 1 : 0;
 }
 
 function isTouched({ before }: EditField, text: string | undefined): boolean {
@@ -180,14 +179,14 @@ function refuseCurrency(
 
 function readRoots(fields: readonly EditField[], values: CallValues): JsonObject {
   const entries = fields.flatMap((field) => {
-    const value = field.name === field.root ? readField(field, values) : undefined;
+    const value = field.isPart ? undefined : readField(field, values);
     return value === undefined ? [] : [[field.name, value] as const];
   });
   return Object.fromEntries(entries);
 }
 
 export function readField({ path }: EditField, { input }: CallValues): Json | undefined {
-  return readEditPath(input, path);
+  return readAtPath(input, path);
 }
 
 /** Normalizes text like a browser does in a form: line breaks and NUL characters. */

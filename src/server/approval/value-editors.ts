@@ -1,9 +1,10 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
+import { readAtPath } from '../../contract/value-path.ts';
 import type { ShowField } from '../../judge/rule-line.ts';
 import { findCurrency, formatField, readPath, type CallValues } from '../../judge/show.ts';
-import { readEditPath, type EditPath } from '../../policy/approval/edit-paths.ts';
+import type { EditPath } from '../../policy/approval/edit-paths.ts';
 import { formatDateValue, readDateValue } from '../../values/date-text.ts';
 import { formatMoney, isAmountName, readCurrency } from '../../values/money.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
@@ -81,8 +82,8 @@ function toDateEditor(value: number | string, place: TypingPlace): ValueEditor {
 export function toPlainEditor(path: EditPath, named: ShowField | undefined, setting: EditSetting): ValueEditor {
   const { payload } = setting.item.action;
   const name = path.at(-1) ?? '';
-  const value = readEditPath(payload, path) ?? null;
-  const siblings = readEditPath(payload, path.slice(0, -1));
+  const value = readAtPath(payload, path) ?? null;
+  const siblings = readAtPath(payload, path.slice(0, -1));
   if (value === null) return toNewValueEditor(findRecipientList(name, siblings));
   if (isSimpleList(value)) return toListEditor(value);
 
@@ -119,7 +120,7 @@ export function toPlainEditor(path: EditPath, named: ShowField | undefined, sett
 function findNearestCurrency(input: JsonObject, path: EditPath): string | undefined {
   if (path.length === 0) return undefined;
   const parent = path.slice(0, -1);
-  return readCurrency(readEditPath(input, [...parent, 'currency'])) ?? findNearestCurrency(input, parent);
+  return readCurrency(readAtPath(input, [...parent, 'currency'])) ?? findNearestCurrency(input, parent);
 }
 
 function toListEditor(items: SimpleList): ValueEditor {

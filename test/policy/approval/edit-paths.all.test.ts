@@ -54,6 +54,7 @@ it.each<[string, JsonObject, string[], JsonObject, string]>([
   ['a misspelt path', { fields }, ['fields'], { 'fields.stgae': 'won' }, "doesn't exist"],
   ['a path into text', { fields: '{}' }, ['fields'], WIN, "doesn't exist"],
   ['a path beyond the end of a list', { to: ['a'] }, ['to'], { 'to.1': 'b' }, "doesn't exist"],
+  ['a field together with its record', { fields }, ['fields'], { 'fields.seats': 1, ...won }, 'overlap'],
   ['a record together with its field', { fields }, ['fields'], { ...won, 'fields.seats': 1 }, 'overlap'],
 ])('refuses %s', async (_name, payload, editable, edits, cause) => {
   const { answer, item } = await approve(payload, editable, edits);
