@@ -54,6 +54,7 @@ export interface Refusal {
   readonly message: string;
   /** The error of an earlier execution, which `message` quotes. */
   readonly error?: string;
+  readonly requestedChanges?: string;
   /** Added by this client: why the look-up of the context has failed. */
   readonly cause?: unknown;
   readonly edits?: never;

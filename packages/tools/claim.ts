@@ -48,7 +48,9 @@ export async function begin(options: GovernOptions, given: Call): Promise<Claim 
     throw new CallError('waiting', answer.message, answer.id);
   }
   const quotesTool = answer.error !== undefined;
-  throw new CallError(answer.status, answer.message, answer.id, answer.cause, quotesTool);
+  const error = new CallError(answer.status, answer.message, answer.id, answer.cause, quotesTool);
+  const { requestedChanges } = answer;
+  throw requestedChanges === undefined ? error : Object.assign(error, { requestedChanges });
 }
 
 async function ask(asking: Asking): Promise<LastAnswer> {

@@ -24,6 +24,8 @@ export class CallError extends Error {
   readonly actionId: string | undefined;
   /** Set if the message quotes an error of the tool, from this call or an equal one. An application may hide those. */
   readonly isToolError: boolean;
+  /** With `rejected`: what an approver wants changed, if the agent should make a corrected call. */
+  declare readonly requestedChanges?: string;
 
   constructor(status: CallStatus, message: string, actionId?: string, cause?: unknown, isToolError = false) {
     super(message, cause === undefined ? {} : { cause });

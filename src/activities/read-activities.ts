@@ -12,6 +12,7 @@ import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from '../agent-runtime/view-agent-session.ts';
+import { maySendBack } from './approval/sent-back-calls.ts';
 import { readCurrentDuplicates, readShownFacts } from './approval/shown-facts.ts';
 import { readActivity, readReview } from './review/read-review.ts';
 import { createRunEventPoller } from './run/event-reader.ts';
@@ -50,13 +51,19 @@ export function createReadActivities({
       const facts = item && (await readShownFacts(state, store));
       const duplicates = item && (await readCurrentDuplicates(item, state, store));
       const described = item && (await describeCall({ ...item, ...omitUndefined({ facts }) }, state, store));
+      const mayRequestChanges = isWaiting ? await maySendBack(state, store) : undefined;
       const unused = await store.unusedApprovals.find(state, Date.now());
       const continuedAs = (await store.toolCalls.findContinuation(state))?.requestId;
       const outcome = draft && toDispatchOutcome(draft, question !== undefined);
       return {
         workflowId,
         ...(item && {
-          item: { ...item, ...described, ...duplicates, ...omitUndefined({ undelivered, review, facts }) },
+          item: {
+            ...item,
+            ...described,
+            ...duplicates,
+            ...omitUndefined({ undelivered, review, facts, mayRequestChanges }),
+          },
         }),
         ...(outcome && { outcome: { ...outcome, ...omitUndefined({ unused, continuedAs }) } }),
       };

@@ -1,3 +1,4 @@
+import { findCorrection } from '../activities/approval/sent-back-calls.ts';
 import type { DuePage, DueQuery, Lease, LeaseAnswer, Release, ReleaseAnswer } from '../contract/call/due.ts';
 import { reportsMissingTool } from '../policy/legacy-sentences.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
@@ -28,8 +29,10 @@ export function createDueCalls(store: Store): DueCalls {
       const leased = await laterCalls.lease(agent, id, poller, seconds);
       if (leased === undefined) return { status: 'not_due' };
       const { later, action, work } = leased;
-      if (work !== 'approved')
-        return { status: 'ended', outcome: toLaterOutcome(later, action, work, await readResult(action, store)) };
+      if (work !== 'approved') {
+        const [result, correction] = await Promise.all([readResult(action, store), findCorrection(action, store)]);
+        return { status: 'ended', outcome: toLaterOutcome(later, action, work, result, correction) };
+      }
       // Retention removes the content together with that of the action, which then is no longer approved.
       const { callId, input, hints } = later.content as LaterContent;
       return { status: 'approved', ...toListed(later), callId, input, ...omitUndefined({ hints }) };

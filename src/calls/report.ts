@@ -1,3 +1,4 @@
+import { findCorrection } from '../activities/approval/sent-back-calls.ts';
 import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
 import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
 import type { CallAnswer, CallOutcome, OutcomeAnswer } from '../contract/call/call.ts';
@@ -5,7 +6,7 @@ import { digestOf } from '../contract/canonical.ts';
 import type { ActionError } from '../contract/dispatch/error-cause.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
-import { describeCall } from '../policy/call/answer.ts';
+import { describeCall, describeSentBack } from '../policy/call/answer.ts';
 import { isCall, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
 import type { CallState } from '../policy/call/call-state.ts';
@@ -128,6 +129,8 @@ export async function readCallAnswer(
   callId: string,
   { store }: OutcomeDeps,
 ): Promise<CallAnswer> {
+  const correction = await findCorrection(state, store);
+  if (correction !== undefined) return describeSentBack(state, correction);
   return describeCall(state, { callId, earlier: state.draft.call.earlier }, await readResult(state, store));
 }
 

@@ -61,6 +61,7 @@ class RefusedAnswer(TypedDict):
     id: NotRequired[str]
     error: NotRequired[str]
     """With `failed`: the error of an execution that had no effect."""
+    requestedChanges: NotRequired[str]
 
 
 FinalAnswer = Union[RunAnswer, DoneAnswer, WaitingAnswer, UnknownAnswer, RefusedAnswer]

@@ -11,6 +11,9 @@ from ._texts import NOT_DONE, read_reason
 class CallError(Exception):
     """A governed call has no result. The message is written for the model."""
 
+    requested_changes: str | None = None
+    """With `rejected`: what an approver wants changed, if the agent should make a corrected call."""
+
     def __init__(self, status: str, message: str, action_id: str | None = None, is_tool_error: bool = False) -> None:
         super().__init__(status, message, action_id)
         self.status: str = status

@@ -116,7 +116,9 @@ class _Execution:
             raise LaterError("waiting", answer["message"], self.action_id)
         else:
             message = answer.get("message", "Not done.")
-            raise CallError(answer["status"], message, answer.get("id"), is_tool_error="error" in answer)
+            error = CallError(answer["status"], message, answer.get("id"), is_tool_error="error" in answer)
+            error.requested_changes = answer.get("requestedChanges")
+            raise error
         # The note and `look_up` need the arguments with which the equal call ran.
         self._edit(answer.get("edits"))
         return False

@@ -40,6 +40,8 @@ class LaterOutcome:
     """With `failed` and `unknown`: the error of the execution."""
     is_withdrawn: bool = False
     """With `failed`: whether the call was withdrawn."""
+    requested_changes: str | None = None
+    """With `rejected`: what an approver wants changed, if the agent should make a corrected call."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,6 +75,7 @@ def read_outcome(fields: dict[str, Any], own_result: Any, result_text: str) -> L
         result=fields.get("result", own_result if fields["status"] == "done" else None),
         error=fields.get("error"),
         is_withdrawn=fields.get("isWithdrawn", False),
+        requested_changes=fields.get("requestedChanges"),
     )
 
 

@@ -25,6 +25,8 @@ export interface LaterOutcome {
   readonly error?: string;
   /** With `failed`: set if the call was withdrawn. */
   readonly isWithdrawn?: true;
+  /** With `rejected`: what an approver wants changed, if the agent should make a corrected call. */
+  readonly requestedChanges?: string;
 }
 
 export interface RunApprovedOptions extends Pick<GovernOptions, 'url' | 'agentKey' | 'retrySeconds'> {

@@ -29,6 +29,10 @@ export interface Action {
   changedFacts?: readonly string[];
   /** The state of the call that this one may duplicate, when its request was opened. */
   earlier?: EarlierCall | undefined;
+  /** Set if an identical call had run, or may have, when its request was opened. */
+  mayRepeat?: boolean;
+  /** The changes that the test has requested, and how many actions existed then. */
+  sentBack?: { readonly guidance: string; readonly actionCount: number };
   /** For the developer. */
   warning?: string | undefined;
   /** When the test has approved it, on the clock of `tick`. */

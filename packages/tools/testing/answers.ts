@@ -1,8 +1,11 @@
 import type { CallAnswer, ToolCall } from '../../../src/contract/call/call.ts';
 import type { Json, JsonObject } from '../../../src/contract/json.ts';
 import { findChanges, getArguments, hasEndedWithdrawn, type Action, type EarlierCall } from './actions.ts';
+import type { Correction } from './corrections.ts';
 import {
   adviseOnRejection,
+  askForCorrection,
+  endSentence,
   explainRetryDelay,
   explainReview,
   explainRunning,
@@ -69,6 +72,10 @@ export function describeAction(action: Action, call: ToolCall): CallAnswer {
   }
 }
 
+export function describeSentBack({ id }: Action, correction: Correction): CallAnswer {
+  return { status: 'rejected', id, message: askForCorrection(correction), requestedChanges: correction.guidance };
+}
+
 /** Returns the answer to a call that waits for the test's decision. */
 export function describeReview(action: Action, call: ToolCall, earlier: EarlierCall | undefined): CallAnswer {
   const { id, warning } = action;
@@ -126,8 +133,4 @@ export function describeConflict(action: Action, showsArguments: boolean): CallA
 export function describeWatchedKey({ call, ranAt }: Action): CallAnswer {
   const message = `Not done again: ${call.tool} was already completed for the same subject at ${ranAt}. Its arguments and its result are not available. Tell the user that it was already completed, and that this call changed nothing.`;
   return { status: 'conflict', message };
-}
-
-export function endSentence(text: string): string {
-  return /[.!?]$/.test(text) ? text : `${text}.`;
 }

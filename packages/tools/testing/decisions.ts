@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { findChanges, getArguments, isReplaceable, tick, toRecord, type Action } from './actions.ts';
 import { ERRORS, TESTER } from './answers.ts';
+import { readGuidance } from './corrections.ts';
 import { readClock, type State } from './state.ts';
 import type { FakeMandate, RecordedCall, RecordedStatus } from './types.ts';
 
@@ -51,6 +52,8 @@ export function createDecisions(state: State): Decisions {
 
     reject(target, { reason = 'no reason given' } = {}) {
       const action = pick(state, 'reject', target, withStatus('waiting'));
+      const guidance = readGuidance(reason);
+      if (guidance !== undefined) action.sentBack = { guidance, actionCount: state.actions.length };
       change(state, action, 'rejected', `Rejected by ${TESTER}: ${reason}`);
     },
 

@@ -1,6 +1,7 @@
 import type { ToolCall } from '../../../src/contract/call/call.ts';
 import type { DuePage, Lease, LeaseAnswer, Release } from '../../../src/contract/call/due.ts';
 import { isReplaceable, type Action } from './actions.ts';
+import { findCorrection } from './corrections.ts';
 import { toOutcome, type Ending } from './later-outcome.ts';
 import { isRetryDelayed } from './retry.ts';
 import type { DueCall, State } from './state.ts';
@@ -25,7 +26,8 @@ export function lease(state: State, id: string, { poller, seconds }: Lease): Lea
     return { status: 'not_due' };
   }
   due.lease = { poller, untilMs: Date.now() + seconds * 1_000 };
-  if (work !== 'approved') return { status: 'ended', outcome: toOutcome(due, work) };
+  if (work !== 'approved')
+    return { status: 'ended', outcome: toOutcome(due, work, findCorrection(state.actions, due.action)) };
   const { callId = '', input, hints } = due.call;
   return { status: 'approved', ...toListed(due), callId, input, ...(hints && { hints }) };
 }

@@ -20,9 +20,11 @@ import {
   describeRetryDelay,
   describeTurn,
   describeReview,
+  describeSentBack,
   describeWatchedKey,
   NO_CONTEXT,
 } from './answers.ts';
+import { findCorrection } from './corrections.ts';
 import { awaitsTurn } from './due.ts';
 import { listChangedFacts } from './facts.ts';
 import { listReworded, overtakes, summarizeEarlier } from './remarks.ts';
@@ -46,7 +48,7 @@ interface Related {
 export function passGate(state: State, call: ToolCall, { found, joined, interrupted }: Related): CallAnswer {
   const refusal = found && checkKey(state, call, found);
   if (refusal !== undefined) return refusal;
-  if (found !== undefined && !isUnclaimed(found)) return answerClaimed(call, found);
+  if (found !== undefined && !isUnclaimed(found)) return answerClaimed(state, call, found);
   if (call.contextFailed === true) return NO_CONTEXT;
   if (found !== undefined && hasStaleFacts(call, found, joined)) return describeAction(found, call);
 
@@ -66,9 +68,9 @@ export function passGate(state: State, call: ToolCall, { found, joined, interrup
   if (found === undefined && action.edits !== undefined) return passGate(state, call, { found: action });
   action = renewRequest(state, call, action, ruling);
   const reworded = listReworded(state.actions, call, action);
-  const isRepeat = reworded.length > 0 || (call.repeatable === 'ask' && hasRun(state, call));
+  action.mayRepeat = watched !== undefined || (call.repeatable === 'ask' && hasRun(state, call));
   const hasChanged = listChangedFacts(action, call, ruling).length > 0;
-  const needsPerson = ruling.verdict === 'ask' || isRepeat || hasChanged || watched !== undefined;
+  const needsPerson = ruling.verdict === 'ask' || reworded.length > 0 || action.mayRepeat || hasChanged;
   const earlier = summarizeEarlier(reworded);
   if (call.attempt !== undefined && !(hasChanged && action.status === 'waiting')) action.context = call.context;
   if (needsPerson && action.approvedAt === undefined) state.ask(action, ruling, reworded);
@@ -120,13 +122,14 @@ function checkKey(state: State, call: ToolCall, action: Action): CallAnswer | un
   return { status: 'ready', id: action.id, ...(action.edits && { edits: action.edits }) };
 }
 
-function answerClaimed(call: ToolCall, action: Action): CallAnswer {
+function answerClaimed({ actions }: State, call: ToolCall, action: Action): CallAnswer {
   if (action.status === 'running' && action.holder === call.attempt) return permit(action, call);
   const reachesModel = call.attempt !== undefined || call.waitSeconds > 0;
   if (action.status === 'expired' && reachesModel) action.holder ??= call.attempt ?? '';
   const isOwnTry = action.callId === call.callId && call.contextFailed !== true;
   if (hasEndedWithdrawn(action) && isOwnTry) action.toldTo ??= call.attempt;
-  return describeAction(action, call);
+  const correction = findCorrection(actions, action);
+  return correction === undefined ? describeAction(action, call) : describeSentBack(action, correction);
 }
 
 /** Returns whether the facts are about other arguments than the edited ones, or from before a wait. */

@@ -1,15 +1,16 @@
 import type { LaterOutcome } from '../../../src/contract/call/due.ts';
 import { findChanges, getArguments, isOwner } from './actions.ts';
-import { endSentence, ERRORS, TESTER } from './answers.ts';
-import { adviseOnRejection, nameCall, quoteArguments, TELL_FAILURE } from './messages.ts';
+import { ERRORS, TESTER } from './answers.ts';
+import type { Correction } from './corrections.ts';
+import { adviseOnRejection, askForCorrection, endSentence, nameCall, TELL_FAILURE } from './messages.ts';
 import type { DueCall } from './state.ts';
 
 export type Ending = LaterOutcome['status'];
 
 /** What has happened to a call, and what to tell the user. */
-type Wording = readonly [state: string, advice: string];
+type Wording = readonly [state: string, advice?: string];
 
-export function toOutcome(due: DueCall, status: Ending): LaterOutcome {
+export function toOutcome(due: DueCall, status: Ending, correction: Correction | undefined): LaterOutcome {
   const { action } = due;
   const { session, tool, input, callId = '' } = due.call;
   const changes = findChanges(input, getArguments(action));
@@ -19,20 +20,22 @@ export function toOutcome(due: DueCall, status: Ending): LaterOutcome {
   const result = mayRead ? action.result : undefined;
   const error = mayRead && (action.status === 'failed' || action.status === 'unknown') ? action.error : undefined;
   const isWithdrawn = (status === 'failed' && wasWithdrawn(due)) || undefined;
+  const requestedChanges = due.ownEnd === undefined ? correction?.guidance : undefined;
 
-  const [state, advice] = describeEnding(due, status);
-  const changed = edits === undefined ? '' : ` An approver changed these arguments: ${quoteArguments(edits)}.`;
-  const summary = `${state}${changed} ${advice}`;
+  const [state, advice] = describeEnding(due, status, correction);
+  // The server shortens long edits to the parts that differ.
+  const changed = edits && `An approver changed these arguments: ${JSON.stringify(edits)}.`;
+  const summary = [state, changed, advice].filter((each) => each !== undefined).join(' ');
   const message = typeof result === 'string' ? `${summary} Result: ${result.slice(0, 2_000)}` : summary;
   const outcome = { id: `${due.id}/${action.id}/${status}`, status, actionId: action.id, session, tool, callId, input };
-  return { ...outcome, message, summary, edits, result, error, isWithdrawn } as LaterOutcome;
+  return { ...outcome, message, summary, edits, result, error, isWithdrawn, requestedChanges } as LaterOutcome;
 }
 
 function wasWithdrawn({ ownEnd, action }: DueCall): boolean {
   return ownEnd === undefined ? action.isWithdrawnByAgent === true : ownEnd.status === 'left';
 }
 
-function describeEnding(due: DueCall, status: Ending): Wording {
+function describeEnding(due: DueCall, status: Ending, correction: Correction | undefined): Wording {
   const { ownEnd, action } = due;
   const call = nameCall(due.call);
   if (ownEnd?.status === 'left' && action.status !== 'withdrawn')
@@ -58,6 +61,7 @@ function describeEnding(due: DueCall, status: Ending): Wording {
       return [`Not done: ${call} was dropped, because ${cause}.`, TELL_FAILURE];
     }
     case 'rejected':
+      if (correction !== undefined) return [askForCorrection(correction, call)];
       return [`Not done: ${call} was declined. ${error}`, adviseOnRejection(action.earlier)];
     case 'denied':
       return [`Not done: ${call} did not run. Rule ${TESTER} now denies this call: ${error}`, TELL_FAILURE];

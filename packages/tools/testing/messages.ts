@@ -1,6 +1,7 @@
 import type { SessionCall, WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { EarlierCall } from './actions.ts';
+import type { Correction } from './corrections.ts';
 
 // The sentences are the server's, because a test may show them to a real model.
 
@@ -50,13 +51,19 @@ export function adviseOnRejection(earlier: EarlierCall | undefined): string {
   return `The same call was made earlier in this conversation. ${first} Tell the user that only the second one was declined, and ${NO_OTHER_WAY}`;
 }
 
-/** Returns, for example, `the call refund {"amount":900}`. */
-export function nameCall({ tool, input = {} }: { tool: string; input?: JsonObject | undefined }): string {
-  return Object.keys(input).length > 0 ? `the call ${tool} ${quoteArguments(input)}` : `the call ${tool}`;
+export function askForCorrection({ guidance, tool, mayBeMade }: Correction, call?: string): string {
+  const request = `A reviewer asked for changes${call === undefined ? '' : ` to ${call}`}: ${endSentence(guidance)}`;
+  if (!mayBeMade) return `Not done yet. ${request} Call ${tool} again now, with those changes.`;
+  return `This version was not done. ${request} If you have already made the corrected call, do not make another. Otherwise call ${tool} again now, with those changes.`;
 }
 
-export function quoteArguments(values: JsonObject): string {
-  return JSON.stringify(values).slice(0, 500);
+export function endSentence(text: string): string {
+  return /[.!?]$/.test(text) ? text : `${text}.`;
+}
+
+/** Returns, for example, `the call refund {"amount":900}`. */
+export function nameCall({ tool, input = {} }: { tool: string; input?: JsonObject | undefined }): string {
+  return Object.keys(input).length > 0 ? `the call ${tool} ${JSON.stringify(input).slice(0, 500)}` : `the call ${tool}`;
 }
 
 /** Explains what a withdrawal has achieved. The bad news comes first. */

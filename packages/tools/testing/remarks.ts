@@ -61,17 +61,22 @@ function listGists(call: ToolCall, edited: JsonObject): string[] {
 }
 
 /** Returns the actions from which a call differs only in remarks. `own` is its action. */
-export function listReworded(actions: readonly Action[], call: ToolCall, own: Action): Action[] {
+export function listAlike(actions: readonly Action[], call: ToolCall, own: Action): Action[] {
   const gists = listGists(call, getArguments(own));
-  return actions.filter((other, index) => {
+  return actions.filter((other) => {
     const edited = getArguments(other);
     if (isEqualCall(other.call, call) || isEqualCall({ ...other.call, input: edited }, call)) return false;
     if (!listGists(other.call, edited).some((gist) => gists.includes(gist))) return false;
-    if (mayHaveRun(other)) return true;
     const keepsApproval = isReplaceable(other) && other.approvedAt !== undefined;
-    // The first call does not become a repeat because a second one waits.
-    return index < actions.indexOf(own) && (isUnclaimed(other) || other.status === 'rejected' || keepsApproval);
+    return mayHaveRun(other) || isUnclaimed(other) || other.status === 'rejected' || keepsApproval;
   });
+}
+
+/** Returns those that the call may repeat. The first call does not become a repeat because a second one waits. */
+export function listReworded(actions: readonly Action[], call: ToolCall, own: Action): Action[] {
+  return listAlike(actions, call, own).filter(
+    (other) => mayHaveRun(other) || actions.indexOf(other) < actions.indexOf(own),
+  );
 }
 
 /** Returns whether a possible duplicate has started, and the approver of `own` may not have known that. */

@@ -87,6 +87,7 @@ export interface FakeMandate {
   onRequest(decide: (call: RecordedCall) => unknown): void;
 
   approve(call?: Target, decision?: { readonly edits?: Values | undefined }): void;
+  /** A reason that starts with `Request changes:` asks the model for a corrected call. */
   reject(call?: Target, decision?: { readonly reason?: string | undefined }): void;
   /** Lets the deadline of a request pass, or that of an unused approval. */
   expire(call?: Target): void;

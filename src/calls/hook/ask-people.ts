@@ -158,6 +158,7 @@ async function leaveWaiting(
 }
 
 async function explainRefusal(answer: CallAnswer, { store }: AskingDeps): Promise<string> {
+  if ('requestedChanges' in answer) return answer.message;
   const stored = answer.id === undefined ? undefined : await store.requests.get(answer.id);
   const result = stored && readDecision(stored.state);
   if (result !== undefined && result.status !== 'approved') return explainEnd(result);

@@ -4,6 +4,7 @@ import { readConfig, isNoServerConfigured } from '../../config/config.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { MAY_TAKE_EFFECT_TWICE, offersChanges } from '../../policy/review/requested-changes.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
@@ -64,7 +65,7 @@ export function addRejectCommand(program: Command): void {
     .addOption(
       new Option(
         '--changes <text>',
-        'send the work back to the agent with this feedback (default: reject it outright)',
+        'send the call or the work back to the agent with this feedback (default: reject it outright)',
       ).conflicts('reason'),
     )
     .hook('preAction', (command) => {
@@ -108,7 +109,7 @@ async function runDecision(
     async (mandate, { source }) => {
       const needed = hasEdits || changes !== undefined || session || (decider.hasToken && options.digest === undefined);
       const item = needed ? await mandate.request(requestId) : undefined;
-      if (changes !== undefined && item !== undefined) requireRounds(item);
+      if (changes !== undefined && item !== undefined) requireChangesOffered(item);
       refuseDecimalCents(options.edit, item?.inCents);
       const given = parseEditOptions(options.edit, item?.action.payload);
       const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
@@ -185,10 +186,12 @@ function readRejectionReason({ reason, changes }: DecideOptions): string {
   throw usageError('--reason is blank. Give a reason for the rejection.', { field: 'reason' });
 }
 
-function requireRounds(item: InboxItem): void {
-  if (item.review?.mayRequestChanges === true || !isOpen(item)) return;
+function requireChangesOffered(item: InboxItem): void {
+  if (offersChanges(item) || !isOpen(item)) return;
   throw usageError(
-    `Request ${item.requestId} cannot return to an agent. --changes needs an action of a coding agent, or of an agent with maxRounds.`,
+    item.mayRequestChanges === false
+      ? `You can't request changes: ${MAY_TAKE_EFFECT_TWICE}.`
+      : `Request ${item.requestId} cannot return to an agent. --changes needs a tool call, an action of a coding agent, or one of an agent with maxRounds.`,
     {
       field: 'changes',
       hint: `Reject the request with: mandate reject ${item.requestId} --reason TEXT`,

@@ -4,6 +4,7 @@ import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
+import { offersChanges } from '../../policy/review/requested-changes.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';
@@ -76,7 +77,7 @@ function listChoices({ item, problem }: RequestDetails): { readonly word: string
       word: 'correct',
       usage: '"correct" to edit the plan, "correct TEXT" to add to it',
     },
-    item.review?.mayRequestChanges === true && {
+    offersChanges(item) && {
       word: 'changes',
       usage: '"changes TEXT" to return the work to the agent',
     },
@@ -145,7 +146,7 @@ async function readWholeAnswer(line: string, view: RequestDetails, edit?: Editor
     return refuse(`${diffLines(files, { ...LAYOUT, maxRows: Infinity }).join('\n')}\n\n${note}${choicesText(view)}.`);
   };
   if (readAfterWord('diff', line) === '' && files.length > 0) return printWhole();
-  const changes = item.review?.mayRequestChanges === true ? readAfterWord('changes', line) : undefined;
+  const changes = offersChanges(item) ? readAfterWord('changes', line) : undefined;
   if (changes === '' && canAsk) return askForReason(view, 'changes', 'What should the agent change?');
   if (changes === '') return refuse('The text is missing. Type "changes TEXT", with what the agent should change.');
   if (changes !== undefined)

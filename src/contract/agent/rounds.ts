@@ -16,3 +16,11 @@ export function readRequestedChanges(reason: string): string | undefined {
   if (!text.toLowerCase().startsWith(REQUEST_CHANGES.toLowerCase())) return undefined;
   return text.slice(REQUEST_CHANGES.length).trim() || undefined;
 }
+
+/** Returns the changes that all these rejections ask for, or undefined if any of them is final. */
+export function joinRequestedChanges(
+  rejections: readonly { readonly reason?: string | undefined }[],
+): string | undefined {
+  const texts = rejections.map(({ reason }) => readRequestedChanges(reason ?? ''));
+  return texts.length === 0 || texts.includes(undefined) ? undefined : texts.join('\n\n');
+}

@@ -99,7 +99,7 @@ export const InboxItem = z.object({
   digest: z.string(),
   /** The digest of the original action, followed by one per edit. */
   digests: Strings,
-  /** Top-level fields of the payload that an approver may change. */
+  /** The fields or paths of the payload that an approver may change. */
   editable: Strings,
   priority: z.string(),
   risk: z.string().exactOptional(),
@@ -138,6 +138,8 @@ export const InboxItem = z.object({
   undelivered: z.string().exactOptional(),
   /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
   review: Review.exactOptional(),
+  /** Whether an open tool call can be sent back with a reason that starts with `Request changes:`. Absent in lists. */
+  mayRequestChanges: z.boolean().exactOptional(),
   /** Why a tool call asks, in a sentence. Absent in lists, and if `context.because` says it all. */
   explanation: z.string().exactOptional(),
   /** The arguments of a tool call that count the smallest unit of a currency, such as `amount`. Absent in lists. */

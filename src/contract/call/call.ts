@@ -141,6 +141,8 @@ export const CallAnswer = z.discriminatedUnion('status', [
     message: z.string(),
     /** With `failed`: the error of an execution that had no effect, so that the call can be made again. */
     error: z.string().exactOptional(),
+    /** With `rejected`: what an approver wants changed, if the agent should make a corrected call. */
+    requestedChanges: z.string().exactOptional(),
   }),
 ]);
 export type CallAnswer = z.infer<typeof CallAnswer>;

@@ -58,6 +58,8 @@ export const LaterOutcome = z.object({
   summary: z.string(),
   /** With `failed`: the application has withdrawn the call. */
   isWithdrawn: z.literal(true).exactOptional(),
+  /** With `rejected`: what an approver wants changed, if the agent should make a corrected call. */
+  requestedChanges: z.string().exactOptional(),
   /** With `done`, if the result is stored. */
   result: JsonValue.exactOptional(),
   /** With `failed` and `unknown`: the error of the execution. */

@@ -1,5 +1,5 @@
 import type { CheckResult } from '../../contract/agent/agent.ts';
-import { readRequestedChanges } from '../../contract/agent/rounds.ts';
+import { joinRequestedChanges } from '../../contract/agent/rounds.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { listValidVotes, type ApprovalState } from '../approval/state.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
@@ -23,10 +23,7 @@ export function applyVerification(changing: AgentLifecycle, results: readonly Ch
 
 /** Returns the changes that the reviewers of a rejected request ask for, or undefined if one rejected it for good. */
 export function listRequestedChanges(approval: ApprovalState): string | undefined {
-  const texts = listValidVotes(approval)
-    .filter(({ verdict }) => verdict === 'reject')
-    .map(({ reason }) => readRequestedChanges(reason ?? ''));
-  return texts.length === 0 || texts.includes(undefined) ? undefined : texts.join('\n\n');
+  return joinRequestedChanges(listValidVotes(approval).filter(({ verdict }) => verdict === 'reject'));
 }
 
 /** Returns the work to the agent with a reviewer's text, once for each draft. */

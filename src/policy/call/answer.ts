@@ -11,6 +11,7 @@ import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
 import { isRejectedByPeople } from './choose-call.ts';
 import {
   adviseOnRejection,
+  askForCorrection,
   explainDelay,
   explainLeft,
   explainRestoreHold,
@@ -21,6 +22,7 @@ import {
   explainUnopened,
   NO_OTHER_WAY,
   TELL_FAILURE,
+  type CallCorrection,
 } from './model-messages.ts';
 
 export const NO_CONTEXT = {
@@ -90,6 +92,10 @@ export function describeCall(request: CallRequest, reader: CallReader, result?: 
     case 'terminal_unrecoverable':
       return { status: 'failed', id, message: `Not done: ${error} ${TELL_FAILURE}` };
   }
+}
+
+export function describeSentBack({ requestId: id }: CallRequest, correction: CallCorrection): CallAnswer {
+  return { status: 'rejected', id, message: askForCorrection(correction), requestedChanges: correction.guidance };
 }
 
 /** Returns the answer to a call that waits for a limit or a pause. */

@@ -5,14 +5,16 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { explainActionEnd } from './answer.ts';
 import { findChanges, getArguments, type CallRequest } from './call-request.ts';
 import { getCallStatus, hasEndedWithdrawn } from './call-status.ts';
+import { summarizeEdits } from './edit-summary.ts';
 import type { Ending, LaterCall } from './later-call.ts';
 import {
   adviseOnRejection,
+  askForCorrection,
   explainLeft,
   joinSentences,
   nameCall,
-  quoteArguments,
   TELL_FAILURE,
+  type CallCorrection,
 } from './model-messages.ts';
 import { hasLeft, isOwner } from './waiters.ts';
 
@@ -26,7 +28,13 @@ export function identifyOutcome({ id, actionId }: LaterCall, status: Ending): st
 }
 
 /** Describes how a call has ended. `stored` is the stored result of its action. */
-export function toLaterOutcome(later: LaterCall, action: CallRequest, status: Ending, stored?: Json): LaterOutcome {
+export function toLaterOutcome(
+  later: LaterCall,
+  action: CallRequest,
+  status: Ending,
+  stored?: Json,
+  correction?: CallCorrection,
+): LaterOutcome {
   const { agent, session, tool, actionId, content } = later;
   const { draft } = action;
   const changes = content && findChanges(content.input, getArguments(draft));
@@ -38,11 +46,12 @@ export function toLaterOutcome(later: LaterCall, action: CallRequest, status: En
     mayRead && draft.begunAtMs !== undefined && ['failed', 'unknown'].includes(getCallStatus(action));
   const error = hasToolError ? draft.error : undefined;
   const isWithdrawn = (status === 'failed' && wasWithdrawn(later, action)) || undefined;
+  const requestedChanges = later.endedAs === undefined ? correction?.guidance : undefined;
 
-  const [state, advice] = describeEnding(later, action, status);
+  const [state, advice] = describeEnding(later, action, status, correction);
   const summary = joinSentences(
     state,
-    edits && `An approver changed these arguments: ${quoteArguments(edits)}.`,
+    edits && summarizeEdits(content?.input ?? {}, edits),
     content === undefined ? 'Retention has removed its arguments.' : undefined,
     advice,
   );
@@ -55,7 +64,7 @@ export function toLaterOutcome(later: LaterCall, action: CallRequest, status: En
     callId: content?.callId ?? '',
     message: typeof result === 'string' ? `${summary} Result: ${truncate(result, MAX_QUOTED_RESULT)}` : summary,
     summary,
-    ...omitUndefined({ input: content?.input, edits, result, error, isWithdrawn }),
+    ...omitUndefined({ input: content?.input, edits, result, error, isWithdrawn, requestedChanges }),
   };
 }
 
@@ -64,7 +73,7 @@ function wasWithdrawn({ agent, session, endedAs, content }: LaterCall, action: C
   return action.draft.call.isWithdrawnByAgent === true;
 }
 
-function describeEnding(later: LaterCall, action: CallRequest, status: Ending): Wording {
+function describeEnding(later: LaterCall, action: CallRequest, status: Ending, correction?: CallCorrection): Wording {
   const call = nameCall({ tool: later.tool, input: later.content?.input });
   if (later.endedAs !== undefined) return describeOwnEnd(later, action, call);
   switch (status) {
@@ -82,6 +91,7 @@ function describeEnding(later: LaterCall, action: CallRequest, status: Ending): 
       return [`Not done: ${call} was dropped, because ${cause}.`, TELL_FAILURE];
     }
     case 'rejected':
+      if (correction !== undefined) return [askForCorrection(correction, call)];
       return [
         `Not done: ${call} was declined. ${explainActionEnd(action)}`,
         adviseOnRejection(action.draft.call.earlier),

@@ -81,13 +81,25 @@ export function adviseOnRejection(earlier: EarlierCall | undefined): string {
   return `The same call was made earlier in this conversation. ${first} Tell the user that only the second one was declined, and ${NO_OTHER_WAY}`;
 }
 
-/** Returns, for example, `the call refund {"amount":900}`. */
-export function nameCall({ tool, input = {} }: { tool: string; input?: JsonObject | undefined }): string {
-  return Object.keys(input).length > 0 ? `the call ${tool} ${quoteArguments(input)}` : `the call ${tool}`;
+/** What approvers want changed in a call that they have sent back. */
+export interface CallCorrection {
+  readonly guidance: string;
+  readonly tool: string;
+  /** Whether the session has called the tool since. An outcome can arrive twice, and must not cause two emails. */
+  readonly mayBeMade: boolean;
 }
 
-export function quoteArguments(values: JsonObject): string {
-  return truncate(JSON.stringify(values), MAX_QUOTED_ARGUMENTS);
+/** `call` names the call for a model that reads this in a later turn. */
+export function askForCorrection({ guidance, tool, mayBeMade }: CallCorrection, call?: string): string {
+  const request = `A reviewer asked for changes${call === undefined ? '' : ` to ${call}`}: ${ensureEndPunctuation(guidance)}`;
+  if (!mayBeMade) return `Not done yet. ${request} Call ${tool} again now, with those changes.`;
+  return `This version was not done. ${request} If you have already made the corrected call, do not make another. Otherwise call ${tool} again now, with those changes.`;
+}
+
+/** Returns, for example, `the call refund {"amount":900}`. */
+export function nameCall({ tool, input = {} }: { tool: string; input?: JsonObject | undefined }): string {
+  if (Object.keys(input).length === 0) return `the call ${tool}`;
+  return `the call ${tool} ${truncate(JSON.stringify(input), MAX_QUOTED_ARGUMENTS)}`;
 }
 
 /** Explains that a session has withdrawn from an action that others wait for. */

@@ -1,4 +1,5 @@
 import { readRequestedChanges } from '../../contract/agent/rounds.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
 import type { StoredError } from '../../contract/dispatch/error-cause.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
 import { formatRejection } from '../approval/state.ts';
@@ -20,6 +21,14 @@ export function describeVote({ verdict, reason }: Vote): VoteWords {
   const changes = readRequestedChanges(reason ?? '');
   return changes === undefined ? { verb: 'rejected', reason } : { verb: 'requested changes', reason: changes };
 }
+
+/** Returns whether approvers can send a tool call or an agent's work back. */
+export function offersChanges({ mayRequestChanges, review }: InboxItem): boolean {
+  return mayRequestChanges === true || review?.mayRequestChanges === true;
+}
+
+export const MAY_TAKE_EFFECT_TWICE =
+  'another copy of this call has run, may have run or is still waiting, so a corrected one could be carried out as well';
 
 export function hasRequestedChanges(votes: readonly Vote[]): boolean {
   return votes.some((vote) => describeVote(vote).verb === 'requested changes');

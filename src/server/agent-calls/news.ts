@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { findCorrection } from '../../activities/approval/sent-back-calls.ts';
 import { isApprovalUsableInSession, hasUnexpiredDecision } from '../../agent-runtime/calls/decision-validity.ts';
 import { toSessionId } from '../../agent-runtime/calls/describe-call.ts';
 import { explainRejection } from '../../agent-runtime/calls/explain.ts';
@@ -13,11 +14,12 @@ import {
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { ApprovalResult } from '../../contract/approval/request.ts';
+import { askForCorrection } from '../../policy/call/model-messages.ts';
 import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
 import type { Store } from '../../store/open.ts';
 import type { Hook } from './hook.ts';
 
-type NewsStore = Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
+type NewsStore = Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 
 const LONGEST_WAIT_MS = 2 * 60_000;
 const LOOK_EVERY_MS = 500;
@@ -73,6 +75,8 @@ async function takeNewDecisions(sessionId: string, decided: readonly string[], s
     const result = toApprovalResult(state, state.question);
     const { draft } = state;
     if (draft?.call?.isWithdrawn) return `Request ${state.requestId} was withdrawn, because the rules have changed.`;
+    const correction = hasUnexpiredDecision(result) ? await findCorrection(state, store) : undefined;
+    if (correction !== undefined) return `Request ${state.requestId}: ${askForCorrection(correction)}`;
     const isClaimed = draft?.begunAtMs !== undefined && result.action.payload[ALLOWED_FOR] === ONE_CALL;
     return describeDecision(result, sessionId, draft ? isClaimed : await store.usedApprovals.isUsed(result.requestId));
   });

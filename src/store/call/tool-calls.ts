@@ -22,6 +22,13 @@ export const NO_WORKFLOW = '';
 // A literal condition, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`tool_calls.ended = 0`;
 
+export interface LatestQuery {
+  readonly fromMs?: number;
+  readonly beforeMs?: number;
+  readonly isRejected?: boolean;
+  readonly limit: number;
+}
+
 type Row = Omit<StoredCall, 'state'> & { readonly state: string };
 
 /** The requests of tool calls. They are written like all requests. */
@@ -108,6 +115,17 @@ export function createToolCalls(database: Database) {
           join (${selectIdsOfGists(gists)}) alike on alike.id = requests.id`.execute(db);
         return rows;
       }),
+
+    /** Returns the actions of a run in the ledger by when they were created, newest first. */
+    async listLatest(run: string, { fromMs = 0, beforeMs, isRejected, limit }: LatestQuery): Promise<CallRequest[]> {
+      const calls = await list((db) => {
+        let query = selectCalls(db).where('run', '=', run).where('createdAt', '>=', new Date(fromMs).toISOString());
+        if (beforeMs !== undefined) query = query.where('createdAt', '<', new Date(beforeMs).toISOString());
+        if (isRejected === true) query = query.where('status', '=', 'rejected');
+        return query.orderBy('createdAt', 'desc').limit(limit).execute();
+      });
+      return calls.map(({ state }) => state);
+    },
 
     /** Returns the actions of an identity about which people have decided, newest first. */
     listAsked: (identity: string, limit: number): Promise<StoredCall[]> =>

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { castVote } from '../../support/cast-vote.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 
 let world: HookWorld;
@@ -35,6 +36,15 @@ it('tells an agent of late decisions once, beside its next allowed call', async 
   );
   expect(await world.call('ls', sender)).toBe('mandate ');
   expect(await world.call('npm publish', sender)).toBe('mandate ');
+});
+
+it('asks a coding agent for the requested changes, as news and when it repeats the call', async () => {
+  const [sender, command] = [{ session: 'sent-back' }, 'npm publish --tag latest'];
+  await world.call(command, sender);
+  const { requestId } = await world.requestAbout(command);
+  await castVote(world.client, requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: Use next' });
+
+  for (const next of ['ls', command]) expect(await world.call(next, sender)).toContain('Use next. Call Bash again now');
 });
 
 it('tells nothing that the agent has learned from a repeated call', async () => {

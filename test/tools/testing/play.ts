@@ -132,7 +132,7 @@ class Game {
     }
     if (answer.status !== 'ended') return answer.status;
     this.outcome = { dueId: this.dueId, id: answer.outcome.id };
-    return answer.outcome.status;
+    return nameResult(answer.outcome);
   }
 
   private toBody({ session = 'a', key, ...call }: Call): Call {
@@ -150,7 +150,7 @@ class Game {
     this.answers.push(startWithinMs === undefined ? answer : { ...answer, canStart: Number(startWithinMs) > 0 });
     if (typeof answer['id'] === 'string') this.lastId = answer['id'];
     if (this.lastId !== '' && !this.ids.includes(this.lastId)) this.ids.push(this.lastId);
-    return answer['status'];
+    return nameResult(answer);
   }
 
   private async fetch(path: string, body: object): Promise<Answer> {
@@ -162,6 +162,10 @@ class Game {
     if (response.status === 503) return this.fetch(path, body);
     return response.ok ? answer : { status: `HTTP ${response.status}` };
   }
+}
+
+function nameResult({ status, requestedChanges }: Answer): string {
+  return typeof requestedChanges === 'string' ? `${String(status)}: ${requestedChanges}` : String(status);
 }
 
 const REPORTS = {

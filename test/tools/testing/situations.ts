@@ -1,3 +1,4 @@
+import { CORRECTION_SITUATIONS } from './correction-situations.ts';
 import { LATER_SITUATIONS } from './later-situations.ts';
 import { ORDER_SITUATIONS } from './order-situations.ts';
 import { RETRY_SITUATIONS } from './retry-situations.ts';
@@ -305,4 +306,5 @@ export const SITUATIONS: Situations = {
   ...RETRY_SITUATIONS,
   ...WAITING_SITUATIONS,
   ...ORDER_SITUATIONS,
+  ...CORRECTION_SITUATIONS,
 };

@@ -52,6 +52,19 @@ def test_lists_each_call_and_lets_the_latest_choice_count(mandate):
     ]
 
 
+def test_passes_requested_changes_to_the_application(mandate):
+    later = a_refund(later=True)
+    assert status_of(later, 7, 90) == "waiting"
+    mandate.reject(reason="Request changes: Pay 9")
+
+    outcomes = []
+    run_approved(tools=[later], on_outcome=outcomes.append)
+    with pytest.raises(CallError) as raised:
+        later(7, 90)
+
+    assert [each.requested_changes for each in (*outcomes, raised.value)] == ["Pay 9", "Pay 9"]
+
+
 def test_decides_a_blocking_call_in_on_request(mandate):
     mandate.on_request(lambda call: mandate.approve(call, edits={"amount": 9}))
 

@@ -83,6 +83,12 @@ class Action:
     """The facts whose change has caused this request."""
     earlier: str | None = None
     """The state of the call that this one may duplicate, when its request was opened."""
+    may_repeat: bool = False
+    """Set if an identical call had run, or may have, when its request was opened."""
+    guidance: str | None = None
+    """The changes that the test has requested."""
+    count_at_rejection: int = 0
+    """How many actions existed then."""
     warning: str | None = None
     """For the developer."""
     approved_at: int | None = None

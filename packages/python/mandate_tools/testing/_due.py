@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 
 from ._actions import Action, Fields, ToolCall
+from ._corrections import find_correction
 from ._later_outcome import to_outcome
 from ._retry import is_retry_delayed
 from ._state import DueCall, State
@@ -31,7 +32,7 @@ def lease(state: State, due_id: str, body: Fields) -> Fields:
     due.poller = poller
     due.leased_until = time.time() + body.get("seconds", 60)
     if work != "approved":
-        return {"status": "ended", "outcome": to_outcome(due, work)}
+        return {"status": "ended", "outcome": to_outcome(due, work, find_correction(state.actions, due.action))}
     hints = {} if due.call.hints is None else {"hints": due.call.hints}
     return {"status": "approved", **_to_listed(due), "callId": due.call.call_id or "", "input": due.call.input, **hints}
 

@@ -14,6 +14,7 @@ from .._reports import flush_reports
 from .._threads import in_thread
 from ._actions import Action, Fields, find_changes, tick, to_json_text
 from ._answers import DID_NOT_HAPPEN, TESTER, UNDECIDED, UNUSED
+from ._corrections import read_guidance
 from ._environment import set_variables
 from ._server import start_server
 from ._state import Choice, State
@@ -103,8 +104,12 @@ class FakeMandate:
             self._change(action, "approved")
 
     def reject(self, call: RecordedCall | str | None = None, *, reason: str = "no reason given") -> None:
+        """A reason that starts with `Request changes:` asks the model for a corrected call."""
         with self._state.changed:
-            self._change(self._pick("reject", call, "waiting"), "rejected", f"Rejected by {TESTER}: {reason}")
+            action = self._pick("reject", call, "waiting")
+            action.guidance = read_guidance(reason)
+            action.count_at_rejection = len(self._state.actions)
+            self._change(action, "rejected", f"Rejected by {TESTER}: {reason}")
 
     def expire(self, call: RecordedCall | str | None = None) -> None:
         """Lets the deadline of a request pass, or that of an unused approval."""

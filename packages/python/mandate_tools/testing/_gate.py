@@ -18,6 +18,7 @@ from ._answers import (
     describe_watched_key,
     name_action,
 )
+from ._corrections import find_correction
 from ._due import awaits_turn
 from ._facts import list_changed_facts
 from ._remarks import list_reworded, overtakes, summarize_earlier
@@ -36,7 +37,7 @@ def pass_gate(
     if refusal:
         return refusal
     if found and not found.is_unclaimed:
-        return _answer_claimed(call, found)
+        return _answer_claimed(state, call, found)
     if call.context_failed:
         return NO_CONTEXT
     if found and _has_stale_facts(call, found, joined):
@@ -61,9 +62,9 @@ def pass_gate(
         return pass_gate(state, call, action, None)
     action = _renew_request(state, call, action, verdict)
     reworded = list_reworded(state.actions, call, action)
-    is_repeat = reworded or (call.repeatable == "ask" and _has_run(state, call))
+    action.may_repeat = watched is not None or (call.repeatable == "ask" and _has_run(state, call))
     has_changed = bool(list_changed_facts(action, call, verdict))
-    needs_person = verdict.verdict == "ask" or is_repeat or has_changed or watched
+    needs_person = verdict.verdict == "ask" or reworded or action.may_repeat or has_changed
     earlier = summarize_earlier(reworded)
     if call.attempt is not None and not (has_changed and action.status == "waiting"):
         action.context = call.context
@@ -127,7 +128,7 @@ def _check_key(state: State, call: ToolCall, action: Action) -> Fields | None:
     return {"status": "ready", **name_action(action, action.edits)}
 
 
-def _answer_claimed(call: ToolCall, action: Action) -> Fields:
+def _answer_claimed(state: State, call: ToolCall, action: Action) -> Fields:
     if action.status == "running" and action.holder == call.attempt:
         return _permit(action, call)
     reaches_model = call.attempt is not None or call.wait_seconds > 0
@@ -136,7 +137,8 @@ def _answer_claimed(call: ToolCall, action: Action) -> Fields:
     is_own_try = action.call_id == call.call_id and not call.context_failed
     if action.has_ended_withdrawn and is_own_try and action.told_to is None:
         action.told_to = call.attempt
-    return describe_action(action, call)
+    correction = find_correction(state.actions, action)
+    return correction.to_answer(action) if correction else describe_action(action, call)
 
 
 def _has_stale_facts(call: ToolCall, action: Action, joined: Action | None) -> bool:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from ._actions import Fields, find_changes
+from ._actions import Fields, find_changes, to_json_text
 from ._answers import TESTER, UNDECIDED, end_sentence
-from ._messages import TELL_FAILURE, advise_on_rejection, name_call, quote_arguments
+from ._corrections import Correction
+from ._messages import TELL_FAILURE, advise_on_rejection, name_call
 from ._state import DueCall
 
 
-def to_outcome(due: DueCall, status: str) -> Fields:
+def to_outcome(due: DueCall, status: str, correction: Correction | None) -> Fields:
     action, call = due.action, due.call
     changes = find_changes(call.input, action.arguments)
     # A session that has joined by its key was judged only for its own arguments.
@@ -17,10 +18,14 @@ def to_outcome(due: DueCall, status: str) -> Fields:
     outcome: Fields = {"id": f"{due.id}/{action.id}/{status}", "status": status, "actionId": action.id}
     outcome.update(session=call.session, tool=call.tool, callId=call.call_id or "", input=call.input)
     state, advice = _describe_ending(due, status)
+    if correction and not due.own_end:
+        outcome["requestedChanges"] = correction.guidance
+        state, advice = correction.to_message(name_call(call.tool, call.input)), ""
     if may_read and changes:
         outcome["edits"] = changes
-        state += f" An approver changed these arguments: {quote_arguments(changes)}."
-    outcome["summary"] = outcome["message"] = f"{state} {advice}"
+        # The server shortens long edits to the parts that differ.
+        state += f" An approver changed these arguments: {to_json_text(changes)}."
+    outcome["summary"] = outcome["message"] = f"{state} {advice}" if advice else state
     if may_read and action.has_result:
         outcome["result"] = action.result
         if isinstance(action.result, str):

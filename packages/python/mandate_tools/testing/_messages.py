@@ -86,11 +86,7 @@ def advise_on_rejection(earlier: str | None) -> str:
 
 
 def name_call(tool: str, arguments: Fields | None) -> str:
-    return f"the call {tool} {quote_arguments(arguments)}" if arguments else f"the call {tool}"
-
-
-def quote_arguments(arguments: Fields) -> str:
-    return to_json_text(arguments)[:500]
+    return f"the call {tool} {to_json_text(arguments)[:500]}" if arguments else f"the call {tool}"
 
 
 def explain_withdrawal(results: dict[str, list[Fields]], still_open: list[Fields]) -> str:

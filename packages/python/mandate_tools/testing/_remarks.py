@@ -46,23 +46,25 @@ def _list_gists(call: ToolCall, edited: Fields) -> set[str]:
     return {to_sorted_json([call.session, call.tool, split_remarks(each, remarks)[1]]) for each in (call.input, edited)}
 
 
-def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
+def list_alike(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
     """Returns the actions from which a call differs only in remarks. `own` is its action."""
     gists = _list_gists(call, own.arguments)
 
-    def is_reworded(other: Action) -> bool:
+    def is_alike(other: Action) -> bool:
         if other.call.equals(call) or other.call.with_input(other.arguments).equals(call):
             return False
         if not gists & _list_gists(other.call, other.arguments):
             return False
-        if other.may_have_run:
-            return True
         keeps_approval = other.is_replaceable and other.approved_at is not None
-        # The first call does not become a repeat because a second one waits.
-        is_earlier = actions.index(other) < actions.index(own)
-        return is_earlier and (other.is_unclaimed or other.status == "rejected" or keeps_approval)
+        return other.may_have_run or other.is_unclaimed or other.status == "rejected" or keeps_approval
 
-    return [other for other in actions if is_reworded(other)] if gists else []
+    return [other for other in actions if is_alike(other)] if gists else []
+
+
+def list_reworded(actions: list[Action], call: ToolCall, own: Action) -> list[Action]:
+    """Returns those that the call may repeat. The first call does not become a repeat because a second one waits."""
+    alike = list_alike(actions, call, own)
+    return [other for other in alike if other.may_have_run or actions.index(other) < actions.index(own)]
 
 
 def overtakes(other: Action, own: Action) -> bool:

@@ -1,0 +1,50 @@
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { getTool, isCall, type CallRequest } from '../../policy/call/call-request.ts';
+import type { CallCorrection } from '../../policy/call/model-messages.ts';
+import {
+  getDecidedAtMs,
+  matchSentBack,
+  mayCorrect,
+  readGuidance,
+  risksSecondEffect,
+} from '../../policy/call/sent-back.ts';
+import { listPossibleDuplicates } from '../../rules/display/duplicate-warnings.ts';
+import type { Store } from '../../store/open.ts';
+
+type CallStore = Pick<Store, 'toolCalls'>;
+
+// A session can have thousands of calls, and a correction comes soon or never.
+const MAX_CALLS = 100;
+
+/** Returns whether the agent may be told to correct a call. Undefined for other kinds of request. */
+export async function maySendBack(state: RequestState, store: CallStore): Promise<boolean | undefined> {
+  return isCall(state) ? !risksSecondEffect(state, await listPossibleDuplicates(state, store)) : undefined;
+}
+
+/** Returns what the model should correct. Signals and emails can request changes to any call, so this checks again. */
+export async function findCorrection(state: RequestState, store: CallStore): Promise<CallCorrection | undefined> {
+  if (!isCall(state)) return undefined;
+  const guidance = readGuidance(state);
+  if (guidance === undefined || !(await maySendBack(state, store))) return undefined;
+  const since = await store.toolCalls.listLatest(state.draft.request.run, {
+    fromMs: getDecidedAtMs(state),
+    limit: MAX_CALLS,
+  });
+  const mayBeMade = since.length === MAX_CALLS || since.some((call) => mayCorrect(call, state));
+  return { guidance, tool: getTool(state.draft), mayBeMade };
+}
+
+/** Returns the call that was sent back, if this is its session's next call to that tool. */
+export async function findSentBack(state: RequestState, { toolCalls }: CallStore): Promise<CallRequest | undefined> {
+  if (!isCall(state)) return undefined;
+  const { run } = state.draft.request;
+  const earlier = { beforeMs: state.createdAtMs, limit: MAX_CALLS };
+  const rejected = await toolCalls.listLatest(run, { ...earlier, isRejected: true });
+  const sentBack = rejected.filter((each) => readGuidance(each) !== undefined && mayCorrect(state, each));
+  if (sentBack.length === 0) return undefined;
+
+  const between = await toolCalls.listLatest(run, { ...earlier, fromMs: Math.min(...sentBack.map(getDecidedAtMs)) });
+  const knownFromMs = between[MAX_CALLS - 1]?.createdAtMs ?? 0;
+  const recent = sentBack.filter((each) => getDecidedAtMs(each) >= knownFromMs);
+  return matchSentBack(state, recent, between.toReversed());
+}
