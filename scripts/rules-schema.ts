@@ -37,6 +37,9 @@ const ShownValue = z.strictObject({
     'An argument or a fact that contains an ISO 8601 string or a Unix time, shown as a date.',
   ),
   link: Text.optional().describe("A URL such as 'https://shop.example.com/{{ input.order }}', or input.url."),
+  was: ValuePath.optional().describe(
+    'The fact that the argument replaces, such as context.account. Changes are marked.',
+  ),
   currency: Text.optional().describe('The currency for money: a code such as EUR, or a path such as input.currency.'),
   cents: z
     .boolean()

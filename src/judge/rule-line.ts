@@ -31,6 +31,8 @@ export interface ShowField {
   readonly isInCents?: true;
   /** A template for an address, or the path of one. */
   readonly link?: string;
+  /** The fact with the value that the argument replaces. */
+  readonly was?: string;
 }
 
 /** One line of a rules file: a named rule, or a pattern for commands, tools or files. */

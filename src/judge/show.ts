@@ -21,8 +21,8 @@ export function isValuePath(text: unknown): text is string {
 }
 
 /** Returns the paths of all arguments and facts that a field reads. */
-export function listShownPaths({ path, currency, link = '' }: ShowField): string[] {
-  return [path, currency, link, ...listPlaceholders(link)].filter(isValuePath);
+export function listShownPaths({ path, currency, was, link = '' }: ShowField): string[] {
+  return [path, currency, was, link, ...listPlaceholders(link)].filter(isValuePath);
 }
 
 /** Returns the facts that fields read: `['order', 'total']` for `context.order.total`. */

@@ -1,4 +1,4 @@
-import type { JsonObject } from '../contract/json.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
 import { labelTool } from '../values/label.ts';
 import { completeDecimals, guessMoney } from '../values/money.ts';
 import { toSafeText } from '../values/plain-text.ts';
@@ -11,7 +11,16 @@ import type { ClientToolCall } from './tool-names.ts';
 
 const MAX_TITLE = 120;
 
-type FieldFormatter = (field: ShowField, values: CallValues) => string | undefined;
+interface TitleFormat {
+  readonly field: (field: ShowField, values: CallValues) => string | undefined;
+  readonly list: (items: Json[]) => string;
+}
+
+/** Programs read stored titles, and a title's rule is found by rendering it again, so this format can't change. */
+const STORED: TitleFormat = {
+  field: (field, values) => formatField(field, values, 'UTC'),
+  list: (items) => JSON.stringify(items),
+};
 
 /**
  * Fills in the title of a line, with values as `show` formats them. Returns undefined if an argument that it names is
@@ -20,7 +29,7 @@ type FieldFormatter = (field: ShowField, values: CallValues) => string | undefin
 export function renderTitle(
   { title, show = [] }: Pick<RuleLine, 'title'> & { readonly show?: RuleLine['show'] | undefined },
   { tool, input }: ClientToolCall,
-  format: FieldFormatter = (field, values) => formatField(field, values, 'UTC'),
+  format: TitleFormat = STORED,
 ): string | undefined {
   // Notifications and the ledger get the title, so it is made without facts, even if the currency is one.
   const names = { tool, input: redactSecretsIn(input as JsonObject) };
@@ -50,7 +59,7 @@ function formatValue(
   path: string,
   { title, show }: Required<Pick<RuleLine, 'title' | 'show'>>,
   values: CallValues,
-  format: FieldFormatter,
+  format: TitleFormat,
 ): string | undefined {
   const field = show.find((each) => each.path === path && each.format !== 'text');
   if (field === undefined) {
@@ -60,9 +69,10 @@ function formatValue(
         .match(/(?<=\p{Sc}\{\{)[^{}]+/gu)
         ?.includes(path) === true;
     const value = readPath(values, path);
+    if (Array.isArray(value)) return format.list(value);
     return isAfterSign ? completeDecimals(value) : guessMoney(path, value);
   }
-  const text = format(field, values);
+  const text = format.field(field, values);
   const currency = findCurrency(field, values);
   // A title that names the currency itself would have it twice.
   const isNamed = currency !== undefined && title.split(/[^\w.]+|\.$/).includes(field.currency ?? '');

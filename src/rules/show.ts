@@ -7,7 +7,7 @@ import { listPlaceholders } from '../policy/run/template.ts';
 import { describeUnknownWord, LineFault, type Fields } from './fields.ts';
 
 const FORMATS = ['text', 'money', 'date'] as const;
-const SHOW_FIELDS = [...FORMATS, 'link', 'currency', 'cents'];
+const SHOW_FIELDS = [...FORMATS, 'link', 'currency', 'cents', 'was'];
 const MAX_LABELS = 20;
 const MAX_LABEL_LENGTH = 40;
 
@@ -41,7 +41,14 @@ function parseField(label: string, entry: unknown): ShowField {
   const link = 'link' in entry ? parseLink(label, entry['link']) : undefined;
   // A link alone shows the value that leads to it.
   const path = [given, link, listPlaceholders(link ?? '').at(-1)].find(isValuePath);
-  return { label, format: format ?? 'text', ...omitUndefined({ path, link }), ...parseUnit(label, entry) };
+  const was = 'was' in entry ? parseOldValue(label, entry['was'], path) : undefined;
+  return { label, format: format ?? 'text', ...omitUndefined({ path, link, was }), ...parseUnit(label, entry) };
+}
+
+function parseOldValue(label: string, was: unknown, path = ''): string {
+  if (isValuePath(was) && was.startsWith('context.') && path.startsWith('input.')) return was;
+  const example = '{ text: input.fields, was: context.account }';
+  throw createFault(label, `"was" must be the fact that an argument replaces, as in ${example}`, 'was');
 }
 
 function parseUnit(label: string, entry: Fields): Pick<ShowField, 'currency' | 'isInCents'> {

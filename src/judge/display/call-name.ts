@@ -9,7 +9,7 @@ import type { RuleSet } from '../loaded-rules.ts';
 import { renderTitle } from '../title.ts';
 import { listToolLines } from '../tool-rules.ts';
 import type { DisplayField } from './formats.ts';
-import { formatForReader, shortenValue, toValueText, type ShownValue } from './shown-values.ts';
+import { formatForReader, shortenValue, toBriefText, toValueText, type ShownValue } from './shown-values.ts';
 
 /** What a call's name is made from. */
 export interface Naming {
@@ -62,8 +62,13 @@ function renameCall(original: string, naming: Naming): CallName {
   // "Pay {{ input.amount }} cents" already gives its unit.
   const formats = /\}\}\s*cents\b/i.test(source.title) ? show.filter(({ isShared }) => !isShared) : show;
   const render = (values: JsonObject): string | undefined =>
-    renderTitle({ ...source, show: formats }, { tool, input: values }, (field, redacted) =>
-      formatForReader(field, { ...redacted, context: context ?? {} }, zone),
+    renderTitle(
+      { ...source, show: formats },
+      { tool, input: values },
+      {
+        field: (field, redacted) => formatForReader(field, { ...redacted, context: context ?? {} }, zone),
+        list: (value) => toBriefText({ value }),
+      },
     );
   const name = render(input);
   if (name === undefined) return nameByTool(naming);
@@ -97,7 +102,7 @@ function describeEdits({ record, rows }: Naming): string {
   if (names.length === 0) return '';
   const isEdited = (path = ''): boolean => names.some((name) => `${path}.`.startsWith(`input.${name}.`));
   const edited = rows.filter(({ path, field }) => isEdited(path) || isEdited(field?.currency));
-  return ` (edited: ${shortenValue(edited.map((row) => `${row.label} ${toValueText(row)}`).join(', '))})`;
+  return ` (edited: ${shortenValue(edited.map((row) => `${row.label} ${toBriefText(row)}`).join(', '))})`;
 }
 
 function listEditedNames({ input, requested }: CallToShow): string[] {

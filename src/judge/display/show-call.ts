@@ -5,7 +5,7 @@ import { redactSecretsIn } from '../../values/secrets.ts';
 import type { RuleSet } from '../loaded-rules.ts';
 import { findAmountRow, nameShownCall } from './call-name.ts';
 import { findFormats } from './formats.ts';
-import { listArgumentRows, shortenValue, toValueText, type ShownValue } from './shown-values.ts';
+import { listArgumentRows, shortenValue, toBriefText, toValueText, type ShownValue } from './shown-values.ts';
 
 /** Who reads about a call. */
 export interface Audience {
@@ -33,7 +33,7 @@ export function showCall(record: CallToShow, rules: RuleSet | undefined, { zone,
   const preview = others
     .toSorted((a, b) => rankValue(a) - rankValue(b))
     .slice(0, MAX_PREVIEWED + show.length)
-    .map((row) => ({ label: shortenValue(quoteOddLabel(row.label)), text: shortenValue(toValueText(row)) }));
+    .map((row) => ({ label: shortenValue(quoteOddLabel(row.label)), text: shortenValue(toBriefText(row)) }));
   return {
     name,
     namedBy,

@@ -1,3 +1,6 @@
+import { countText } from '../../policy/review/phrases.ts';
+import { describeEncodedData, isEncodedData } from '../../values/encoded-data.ts';
+import { omitUndefined } from '../../values/omit-undefined.ts';
 import { isRecord } from '../../values/own-value.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../values/truncate.ts';
@@ -19,7 +22,11 @@ export interface ShownValue {
   readonly link?: URL | undefined;
   /** The entry of `show` that names the value. */
   readonly field?: DisplayField;
+  /** Set if that entry names the fact that the value replaces. */
+  readonly was?: OldValue | undefined;
 }
+
+export type OldValue = Pick<ShownValue, 'value' | 'text'>;
 
 /** Returns the rows for the arguments of a call: first those that the rule names, then all others. */
 export function listArgumentRows(
@@ -27,7 +34,9 @@ export function listArgumentRows(
   show: readonly ShowField[] = [],
   { zone, editable = [] }: { readonly zone?: string | undefined; readonly editable?: readonly string[] } = {},
 ): ShownValue[] {
-  const named = show.filter((field) => !isFact(field)).map((field) => toRow(field, values, zone));
+  const named = show
+    .filter((field) => !isFact(field))
+    .map((field) => ({ ...toRow(field, values, zone), was: readOldValue(field, values, show, zone) }));
   const isEditable = (path: string): boolean => editable.some((name) => name.split('.')[0] === path.split('.')[1]);
   const shown = named.flatMap(({ path = '', field }) => [
     // The fields for editing are in an argument's own row, so one that is only partly shown keeps that row.
@@ -46,6 +55,19 @@ export function listArgumentRows(
   });
   // Tools often have optional arguments, but a missing amount matters.
   return [...named.filter((row) => !isOmitted(row)), ...others];
+}
+
+function readOldValue(
+  field: DisplayField,
+  values: CallValues,
+  show: readonly ShowField[],
+  zone: string | undefined,
+): OldValue | undefined {
+  if (field.was === undefined || field.isShared) return undefined;
+  // The call may change the currency along with the amount.
+  const currency = show.find(({ path }) => path === field.currency)?.was;
+  const old = { ...field, path: field.was, ...omitUndefined({ currency }) };
+  return { value: readPath(values, field.was), text: formatForReader(old, values, zone) };
 }
 
 function isOmitted({ path, value, field }: ShownValue): boolean {
@@ -100,19 +122,33 @@ export function formatForReader(field: ShowField, values: CallValues, zone: stri
 }
 
 /** Returns a value as plain text. */
-export function toValueText({ value, text }: ShownValue): string {
+export function toValueText({ value, text }: Pick<ShownValue, 'value' | 'text'>): string {
   if (value === undefined) return 'missing';
   // A tool may read the string "false" as true.
   const isPlain = typeof value === 'string' && !/^(?:\s*|true|false|null)$/.test(value);
   return text ?? (isPlain ? value : JSON.stringify(value));
 }
 
+/** Returns a value for a title or a list, such as `anna@example.com and 24 others`. */
+export function toBriefText(row: Pick<ShownValue, 'value' | 'text'>): string {
+  const { value } = row;
+  if (typeof value === 'string' && isEncodedData(value)) return describeEncodedData(value);
+  if (!Array.isArray(value)) return toValueText(row);
+  if (value.length === 0 || value.some((item) => typeof item === 'object')) return countText(value.length, 'item');
+  const [first = '', second] = value.slice(0, 2).map((item) => toBriefText({ value: item }));
+  if (second === undefined) return first;
+  // The end of a line is cut off, and must not take the other recipients with it.
+  const isPair = value.length === 2 && first.length + second.length <= MAX_FIRST_ITEMS;
+  return `${shortenValue(first, MAX_FIRST_ITEMS)} and ${isPair ? second : countText(value.length - 1, 'other')}`;
+}
+
+const MAX_FIRST_ITEMS = 44;
 const MAX_SHORTENED = 60;
 
 /** Fits a text into one line of a list. */
-export function shortenValue(text: string): string {
+export function shortenValue(text: string, length = MAX_SHORTENED): string {
   const line = text.replaceAll(/\r?\n/g, ' ↵ ');
-  return line.length > MAX_SHORTENED ? `${truncate(line, MAX_SHORTENED - 1)}…` : line;
+  return line.length > length ? `${truncate(line, length - 1)}…` : line;
 }
 
 function isFact({ path = '' }: ShowField): boolean {

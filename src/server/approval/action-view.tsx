@@ -46,7 +46,7 @@ export function ActionView({ action, who, isEdited = false, isMarkdown = false, 
           {isMarkdown ? (
             <Markdown text={text} />
           ) : (
-            <CollapsibleText text={text}>
+            <CollapsibleText text={text} isUnderReview>
               <Paragraphs text={text} />
             </CollapsibleText>
           )}
@@ -97,7 +97,7 @@ export function ActionRows({ target, payload, rows, edits }: Where & { rows: rea
     const fields = isQuoted ? [] : (edits?.fields.filter((field) => rowOfField.get(field) === row) ?? []);
     return [
       row.label,
-      <EditableValue path={path} edits={edits && { ...edits, fields }}>
+      <EditableValue path={path} edits={edits && { ...edits, fields }} was={row.was}>
         <FormattedValue shown={row} />
       </EditableValue>,
     ];

@@ -39,8 +39,8 @@ interface AgentCallProps {
 export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, input, session, folder, isForSession } = call;
   const quoted = toQuotedAction(call, edits?.fields.flatMap(({ path }) => path.slice(0, 1)) ?? []);
-  // A command and a diff have all arguments, but not the links of the rule.
-  const shown = quoted === undefined ? rows : rows.filter(({ link }) => link !== undefined);
+  // A command and a diff have all arguments, but not the rule's links and old values.
+  const shown = quoted === undefined ? rows : rows.filter(({ link, was }) => (link ?? was) !== undefined);
   return (
     <section class="call-details">
       <h2>

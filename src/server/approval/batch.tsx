@@ -84,7 +84,7 @@ function BatchItemCheckbox({
 }): Html {
   const values = [...Object.entries(own?.target ?? {}), ...Object.entries(own?.payload ?? {})];
   const line = values.map(
-    ([name, value]) => `${toLabel(name)}: ${toValueText({ label: name, value, text: guessMoney(name, value) })}`,
+    ([name, value]) => `${toLabel(name)}: ${toValueText({ value, text: guessMoney(name, value) })}`,
   );
   const isShort = line.join(', ').length <= MAX_LINE && !line.some((each) => each.includes('\n'));
   return (

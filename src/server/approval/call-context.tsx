@@ -7,6 +7,7 @@ import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { listFactRows, formatForReader, labelFact } from '../../judge/display/shown-values.ts';
+import { OldAndNew } from './changed-text.tsx';
 import { FormattedValue, ValueRows } from './value-rows.tsx';
 import { Values, type Pair } from './values.tsx';
 
@@ -48,9 +49,7 @@ function ChangedFacts({ facts: { context, changes = [] }, input, show, clock }: 
   };
   const pairs = changes.map((change): Pair => [
     labelFact(change.path, show),
-    <>
-      <del>{formatVersion(change, 'before')}</del> → <ins>{formatVersion(change, 'after')}</ins>
-    </>,
+    <OldAndNew old={formatVersion(change, 'before')} now={formatVersion(change, 'after')} />,
   ]);
   return (
     <section class="changed-facts">
@@ -63,7 +62,9 @@ function ChangedFacts({ facts: { context, changes = [] }, input, show, clock }: 
 /** Shows the facts that help to decide, and folds the whole `context`. */
 function FactList({ heading, facts, input, show, clock }: ContextProps & { heading: string }): Html {
   const { context, read, time } = facts;
-  const rows = listFactRows({ input, context }, read, show, clock.zone);
+  // An old value is shown next to the new one.
+  const others = read.filter((path) => !show.some(({ was }) => was === `context.${path}`));
+  const rows = listFactRows({ input, context }, others, show, clock.zone);
   return (
     <section>
       <h2>

@@ -4,14 +4,13 @@ import type { Action } from '../../contract/action.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { writePath } from '../../contract/value-path.ts';
 import type { CallValues } from '../../judge/show.ts';
+import { isSimpleList } from '../../values/typed-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { MOST_MARKS, type TextChange } from './changed-text.tsx';
 import { listFieldsAt, type EditField } from './edit-fields.ts';
 import { readField } from './form-edits.ts';
 import { readValues, type EditSetting } from './value-editors.ts';
-
-// Comparing more words takes seconds, and the result is unreadable.
-const MOST_MARKS = 500;
 
 interface ChangesProps {
   readonly before: Action;
@@ -21,10 +20,8 @@ interface ChangesProps {
 }
 
 /** A changed value, as the page shows it. */
-interface Change {
+interface Change extends TextChange {
   readonly label: string;
-  readonly was: string;
-  readonly willBe: string;
   /** Set for an amount or a date. */
   readonly isFormatted: boolean;
 }
@@ -41,15 +38,22 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
     const [oldValue, newValue] = [readField(field, old), readField(field, now)];
     const was = oldValue === undefined ? '' : field.format(oldValue, old);
     const willBe = newValue === undefined ? '' : field.format(newValue, now);
+    const isRetyped = !isFormatted && was !== '' && willBe !== '' && listTypes(oldValue) !== listTypes(newValue);
     // The page shows a time without its seconds, and "false" like false.
-    if (was === willBe || (!isFormatted && listTypes(oldValue) !== listTypes(newValue)))
+    if (was === willBe || isRetyped)
       return {
         label: field.label,
         was: JSON.stringify(oldValue) ?? '',
         willBe: JSON.stringify(newValue) ?? '',
         isFormatted,
       };
-    return { label: field.label, was, willBe, isFormatted };
+    return {
+      label: field.label,
+      was,
+      willBe,
+      isFormatted,
+      isList: field.kind === 'list' && isSimpleList(newValue ?? []),
+    };
   });
   return changes.filter(({ was, willBe }) => was !== willBe);
 }

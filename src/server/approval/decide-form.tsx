@@ -4,6 +4,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { offersChanges } from '../../policy/review/requested-changes.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import { asText } from '../../values/own-value.ts';
 import { INVALID_FIELD, InvalidFieldNote, type FieldError } from '../frame/field-error.tsx';
@@ -105,7 +106,7 @@ export function DecideForm(props: DecideProps): Html {
           <button class="button button-reject" type="button" popovertarget="reject" data-key="r">
             Reject… <kbd aria-hidden="true">r</kbd>
           </button>
-          {item.review?.mayRequestChanges === true && (
+          {offersChanges(item) && (
             <button class="button request-changes" type="button" popovertarget="changes">
               {isAnswer(item) ? 'Reply' : 'Request changes'}
               <span data-comment-count></span>…

@@ -20,7 +20,7 @@ import type { CallsById } from '../record/recorded-calls.ts';
 import { describeSessionCall, type TimelineEvent } from '../record/timeline-event.ts';
 import { Timeline } from '../record/timeline.tsx';
 import type { RequestRules } from './rule-line.ts';
-import { shortenValue } from '../../judge/display/shown-values.ts';
+import { shortenValue, toBriefText } from '../../judge/display/shown-values.ts';
 
 /** The other calls of a request's tool for the same customer, or else in the same session. */
 export interface EarlierCalls {
@@ -112,7 +112,8 @@ function toEvent(
 /** A title such as "Refund" doesn't tell two calls apart. */
 function listOtherValues({ name, redactedValues }: ShownCall): LabelledText[] {
   return redactedValues
-    .filter(({ text }) => !` ${name} `.includes(` ${text} `))
+    .map((row) => ({ label: row.label, text: toBriefText(row) }))
+    .filter(({ text }) => ![' ', ': ', ', '].some((end) => ` ${name} `.includes(` ${text}${end}`)))
     .slice(0, MAX_VALUES)
     .map(({ label, text }) => ({ label: shortenValue(label), text: shortenValue(text) }));
 }

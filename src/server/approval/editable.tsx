@@ -2,6 +2,7 @@ import type { PropsWithChildren } from 'hono/jsx';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { readAtPath } from '../../contract/value-path.ts';
+import type { OldValue } from '../../judge/display/shown-values.ts';
 import { isWithinPath, type EditPath } from '../../policy/approval/edit-paths.ts';
 import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -9,7 +10,7 @@ import type { FieldError } from '../frame/field-error.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { EditField } from './edit-fields.ts';
 import type { FormEdits } from './form-edits.ts';
-import { FormattedValue, ValueRows } from './value-rows.tsx';
+import { findOldMember, FormattedValue, ValueRows } from './value-rows.tsx';
 import type { Pair } from './values.tsx';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */
@@ -26,10 +27,11 @@ export interface EditableFields extends FormEdits {
 interface EditableProps {
   readonly path: EditPath;
   readonly edits: EditableFields | undefined;
+  readonly was?: OldValue | undefined;
 }
 
 /** Shows a value of the payload, with fields for whatever the viewer may change in it. */
-export function EditableValue({ path, edits, children }: PropsWithChildren<EditableProps>): Html {
+export function EditableValue({ path, edits, was, children }: PropsWithChildren<EditableProps>): Html {
   const within = edits?.fields.filter((field) => isWithinPath(field.path, path)) ?? [];
   if (edits === undefined || within.length === 0) return <>{children}</>;
   const own = within.find((field) => field.path.length === path.length);
@@ -45,7 +47,7 @@ export function EditableValue({ path, edits, children }: PropsWithChildren<Edita
   const names = new Set([...Object.keys(value), ...parts.flatMap((field) => field.path[path.length] ?? [])]);
   const pairs = [...names].map((name): Pair => [
     Array.isArray(value) ? String(Number(name) + 1) : toLabel(name),
-    <EditableMember path={[...path, name]} edits={edits} />,
+    <EditableMember path={[...path, name]} edits={edits} was={findOldMember(was, name)} />,
   ]);
   return (
     <>
@@ -64,11 +66,11 @@ export function OmittedArguments({ edits }: Pick<EditableProps, 'edits'>): Html 
   return <ValueRows pairs={omitted.map(({ label, path }) => [label, <EditableMember path={path} edits={edits} />])} />;
 }
 
-function EditableMember({ path, edits }: { path: EditPath; edits: EditableFields }): Html {
+function EditableMember({ path, edits, was }: EditableProps & { edits: EditableFields }): Html {
   const value = readAtPath(edits.payload, path);
   return (
-    <EditableValue path={path} edits={edits}>
-      {value === undefined ? <small>Not set</small> : <FormattedValue shown={{ label: '', value }} />}
+    <EditableValue path={path} edits={edits} was={was}>
+      {value === undefined ? <small>Not set</small> : <FormattedValue shown={{ label: '', value, was }} />}
     </EditableValue>
   );
 }

@@ -1,27 +1,71 @@
+import type { PropsWithChildren } from 'hono/jsx';
+import { describeEncodedData, splitEncodedData } from '../../values/encoded-data.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 // About one screen of a phone.
-const MAX_LINES = 24;
-const MAX_CHARACTERS = 1_600;
+const BACKGROUND = { lines: 24, characters: 1_600 };
+// Approvers must see an ordinary email or ticket whole.
+const UNDER_REVIEW = { lines: 150, characters: 8_000 };
 const CHARACTERS_PER_LINE = 80;
 
 interface Props {
   readonly text: string;
   readonly show?: ((text: string) => Html) | undefined;
+  /** Whether the text is part of the action, and not just about it. */
+  readonly isUnderReview?: boolean;
   /** Replaces the plain text, for example with its paragraphs. */
   readonly children?: Html;
 }
 
-/** Folds a long text behind "Show all". The whole text is part of the page, so that the browser's search finds it. */
-export function CollapsibleText({ text, show = escapeMisleadingCharacters, children = show(text) }: Props): Html {
+/** Returns whether a text is too long to stand beside its label. */
+export function isLongValue(text: string): boolean {
+  return text.length > CHARACTERS_PER_LINE || text.includes('\n');
+}
+
+/** Returns the class that moves a value below its label: on any screen, or only on a phone, as for an email address. */
+export function classifyWidth(text: string): 'long-value' | 'wide-value' | undefined {
+  if (isLongValue(text)) return 'long-value';
+  return text.length > CHARACTERS_PER_LINE / 2 || /\S{20}/.test(text) ? 'wide-value' : undefined;
+}
+
+/** Shows an argument or a fact, with encoded data folded away. */
+export function ValueText({ text, show }: Pick<Props, 'text' | 'show'>): Html {
+  return (
+    <>
+      {splitEncodedData(text).map((part) =>
+        part.isEncoded ? (
+          <details class="encoded">
+            <summary class="link">{describeEncodedData(part.text)}</summary>
+            <code>{part.text}</code>
+          </details>
+        ) : (
+          <CollapsibleText text={part.text} show={show} isUnderReview />
+        ),
+      )}
+    </>
+  );
+}
+
+export function CollapsibleText({
+  text,
+  show = escapeMisleadingCharacters,
+  isUnderReview,
+  children = show(text),
+}: Props): Html {
+  const limit = isUnderReview === true ? UNDER_REVIEW : BACKGROUND;
   const lines = text.split('\n');
   const height = lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / CHARACTERS_PER_LINE)), 0);
-  if (height <= MAX_LINES && text.length <= MAX_CHARACTERS) return <>{children}</>;
+  if (height <= limit.lines && text.length <= limit.characters) return <>{children}</>;
   const size =
-    lines.length > MAX_LINES
+    lines.length > limit.lines
       ? `${lines.length.toLocaleString('en')} lines`
       : `${text.length.toLocaleString('en')} characters`;
+  return <ShowAll size={size}>{children}</ShowAll>;
+}
+
+/** Folds all but the start. The rest is part of the page, so that the browser's search finds it. */
+export function ShowAll({ size, children }: PropsWithChildren<{ size: string }>): Html {
   return (
     <div class="fold">
       <div class="fold-text">{children}</div>

@@ -1,23 +1,33 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import { MAY_TAKE_EFFECT_TWICE, offersChanges } from '../../policy/review/requested-changes.ts';
 import { asText } from '../../values/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { HiddenDecisionFields, type FormProps } from './decide-form.tsx';
 import { doesMandateExecuteAction, isAnswer, requestPath } from './request-summary.ts';
 
-const REASONS = ['Not needed', 'Not this way', 'I will do this myself'];
-
-/** Shows buttons that reject with a common reason. */
-export function RejectWithReasonButtons(): Html {
+/** Shows buttons that reject with a common reason. "Not this way" opens the form for changes if there is one. */
+export function RejectWithReasonButtons({ hasChangesSheet = false }: { hasChangesSheet?: boolean }): Html {
   return (
     <p class="reasons">
-      {REASONS.map((reason) => (
-        <button class="button" name="quick" value={reason} formnovalidate data-busy="Rejecting…">
-          {reason}
+      <ReasonButton reason="Not needed" />
+      {hasChangesSheet || <ReasonButton reason="Not this way" />}
+      <ReasonButton reason="I will do this myself" />
+      {hasChangesSheet && (
+        <button class="button" type="button" popovertarget="changes">
+          Not this way: request changes instead…
         </button>
-      ))}
+      )}
     </p>
+  );
+}
+
+function ReasonButton({ reason }: { reason: string }): Html {
+  return (
+    <button class="button" name="quick" value={reason} formnovalidate data-busy="Rejecting…">
+      {reason}
+    </button>
   );
 }
 
@@ -26,14 +36,18 @@ export function RejectSheet({ item, viewer, entered = {} }: FormProps): Html {
     <RejectingForm id="reject" item={item} viewer={viewer}>
       <h2 id="reject-title">Why are you rejecting this?</h2>
       <p class="small">{explainRejection(item)} To decide later, go back and leave the request open.</p>
-      <RejectWithReasonButtons />
+      {item.mayRequestChanges === false && <p class="small">You can't request changes: {MAY_TAKE_EFFECT_TWICE}.</p>}
+      <RejectWithReasonButtons hasChangesSheet={offersChanges(item)} />
       <label class="field">
         Or in your own words{' '}
         <textarea name="reason" rows={2} required autofocus maxlength={10_000}>
           {entered['verdict'] === 'reject' && asText(entered['reason'])}
         </textarea>
       </label>
-      <p class="small">The requester and the agent will see your reason.</p>
+      <p class="small">
+        The requester and the agent will see your reason.
+        {item.mayRequestChanges === true && ' Rejecting is final: the agent is told not to try another way.'}
+      </p>
       <p class="buttons">
         <button class="button" type="button" popovertarget="reject">
           Back
@@ -65,7 +79,14 @@ export function ChangesSheet({ item, viewer, entered = {} }: FormProps): Html {
           {asText(entered['changes'])}
         </textarea>
       </label>
-      <p class="small">The agent gets your message, and you'll review its next version.</p>
+      <p class="small">
+        {item.kind === TOOL_CALL
+          ? "This version won't run. The agent gets your message, and is asked to try again. The rules decide whether its next version needs approval."
+          : "The agent gets your message, and you'll review its next version."}
+      </p>
+      <p class="unsent-edits small danger">
+        Your edits aren't sent. Describe them here, or go back and approve your version.
+      </p>
       <p class="buttons">
         <button class="button" type="button" popovertarget="changes">
           Back

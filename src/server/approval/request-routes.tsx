@@ -1,11 +1,14 @@
 import type { Context } from 'hono';
 import { refuseCallEdit } from '../../activities/approval/call-edit.ts';
+import { maySendBack } from '../../activities/approval/sent-back-calls.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
 import { previewEditedAction } from '../../policy/approval/decide.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { readRefusedEdit } from '../../policy/legacy-sentences.ts';
+import { hasRequestedChanges, MAY_TAKE_EFFECT_TWICE } from '../../policy/review/requested-changes.ts';
 import { findNewDuplicates, listDuplicateWarnings } from '../../rules/display/duplicate-warnings.ts';
 import { toAudience } from '../frame/clock.ts';
 import type { FieldError } from '../frame/field-error.tsx';
@@ -97,6 +100,11 @@ async function decide(submission: Submission): Promise<Response> {
   const decision = parseDecisionForm(form, typed);
   if (isFormError(decision)) return showProblem(submission, decision, 400);
   if (isResentAcceptedForm(form, decision, found.state)) return redirectAfterDecision(submission, undefined);
+
+  // A copy of the call may have arrived since the page was shown.
+  const sendsBack = isOpen(found.item) && hasRequestedChanges([decision]);
+  if (sendsBack && (await maySendBack(found.state, options.store)) === false)
+    return showProblem(submission, `Not sent: ${MAY_TAKE_EFFECT_TWICE}.`, 409);
 
   // An approval is only sent if its form has warned of these.
   const despite = decision.verdict === 'approve' ? await findNewDuplicates(found.state, options.store) : undefined;

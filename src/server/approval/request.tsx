@@ -4,8 +4,9 @@ import type { ShownWarning } from '../../contract/call/shown-call.ts';
 import type { UnusedApproval } from '../../contract/call/unused-approval.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { findEdits } from '../../policy/call/call-request.ts';
+import { findEdits, type CallRequest } from '../../policy/call/call-request.ts';
 import type { RunName } from '../../policy/display-names.ts';
+import { offersChanges } from '../../policy/review/requested-changes.ts';
 import type { CallAttempt } from '../../store/dispatch/calls.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { Fold } from '../frame/fold.tsx';
@@ -35,6 +36,7 @@ import type { RequestPlace, ShownItem } from './requests.tsx';
 import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
 import { markSeenDuplicates } from './seen-duplicates.ts';
+import { SentBackSection } from './sent-back.tsx';
 import type { EditSetting } from './value-editors.ts';
 import { Warnings } from './warnings.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -49,6 +51,8 @@ export interface RequestProps {
   readonly why: string | undefined;
   readonly setting: EditSetting;
   readonly earlierCalls?: EarlierCalls | undefined;
+  /** The earlier version of its call, to which changes were requested. */
+  readonly sentBack?: CallRequest | undefined;
   /** The record of its agent. */
   readonly earlier?: EarlierWork | undefined;
   readonly run?: RunName | undefined;
@@ -79,6 +83,7 @@ export function RequestPage(props: RequestProps): Html {
     rules,
     setting,
     earlierCalls,
+    sentBack,
     attempts,
     warnings,
     why = '',
@@ -147,6 +152,7 @@ export function RequestPage(props: RequestProps): Html {
         <div class="request-body">
           {item.review !== undefined && <EvidenceSections review={item.review} title={summary.sentence} />}
           <PatchSections patches={patches} requestId={item.requestId} />
+          {sentBack !== undefined && <SentBackSection {...{ sentBack, state, setting }} />}
           {call === undefined ? (
             <RequestedAction item={item} author={author} editor={editor} edits={edits} />
           ) : (
@@ -206,7 +212,7 @@ export function RequestPage(props: RequestProps): Html {
         </div>
       </article>
       {isMine && <RejectSheet item={item} viewer={viewer} entered={entered} />}
-      {takesComments && <ChangesSheet item={item} viewer={viewer} entered={entered} />}
+      {isMine && offersChanges(item) && <ChangesSheet item={item} viewer={viewer} entered={entered} />}
     </Frame>
   );
 }

@@ -1,4 +1,5 @@
 import type { Context } from 'hono';
+import { findSentBack, maySendBack } from '../../activities/approval/sent-back-calls.ts';
 import { listActionAttempts } from '../../activities/dispatch/attempt-log.ts';
 import { readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
@@ -124,12 +125,14 @@ export async function showRequest(
     readReview(item, store),
     readPatches(item.action, artifacts),
   ]);
-  const [facts, earlierCalls, attempts] = await Promise.all([
+  const [facts, earlierCalls, attempts, mayRequestChanges, sentBack] = await Promise.all([
     readShownFacts(state, store),
     sessionId === undefined ? undefined : readEarlierCalls(item, store, viewer.clock),
     state.draft?.begunAtMs === undefined ? [] : listActionAttempts({ id: item.requestId, kind: item.kind }, store),
+    isOpen(item) ? maySendBack(state, store) : undefined,
+    findSentBack(state, store),
   ]);
-  const shown = { ...item, ...omitUndefined({ review, facts }) };
+  const shown = { ...item, ...omitUndefined({ review, facts, mayRequestChanges }) };
   const rules = await readRequestRules(shown, state, store);
   const { warnings, why } = await explainRequest(shown, state, viewer.clock.zone, options);
   // An open page asks again after each change in the ledger, and keeps its diffs.
@@ -146,6 +149,7 @@ export async function showRequest(
       error={error}
       setting={{ item: shown, show: rules.show, ...findTypingPlace(context, entered ?? {}) }}
       earlierCalls={earlierCalls}
+      sentBack={sentBack}
       attempts={attempts}
       state={state}
       earlier={earlier}

@@ -1,9 +1,15 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { PropsWithChildren } from 'hono/jsx';
 import type { Json } from '../../contract/json.ts';
+import { readAtPath } from '../../contract/value-path.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import { toLabel } from '../../values/label.ts';
+import { isRecord } from '../../values/own-value.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
-import type { ShownValue } from '../../judge/display/shown-values.ts';
+import { toValueText, type OldValue, type ShownValue } from '../../judge/display/shown-values.ts';
+import { ChangedText, OldAndNew, type TextChange } from './changed-text.tsx';
+import { classifyWidth, isLongValue, ShowAll } from './long-text.tsx';
 import { Values, type Pair } from './values.tsx';
 
 /** Shows labels and values, aligned with the other such lists of the page. */
@@ -21,8 +27,65 @@ export function ValueRows({ pairs }: { pairs: readonly Pair[] }): Html {
   );
 }
 
+/** Shows a value, and next to it the one that it replaces, if its rule names that. */
+export function FormattedValue({ shown }: { shown: ShownValue }): Html {
+  const { value, was } = shown;
+  const now = <CurrentValue shown={shown} />;
+  if (was === undefined || value === undefined) return now;
+  if (isRecord(value) && Object.keys(value).length > 0 && (was.value === undefined || isRecord(was.value))) {
+    const pairs = Object.entries(value).map(([name, member]): Pair => [
+      toLabel(name),
+      <FormattedValue shown={{ label: '', value: member, was: findOldMember(was, name) }} />,
+    ]);
+    return <ValueRows pairs={pairs} />;
+  }
+  if (was.value === undefined)
+    return (
+      <>
+        <ins>{now}</ins> <small>no old value found</small>
+      </>
+    );
+  if (isDeepStrictEqual(value, was.value) && shown.text === was.text)
+    return (
+      <>
+        {now} <small>unchanged</small>
+      </>
+    );
+
+  const change = toTextChange(was.value, value);
+  if (change !== undefined)
+    return (
+      <>
+        {now}
+        <div class="differences">
+          <ChangedText {...change} />
+        </div>
+      </>
+    );
+  const old = { label: '', ...was };
+  // 52000 and "52000" read alike, and so do two times in the same minute.
+  if (toValueText(old) === toValueText(shown) || isRetyped(was.value, value))
+    return <ChangedText was={JSON.stringify(was.value)} willBe={JSON.stringify(value)} />;
+  return <OldAndNew old={<CurrentValue shown={old} />} now={now} />;
+}
+
+export function findOldMember(was: OldValue | undefined, name: string): OldValue | undefined {
+  return was && { value: readAtPath(was, ['value', name]) };
+}
+
+/** Returns undefined unless a change is hard to spot in two values side by side. */
+function toTextChange(old: Json, value: Json): TextChange | undefined {
+  if (isShortList(old) && isShortList(value)) return { was: old.join('\n'), willBe: value.join('\n'), isList: true };
+  const isLong = typeof old === 'string' && typeof value === 'string' && isLongValue(old) && isLongValue(value);
+  return isLong ? { was: old, willBe: value } : undefined;
+}
+
+function isRetyped(old: Json, value: Json): boolean {
+  return old === JSON.stringify(value) || value === JSON.stringify(old);
+}
+
 /** Shows a value as money, as a date or as a link, or else as it is. */
-export function FormattedValue({ shown: { path, value, text, link, field } }: { shown: ShownValue }): Html {
+function CurrentValue({ shown: { path, value, text, link, field } }: { shown: ShownValue }): Html {
   if (path === undefined && link !== undefined) return <Link to={link}>{link.host + link.pathname}</Link>;
   if (value === undefined) return <b class="danger">missing</b>;
   if (link !== undefined && typeof value !== 'object') {
@@ -35,24 +98,29 @@ export function FormattedValue({ shown: { path, value, text, link, field } }: { 
       </>
     );
   }
-  if (isShortList(value))
-    return (
-      <ul class="short-list">
-        {value.map((each) => (
-          <li>{escapeMisleadingCharacters(each)}</li>
-        ))}
-      </ul>
-    );
+  if (value === '') return <i>empty</i>;
+  if (isShortList(value)) return <ShortList items={value} />;
   if (text === undefined) return <Values value={value} depth={1} label={toLabel} />;
   return <span class={field?.format === 'money' ? 'money' : undefined}>{text}</span>;
 }
 
-const MAX_ITEMS = 20;
+const MAX_ITEMS = 100;
+
+function ShortList({ items }: { items: readonly string[] }): Html {
+  const list = (
+    <ul class={`short-list ${classifyWidth(items.join(' ')) ?? ''}`.trim()}>
+      {items.map((item) => (
+        <li>{escapeMisleadingCharacters(item)}</li>
+      ))}
+    </ul>
+  );
+  return items.length > MAX_ITEMS ? <ShowAll size={countText(items.length, 'item')}>{list}</ShowAll> : list;
+}
 
 /** Returns whether a value reads best with one item in each line, as recipients do. */
 function isShortList(value: Json): value is string[] {
   const isShort = (each: Json): boolean => typeof each === 'string' && /^\S.{0,99}$/.test(each);
-  return Array.isArray(value) && value.length > 0 && value.length <= MAX_ITEMS && value.every(isShort);
+  return Array.isArray(value) && value.length > 0 && value.every(isShort);
 }
 
 function Link({ to, children }: PropsWithChildren<{ to: URL }>): Html {

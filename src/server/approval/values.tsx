@@ -2,7 +2,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { ownValue } from '../../values/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { CollapsibleText } from './long-text.tsx';
+import { classifyWidth, ValueText } from './long-text.tsx';
 
 // Deeper levels are shown as JSON.
 const MAX_DEPTH = 6;
@@ -18,7 +18,16 @@ interface ValuesProps {
 
 /** Shows JSON as names and values. Lists of objects become tables. */
 export function Values({ value, show = escapeMisleadingCharacters, depth = 0, label = String }: ValuesProps): Html {
-  if (typeof value === 'string') return <CollapsibleText text={value} show={show} />;
+  if (typeof value === 'string') {
+    const width = classifyWidth(value);
+    return width === undefined ? (
+      show(value)
+    ) : (
+      <span class={width}>
+        <ValueText text={value} show={show} />
+      </span>
+    );
+  }
   if (value === null || typeof value !== 'object') return show(JSON.stringify(value));
   const entries = Object.entries(value);
   if (entries.length === 0) return <>{Array.isArray(value) ? 'an empty list' : 'nothing'}</>;
@@ -51,19 +60,24 @@ export function Pairs({ pairs }: { pairs: readonly Pair[] }): Html {
 }
 
 const MAX_COLUMNS = 8;
+const MAX_CELL = 200;
 const FIRST_ROWS = 10;
 
-/** Returns the columns of a list that is clearer as a table: objects with few fields and without nested data. */
+/** Returns the columns of a list that is clearer as a table: objects with few fields and only short values. */
 function findTableColumns(list: readonly Json[]): string[] | undefined {
   if (list.length < 2) return undefined;
   const columns = new Set<string>();
   for (const row of list) {
     if (row === null || typeof row !== 'object' || Array.isArray(row)) return undefined;
-    if (Object.values(row).some((member) => member !== null && typeof member === 'object')) return undefined;
+    if (Object.values(row).some((member) => !fitsCell(member))) return undefined;
     for (const name of Object.keys(row)) columns.add(name);
     if (columns.size > MAX_COLUMNS) return undefined;
   }
   return columns.size === 0 ? undefined : [...columns];
+}
+
+function fitsCell(value: Json): boolean {
+  return typeof value === 'string' ? value.length <= MAX_CELL : value === null || typeof value !== 'object';
 }
 
 interface TableProps {

@@ -23,7 +23,9 @@ for (const sheet of document.querySelectorAll('#reject, #changes')) {
   let copied = '';
   sheet.addEventListener('beforetoggle', ({ newState }) => {
     const text = sheet.querySelector('textarea');
-    if (newState === 'open' && comment && text.value === copied) text.value = copied = comment.value;
+    // "Not this way" leads from one sheet to the other.
+    const source = document.querySelector('#reject:popover-open textarea') ?? comment;
+    if (newState === 'open' && source && text.value === copied) text.value = copied = source.value;
   });
 }
 

@@ -1,6 +1,7 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import { JOINER } from '../../values/joiner.ts';
 import type { Html } from './icon.tsx';
+import { splitAtTypography } from './typography.ts';
 
 // Control characters except line breaks and tabs, characters that reorder or hide text, unusual white space, and
 // invisible letters. The variation selector in an emoji is allowed.
@@ -26,14 +27,17 @@ export function escapeMisleadingCharacters(text: string): Html {
   // A name uses one script, because acme/site with a Cyrillic letter is another site. Sentences may mix scripts.
   const isName = isLatin && !/\s/.test(text);
   const isForeign = !isLatin || PLAINLY_FOREIGN.test(text);
-  const parts = text.split(WORD).flatMap((word, index) => {
+  const escapeWord = (word: string, index: number): string | (string | Html)[] => {
     // Every second part is a match.
     if (index % 2 === 1 && /^[\u200B-\u200D\u{E0067}]/u.test(word)) return word;
     if (word.startsWith('://')) return replaceWithCodePoints(word, NOT_ASCII);
     if (isName) return replaceWithCodePoints(word, HIDDEN_OR_FOREIGN);
     const isPosing = LATIN.test(word) || (ALIKE_ALONE.test(word) && !isForeign);
     return replaceWithCodePoints(word, isPosing ? HIDDEN_OR_ALIKE : HIDDEN);
-  });
+  };
+  const parts = splitAtTypography(text).flatMap((part, index) =>
+    index % 2 === 1 ? part : part.split(WORD).flatMap(escapeWord),
+  );
   return RIGHT_TO_LEFT.test(text) ? <bdi>{parts}</bdi> : <>{parts}</>;
 }
 

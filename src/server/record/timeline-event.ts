@@ -10,6 +10,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCallToShow } from '../../policy/call/call-to-show.ts';
 import { hasRow } from '../../policy/request-row.ts';
 import { REMOVED } from '../../policy/retention.ts';
+import { readChangesInError } from '../../policy/review/requested-changes.ts';
 import type { DisplayStore } from '../../rules/display/show-calls.ts';
 import type { TimelineItem } from '../../store/agent/timeline.ts';
 import { asText } from '../../values/own-value.ts';
@@ -89,8 +90,9 @@ export function describeSessionCall(
   const hasRequest = requestId !== undefined && (status !== undefined || result !== 'allowed');
   const request = hasRequest ? requestPath(requestId) : undefined;
   const href = draftStatus === 'needs_reconciliation' ? '/unknown' : request;
-  // The status says "failed" even if the call will be retried.
-  const exact = state?.draft?.call?.isInterrupted ? getRequestOutcome(state) : undefined;
+  // The status says "failed" even if the call will be retried, and "rejected" if changes were requested.
+  const isSentBack = state?.draft !== undefined && readChangesInError(state.draft) !== undefined;
+  const exact = isSentBack || state?.draft?.call?.isInterrupted ? getRequestOutcome(state) : undefined;
   return {
     at,
     subject,

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
-import { govern } from '../../../packages/tools/index.ts';
+import { govern, runApproved } from '../../../packages/tools/index.ts';
 import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
@@ -30,7 +30,12 @@ ask:
       Amount: { money: input.amount, currency: input.currency, cents: true }
       Invoice: { link: 'https://billing.example.com/invoices/{{ input.invoice }}' }
       Payee: context.payee.name
-  - { tool: renew, editable: [to, cc, body, fields, account.stage], irreversible: true }
+  - tool: renew
+    title: Email {{ input.to }}
+    editable: [to, cc, body, fields, account.stage]
+    irreversible: true
+    show:
+      Record: { text: input.fields, was: context.record }
   - tool: quote
     title: Quote {{ input.amount }}
     editable: [amount, validUntil]
@@ -210,46 +215,89 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     expect(await read(page)).toContain('changed and approved it (Quote from 129.90 EUR to 99.90 EUR; Valid until from');
   });
 
-  it.each([PHONE, DESK])('edits recipients, a long text and a record at $viewport.width pixels', async (screen) => {
-    const to = Array.from({ length: 25 }, (_, index) => `person${index}@example.org`);
-    const body = `https://example.org/${'a'.repeat(120)}\r\n${'We value your <b>business</b>. '.repeat(55)}We offer 40%`;
-    const fields = { value: 48_000, renews: true, note: 'one\r\ntwo\nthree', id: 2 ** 53 - 1 };
-    const account = { stage: 'open', owner: 'gus' };
-    const options = { url: world.url, agentKey: world.key, session: randomUUID(), name: 'renew', waitSeconds: 200 };
-    const received = govern((input: JsonObject) => input, options)({ to, body, fields, account });
-    const { requestId } = await until('the request', async () =>
-      (await world.client.inbox()).find(({ title }) => title.startsWith('renew')),
-    );
-    const page = await openRequest(requestId, screen);
-    const edit = async (name: string, text: string) => {
-      await page.locator(`details:has([name="edit.${name}"]) > summary`).click();
-      await page.locator(`[name="edit.${name}"]`).fill(text);
-    };
+  it.each([PHONE, DESK])(
+    'sends a draft back, then edits and approves the next at $viewport.width pixels',
+    async (screen) => {
+      const to = Array.from({ length: 25 }, (_, index) => `person${index}@example.org`);
+      const body = `https://example.org/${'a'.repeat(120)}\r\n${'We value your <b>business</b>. '.repeat(55)}We offer 40%`;
+      const fields = { value: 48_000, renews: true, note: 'one\r\ntwo\nthree', id: 2 ** 53 - 1 };
+      const account = { stage: 'open', owner: 'gus' };
+      const file = Buffer.alloc(9_000, 'a contract').toString('base64');
+      const draft = { to, subject: 'Hi Anna', body, fields, account, file };
+      const server = { url: world.url, agentKey: world.key };
+      const context = () => ({ record: { ...fields, value: 40_000 } });
+      const received: JsonObject[] = [];
+      const tools = govern(
+        { renew: (input: JsonObject) => void received.push(input) },
+        { ...server, session: randomUUID(), later: true, context },
+      );
+      const ask = async (input: JsonObject) => String(await tools.renew(input).catch((error) => error.actionId));
+      const readOutcome = () =>
+        until('the outcome', async () => (await runApproved({ ...server, tools, onOutcome() {} })).delivered[0]);
 
-    await edit('to', to.slice(1).join('\n'));
-    await page.getByText('Will have 24 items. Removes "person0@example.org"').waitFor();
-    await edit('cc', 'lea@example.org');
-    await edit('body', body.replace('40%', '10%'));
-    await edit('account.stage', 'won');
-    await edit('fields.value', '52.000');
-    await page.getByText('52.000 is ambiguous').waitFor();
-    await type(page, 'Fields: Value', '52000');
-    expect(await read(page)).toContain('gus');
-    expect(await page.locator('[name="edit.account.owner"], [name="edit.account"]').count()).toBe(0);
-    await page.getByRole('button', { name: /^Approve/ }).click();
-    await page.getByLabel('To approve, type').fill('approve');
-    expect(await read(page)).toMatch(/Account: Stage, changed by \w+\s+won/);
-    await page.getByRole('button', { name: 'Approve my version' }).click();
+      const page = await openRequest(await ask(draft), screen);
+      const text = await read(page);
+      expect(text).toMatch(
+        /Email person0@example.org and 24 others.*40000 → 48000.*Encoded data \(12,000 characters\)/s,
+      );
+      expect(text).not.toContain(file.slice(0, 40));
+      expect(text).not.toContain('Show all');
+      const [whole, shown] = [page.locator('.call-details'), page.locator('.long-value', { hasText: 'We offer' })];
+      expect((await shown.boundingBox())?.width).toBe((await whole.boundingBox())?.width);
+      await page.getByRole('button', { name: /^Reject…/ }).click();
+      await page.getByRole('button', { name: 'Not this way' }).click();
+      await page.keyboard.type('Her name is <i>Eva</i>');
+      await read(page);
+      await page.getByRole('button', { name: 'Send to the agent' }).click();
+      await page.getByText('You requested changes').waitFor();
+      expect(await readOutcome()).toMatchObject({
+        status: 'rejected',
+        requestedChanges: 'Her name is <i>Eva</i>',
+        message: expect.stringMatching(
+          /^Not done yet.* to the call renew .*Eva<\/i>\. Call renew again now, with those changes\.$/,
+        ),
+      });
 
-    expect(await received).toEqual({
-      to: to.slice(1),
-      cc: ['lea@example.org'],
-      body: body.replace('40%', '10%'),
-      fields: { ...fields, value: 52_000 },
-      account: { ...account, stage: 'won' },
-    });
-    expect(await auditDatabase(world.mandate.store)).toMatchObject({ ok: true });
-  });
+      await page.goto(`${world.url}/requests/${await ask({ ...draft, subject: 'Hi Eva' })}`);
+      expect(await page.locator('.sent-back').innerText()).toMatch(
+        /Her name is <i>Eva<\/i>\s+Subject\s+Hi Anna → Hi Eva$/,
+      );
+      const edit = async (name: string, text: string) => {
+        await page.locator(`details:has([name="edit.${name}"]) > summary`).click();
+        await page.locator(`[name="edit.${name}"]`).fill(text);
+      };
+
+      await edit('to', to.slice(1).join('\n'));
+      await page.getByText('Will have 24 items. Removes "person0@example.org"').waitFor();
+      await edit('cc', 'lea@example.org');
+      await edit('body', body.replace('40%', '10%'));
+      await edit('account.stage', 'won');
+      await edit('fields.value', '52.000');
+      await page.getByText('52.000 is ambiguous').waitFor();
+      await type(page, 'Fields: Value', '52000');
+      expect(await read(page)).toContain('gus');
+      expect(await page.locator('[name="edit.account.owner"], [name="edit.account"]').count()).toBe(0);
+      await page.getByRole('button', { name: /^Approve/ }).click();
+      await page.getByLabel('To approve, type').fill('approve');
+      expect(await read(page)).toMatch(/Account: Stage, changed by \w+\s+won/);
+      await page.getByRole('button', { name: 'Approve my version' }).click();
+
+      expect((await readOutcome()).message).toMatch(
+        /Removed from "to": "person0@.*We offer 10%.*fields.value is now 52000/,
+      );
+      expect(received).toHaveLength(1);
+      expect(received[0]).toEqual({
+        subject: 'Hi Eva',
+        file,
+        to: to.slice(1),
+        cc: ['lea@example.org'],
+        body: body.replace('40%', '10%'),
+        fields: { ...fields, value: 52_000 },
+        account: { ...account, stage: 'won' },
+      });
+      expect(await auditDatabase(world.mandate.store)).toMatchObject({ ok: true });
+    },
+  );
 
   it('shows the result of an edit without a script, and approves it', async () => {
     const call = { session: randomUUID(), tool: 'payout', input: { amount: 12_990, currency: 'jpy' } };

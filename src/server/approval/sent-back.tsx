@@ -1,0 +1,35 @@
+import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+import { readGuidance } from '../../policy/call/sent-back.ts';
+import { Paragraphs, Quote } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { listShownChanges } from './changes.tsx';
+import { ChangedText } from './changed-text.tsx';
+import { requestPath } from './request-summary.ts';
+import type { EditSetting } from './value-editors.ts';
+import { ValueRows } from './value-rows.tsx';
+
+interface SentBackProps {
+  readonly sentBack: CallRequest;
+  readonly state: RequestState;
+  readonly setting: EditSetting;
+}
+
+/** Shows what the agent was asked to change, and what it has changed. Approvers' edits have their own section. */
+export function SentBackSection({ sentBack, state, setting }: SentBackProps): Html {
+  const { action } = state.draft?.request ?? setting.item;
+  const changes = listShownChanges(sentBack.draft.request.action, action, setting);
+  return (
+    <section class="sent-back">
+      <h2>
+        Changes since the <a href={requestPath(sentBack.requestId)}>draft that was sent back</a>
+      </h2>
+      <Quote who={`${listRejecters(sentBack).join(' and ')} asked`}>
+        <Paragraphs text={readGuidance(sentBack) ?? ''} />
+      </Quote>
+      {changes.length === 0 && <p class="danger">The agent hasn't changed anything.</p>}
+      <ValueRows pairs={changes.map((change) => [change.label, <ChangedText {...change} />])} />
+    </section>
+  );
+}
