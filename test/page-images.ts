@@ -13,6 +13,7 @@ import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { createCallsOn } from './support/call-deps.ts';
 import { startFakeGitHub } from './support/fake-github.ts';
+import { fillOperations } from './support/page-operations.ts';
 import { startTemporalServer } from './support/temporal-server.ts';
 import { startPageServer } from '../src/server/server.ts';
 import { createOneTimeSignInToken } from '../src/server/sign-in/session.ts';
@@ -41,6 +42,7 @@ const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = 
   ['overview', { name: '', viewport: { width: 1280, height: 1380 } }, 'overview.png'],
   ['inbox', { name: '', viewport: { width: 1280, height: 1040 } }, 'inbox.png'],
   ['titled', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
+  ['email', { name: '', viewport: { width: 1280, height: 920 } }, 'email.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],
   ['tool', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],
@@ -100,6 +102,8 @@ try {
     review: await askForReview(),
   };
   await spreadAges(world);
+  // A corrected call must stay younger than its draft.
+  Object.assign(screens, await fillOperations(world));
   if (into === undefined) {
     for (const [screen, look, file] of SHOWN) await take(browser, look, { [file]: screens[screen] ?? '/' }, images);
   } else {

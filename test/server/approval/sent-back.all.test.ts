@@ -1,0 +1,89 @@
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { findSentBack } from '../../../src/activities/approval/sent-back-calls.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { built } from '../../cli/support/built.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { castVote } from '../../support/cast-vote.ts';
+import { until } from '../../support/until.ts';
+
+const EXAMPLE = fileURLToPath(new URL('../../../examples/operations/', import.meta.url));
+
+let world: CallWorld;
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8') });
+});
+afterAll(() => world.stop());
+
+function startChat() {
+  const session = randomUUID();
+  const call = (input: JsonObject, tool = 'post') => world.call({ session, tool, input, remarks: true });
+  return { call, ask: async (input: JsonObject, tool?: string) => (await call(input, tool)).id ?? '' };
+}
+
+const sendBack = (id: string) =>
+  castVote(world.client, id, { by: 'ana', verdict: 'reject', reason: 'Request changes: Offer 10%' });
+
+async function findDraftOf(id: string) {
+  const { store } = world.mandate;
+  return (await findSentBack((await store.requests.get(id))!.state, store))?.requestId;
+}
+
+it('asks the model for one corrected call, however often it reads the answer', async () => {
+  const { call, ask } = startChat();
+  await sendBack(await ask({ text: '40%' }));
+
+  expect(await call({ text: '40%' })).toMatchObject({
+    message: 'Not done yet. A reviewer asked for changes: Offer 10%. Call post again now, with those changes.',
+  });
+  await call({ text: '10%' });
+  expect(await call({ text: '40%' })).toMatchObject({ message: expect.stringContaining('do not make another') });
+});
+
+it('stops offering changes once a copy of the call is open', async () => {
+  const { ask } = startChat();
+  const id = await ask({ text: '40%', reason: 'renewal' });
+  expect((await world.client.request(id)).mayRequestChanges).toBe(true);
+
+  await ask({ text: '40%', reason: 'to renew' });
+
+  expect((await world.client.request(id)).mayRequestChanges).toBe(false);
+});
+
+it('pairs each correction with its own draft, and no other call with any', async () => {
+  const { ask } = startChat();
+  const drafts = [await ask({ to: 'anna', text: '40%' }), await ask({ to: 'ben', text: '40%' })];
+  for (const id of drafts) await sendBack(id);
+
+  const ids = [
+    await ask({ to: 'anna', text: '10%' }, 'call_customer'),
+    await ask({ to: 'anna', text: '10%' }),
+    await ask({ to: 'ben', text: '10%' }),
+    await ask({ to: 'cem', text: '10%' }),
+  ];
+
+  expect(await Promise.all(ids.map(findDraftOf))).toEqual([undefined, ...drafts, undefined]);
+});
+
+it('runs the operations assistant as its README describes', async () => {
+  await built();
+  const env = { MANDATE_URL: world.url, MANDATE_AGENT_KEY: world.key };
+  const agent = execa(process.execPath, [`${EXAMPLE}agent.mjs`], { env });
+  const find = (start: string) =>
+    until(start, async () => (await world.client.inbox()).find(({ title }) => title.startsWith(start))?.requestId);
+  const approve = (id: string, edits: JsonObject) =>
+    castVote(world.client, id, { by: 'ana', verdict: 'approve', edits });
+
+  await sendBack(await find('Email'));
+  await approve(await find('Email'), { to: ['anna@northwind.example'] });
+  await approve(await find('Update'), { 'fields.seats': 50 });
+  await castVote(world.client, await find('Run SQL'), { by: 'ana', verdict: 'reject', reason: 'No WHERE' });
+
+  const { stdout } = await agent;
+  expect(stdout).toMatch(/sends "Your renewal" to anna@northwind.example:.* 10% discount/s);
+  expect(stdout).toMatch(/The CRM saves northwind: .*"seats":50/);
+  expect(stdout).not.toMatch(/40%|database runs/);
+});
