@@ -2,10 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { findSentBack } from '../../../src/activities/approval/sent-back-calls.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { built } from '../../cli/support/built.ts';
+import { openCli } from '../../cli/support/mandate-cli.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { castVote } from '../../support/cast-vote.ts';
 import { until } from '../../support/until.ts';
@@ -43,14 +44,16 @@ it('asks the model for one corrected call, however often it reads the answer', a
   expect(await call({ text: '40%' })).toMatchObject({ message: expect.stringContaining('do not make another') });
 });
 
-it('stops offering changes once a copy of the call is open', async () => {
+it('accepts --changes only while no copy of the call is open', async () => {
+  const cli = await openCli({ TEMPORAL_ADDRESS: world.mandate.address, TEMPORAL_NAMESPACE: world.mandate.namespace });
+  onTestFinished(() => cli.remove());
   const { ask } = startChat();
-  const id = await ask({ text: '40%', reason: 'renewal' });
-  expect((await world.client.request(id)).mayRequestChanges).toBe(true);
+  const [id, copy] = [await ask({ text: '40%', reason: 'renewal' }), await ask({ text: '40%', reason: 'to renew' })];
+  const run = () => cli.run(['reject', id, '--changes', 'Offer 10%', '--as', 'ana']);
 
-  await ask({ text: '40%', reason: 'to renew' });
-
-  expect((await world.client.request(id)).mayRequestChanges).toBe(false);
+  expect(await run()).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('another copy') });
+  await castVote(world.client, copy, { by: 'ana', verdict: 'reject', reason: 'A duplicate' });
+  expect((await run()).stdout).toMatch(/^Changes requested by ana/);
 });
 
 it('pairs each correction with its own draft, and no other call with any', async () => {

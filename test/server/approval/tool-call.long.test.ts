@@ -299,6 +299,24 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     },
   );
 
+  it("doesn't send a call back if a copy has arrived since the page was shown", async () => {
+    const call = { session: randomUUID(), tool: 'invite', remarks: true } as const;
+    const { id = '' } = await world.call({ ...call, input: { user: 'eva', reason: 'new hire' } });
+    const page = await openRequest(id, DESK);
+    await page.route('**/requests/*', async (route) => {
+      if (route.request().method() === 'POST') await world.call({ ...call, input: { user: 'eva', reason: 'joined' } });
+      await route.continue();
+    });
+
+    await page.getByRole('button', { name: /^Request changes/ }).click();
+    await page.keyboard.type('As a guest');
+    await page.getByRole('button', { name: 'Send to the agent' }).click();
+
+    await page.getByText('Not sent: another copy').waitFor();
+    expect(await page.getByRole('button', { name: /^Request changes/ }).count()).toBe(0);
+    expect((await world.client.request(id)).status).toBe('pending');
+  });
+
   it('shows the result of an edit without a script, and approves it', async () => {
     const call = { session: randomUUID(), tool: 'payout', input: { amount: 12_990, currency: 'jpy' } };
     const { id = '' } = await world.call(call);
