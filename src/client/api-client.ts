@@ -63,17 +63,23 @@ export async function* exportLedger(access: ApiAccess, run?: string): AsyncGener
 /** Starts an export of the table of requests. A refusal is thrown here, before the caller has printed anything. */
 export async function exportRequestRows(
   access: ApiAccess,
-  { includeAllowed, ...filters }: RequestRowsQuery,
+  { includeAllowed, includeArguments, ...filters }: RequestRowsQuery,
 ): Promise<AsyncIterable<RequestRow>> {
-  // Servers up to 0.4.0 refuse the parameter, even if it is false.
-  const query = includeAllowed === true ? { ...filters, includeAllowed } : filters;
+  // An older server refuses a parameter that it doesn't know, even if it is false.
+  const query = {
+    ...filters,
+    ...(includeAllowed === true && { includeAllowed }),
+    ...(includeArguments === true && { includeArguments }),
+  };
   try {
     const { body } = await createRequestSender(access)('requestRows', {}, query);
     return parseJsonLines(body, access.url);
   } catch (cause) {
-    const isTooOld = cause instanceof MandateError && cause.faults.some(({ path }) => path === 'includeAllowed');
-    if (!isTooOld) throw cause;
-    const message = `The server at ${access.url} is too old to report allowed calls. Upgrade it, or request the report without them.`;
+    const faults = cause instanceof MandateError ? cause.faults : [];
+    const refused = faults.find(({ path }) => path === 'includeAllowed' || path === 'includeArguments');
+    if (refused === undefined) throw cause;
+    const what = refused.path === 'includeAllowed' ? 'allowed calls' : 'arguments';
+    const message = `The server at ${access.url} is too old to report ${what}. Upgrade it, or request the report without them.`;
     throw new MandateError('InvalidInput', message, { cause });
   }
 }

@@ -417,7 +417,7 @@ export const OPERATIONS = {
     answer: PeriodReport,
   }),
   requestRows: defineGet('/report/requests', {
-    what: 'export the requests of a period with their decisions, edits and outcomes, oldest first; includeAllowed adds automatically allowed calls',
+    what: 'export the requests of a period with their decisions, edits and outcomes, oldest first; includeAllowed adds automatically allowed calls, and includeArguments the redacted arguments',
     input: RequestRowsQuery,
     answer: RequestRow,
     streams: 'lines',

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { JsonValue } from './json.ts';
+import { JsonObject, JsonValue } from './json.ts';
 
 /** How a request was answered. */
 export const RequestAnswer = z.enum([
@@ -82,6 +82,10 @@ export const RequestRow = z.object({
   approvedIn: z.string().exactOptional(),
   rejectedIn: z.string().exactOptional(),
   outcome: RequestOutcome,
+  /** Only with `includeArguments`. Redacted, and after approved edits. A text says that retention has erased them. */
+  arguments: z.union([JsonObject, z.string()]).exactOptional(),
+  /** The arguments that the agent sent, if approvers have changed them. */
+  requestedArguments: JsonObject.exactOptional(),
 });
 export type RequestRow = Readonly<z.infer<typeof RequestRow>>;
 
@@ -98,5 +102,7 @@ export const RequestRowsQuery = z.strictObject({
   tool: Name.optional(),
   /** Adds the calls and other actions that the rules allowed without an approval. */
   includeAllowed: z.stringbool().optional(),
+  /** Adds `arguments` and `requestedArguments` to the rows. */
+  includeArguments: z.stringbool().optional(),
 });
 export type RequestRowsQuery = z.infer<typeof RequestRowsQuery>;

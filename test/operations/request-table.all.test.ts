@@ -205,6 +205,19 @@ describe('mandate report --requests', () => {
     expect(csv.find((line) => line.includes('HYPERLINK'))).toContain(`,"'=HYPERLINK(`);
   });
 
+  it('adds the approved and the requested arguments on demand, also through the API', async () => {
+    const { store, folder } = world.mandate;
+    const remote = { MANDATE_URL: world.url, MANDATE_TOKEN: await tokenFor(store, 'hal') };
+    const args = [...REPORT, '--format', 'csv', '--include-arguments'];
+
+    const { stdout } = await cli.run(args, { env: { MANDATE_DATA: folder } });
+
+    expect(stdout).toContain('"summary","arguments","requestedArguments"\r\n');
+    expect(stdout).toContain(',"{""cents"":9990,""currency"":""EUR""}","{""cents"":12990,""currency"":""EUR""}"\r\n');
+    expect(stdout).not.toContain(WEEK_FACTS.customer);
+    expect((await cli.run(args, { env: remote })).stdout).toBe(stdout);
+  });
+
   it('prints valid JSON for a period without requests', async () => {
     expect(await cli.json([...REPORT, '--until', '2020-01-02'])).toEqual({
       since: '2020-01-01T00:00:00.000Z',
@@ -216,6 +229,7 @@ describe('mandate report --requests', () => {
   it.each([
     [['report', '--requests'], '--since 30d --requests'],
     [['report', '--since', '30d', '--person', 'ana'], 'Add --requests'],
+    [[...REPORT, '--include-arguments'], '--format csv'],
   ])('refuses %j', async (args, advice) => {
     expect(await cli.run(args)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(advice) });
   });
@@ -256,6 +270,19 @@ describe('"Decided"', () => {
     );
   });
 
+  it('downloads exact arguments without credentials, but only on demand', async () => {
+    const input = { password: 'hunter2', sql: '=1; -- all\n"rows"' };
+    await world.call({ session: 'secret', tool: 'look_up', input });
+    const path = '/inbox/decided.csv?allowed=included';
+
+    const cell = /,"(\{""password.*)",""\r\n/.exec(await read(`${path}&arguments=included`))?.[1] ?? '';
+
+    expect(JSON.parse(cell.replaceAll('""', '"'))).toEqual({ ...input, password: '[removed]' });
+    expect(cell).not.toContain(';');
+    expect(await read(path)).toContain(',"summary"\r\n');
+    expect(await read('/inbox?tab=decided&allowed=included')).toContain(`${path}&amp;arguments=included`);
+  });
+
   it('names a wrong day, and downloads nothing for it', async () => {
     expect(await read('/inbox?tab=decided&from=2026-02-31')).toContain('does not exist');
     expect((await page.get('/inbox/decided.csv?from=2026-02-31', cookie)).status).toBe(400);
@@ -283,4 +310,7 @@ it('keeps people, times, answers and outcomes after retention, and nothing that 
     );
   }
   expect(Object.keys(after)).toHaveLength(9);
+  const ids = Object.values(after).map(({ requestId }) => requestId);
+  for await (const row of streamRequestRows({ ids, includeArguments: true }, store))
+    expect([row.arguments, row.requestedArguments]).toEqual([REMOVED, undefined]);
 });

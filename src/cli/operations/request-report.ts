@@ -3,7 +3,7 @@ import type { RequestRow, RequestRowsQuery } from '../../contract/request-table.
 import { toEscapedJson } from '../../values/plain-text.ts';
 import { missingAmountsText, rowAmountText, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
 import { toCsvParts } from '../../server/record/csv.ts';
-import { REQUEST_CSV_HEAD, toRequestCsvRows } from '../../server/record/request-csv.ts';
+import { toRequestCsv } from '../../server/record/request-csv.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withStore } from '../access/store.ts';
 import { toIdCell } from '../ids.ts';
@@ -13,7 +13,7 @@ import { parsePeriod, type PeriodOptions } from './period-report.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 
 export type RequestReportOptions = PeriodOptions &
-  Pick<RequestRowsQuery, 'person' | 'agent' | 'tool' | 'includeAllowed'>;
+  Pick<RequestRowsQuery, 'person' | 'agent' | 'tool' | 'includeAllowed' | 'includeArguments'>;
 
 type Rows = AsyncIterable<RequestRow>;
 
@@ -37,6 +37,7 @@ export async function printRequestReport({
   agent,
   tool,
   includeAllowed,
+  includeArguments,
   ...given
 }: RequestReportOptions): Promise<void> {
   const period = parsePeriod(given);
@@ -48,13 +49,14 @@ export async function printRequestReport({
     agent,
     tool,
     includeAllowed,
+    includeArguments,
   };
   const print = async (found: Rows): Promise<void> => {
     const tally: Tally = { rows: 0, withoutAmount: 0 };
     const rows = countRows(found, tally);
     const isText = !json && format !== 'csv';
     if (isText) await printParts(toText(period, rows));
-    else await printParts(json ? toJson(period, rows) : toCsvParts(REQUEST_CSV_HEAD, toRequestCsvRows(rows)));
+    else await printParts(json ? toJson(period, rows) : toCsvParts(...toRequestCsv(rows, includeArguments)));
 
     const notes = tally.withoutAmount === 0 ? [] : [missingAmountsText(tally.withoutAmount, tally.rows)];
     if (isText && includeAllowed !== true) notes.push(WITHOUT_ALLOWED);

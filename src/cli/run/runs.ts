@@ -76,6 +76,7 @@ interface ReportOptions {
   readonly until?: string;
   readonly requests?: boolean;
   readonly includeAllowed?: boolean;
+  readonly includeArguments?: boolean;
   readonly person?: string;
   readonly agent?: string;
   readonly tool?: string;
@@ -94,6 +95,7 @@ export function addReportCommand(program: Command): void {
     .option('--until <time>', 'end the period before this time (default: now)')
     .option('--requests', 'list each request in the period with its decisions and outcome')
     .option('--include-allowed', 'also list the calls that the rules allowed automatically')
+    .option('--include-arguments', 'add the arguments to CSV or JSON, without credentials')
     .option('--person <id>', 'list only the requests that this person has decided (default: all)')
     .option('--agent <id>', 'list only the requests from this agent (default: all)')
     .option('--tool <name>', 'list only the requests for this tool or action kind (default: all)')
@@ -112,7 +114,12 @@ export function addReportCommand(program: Command): void {
 
 async function printReport(runId: string | undefined, options: ReportOptions): Promise<void> {
   const { since, until, format, json = format === 'json', requests = false } = options;
-  const { person, agent, tool, includeAllowed } = options;
+  const { person, agent, tool, includeAllowed, includeArguments } = options;
+  const isExport = requests && (json || format === 'csv');
+  if (!isExport && includeArguments === true)
+    throw usageError(
+      '--include-arguments only applies to an export. Use it with --requests, and --format csv or --json.',
+    );
   if (!requests && includeAllowed === true)
     throw usageError('--include-allowed adds allowed calls to the list of requests. Add --requests.');
   if (!requests && (person ?? agent ?? tool) !== undefined)
@@ -121,7 +128,7 @@ async function printReport(runId: string | undefined, options: ReportOptions): P
     const period = { since, until, format, json };
     if (!requests) return (await import('../operations/period-report.ts')).printPeriodReport(period);
     const { printRequestReport } = await import('../operations/request-report.ts');
-    return printRequestReport({ ...period, person, agent, tool, includeAllowed });
+    return printRequestReport({ ...period, person, agent, tool, includeAllowed, includeArguments });
   }
   if (runId === undefined || (since ?? until) !== undefined || format === 'csv' || requests) {
     throw usageError(

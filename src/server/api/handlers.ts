@@ -214,7 +214,8 @@ export function createApiHandlers(options: ServerOptions): ApiHandlers {
     },
     async requestRows({ caller, input }) {
       const { since, until } = requireValidPeriod(input);
-      await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'requests', since, until });
+      const scope = { since, until, ...(input.includeArguments === true && { includeArguments: true }) };
+      await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'requests', ...scope });
       // Without an end, the export also has the requests that are decided while it is sent.
       return streamRequestRows({ ...input, since, until: input.until === undefined ? undefined : until }, store);
     },

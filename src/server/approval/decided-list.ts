@@ -9,7 +9,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import { streamCsvFile } from '../record/csv.ts';
 import { parsePeriodQuery } from '../record/period.tsx';
 import { recordExport } from '../record/record-export.ts';
-import { REQUEST_CSV_HEAD, toRequestCsvRows } from '../record/request-csv.ts';
+import { toRequestCsv } from '../record/request-csv.ts';
 import { completeRows, streamRequestRows } from '../record/request-rows.ts';
 import type { PageEnv } from '../routes.ts';
 import { listProjects, readSelection, type FilterChoices, type InboxSelection } from './inbox-filters.tsx';
@@ -62,13 +62,15 @@ export async function sendDecidedCsv(context: Context<PageEnv>, store: Store): P
   if (problem !== undefined) return context.text(problem, 400);
   const filter = toFilter(selection, viewer);
   const { since, until } = filter;
+  const includeArguments = context.req.query('arguments') === 'included' || undefined;
   await recordExport(store.ledger, {
     by: viewer.person,
     via: 'page',
     what: 'requests',
-    ...omitUndefined({ since, until }),
+    ...omitUndefined({ since, until, includeArguments }),
   });
-  return streamCsvFile(context, REQUEST_CSV_HEAD, toRequestCsvRows(streamRequestRows(filter, store)));
+  const rows = streamRequestRows({ ...filter, includeArguments }, store);
+  return streamCsvFile(context, ...toRequestCsv(rows, includeArguments));
 }
 
 function toFilter(selection: InboxSelection, viewer: Viewer): RequestTableFilter {

@@ -134,18 +134,23 @@ export function FilterMenus({ selection, choices, clock }: MenusProps): Html {
             </Menu>
           ))}
         {isDecided && (
-          <a class="menus-download" href={csvPath(selection)} download="requests.csv">
-            Download CSV
-          </a>
+          <>
+            <a class="menus-download" href={csvPath(selection)} download="requests.csv">
+              Download CSV
+            </a>
+            <a class="menus-download" href={csvPath(selection, [['arguments', 'included']])} download="requests.csv">
+              CSV with all values
+            </a>
+          </>
         )}
       </div>
     </>
   );
 }
 
-function csvPath(selection: InboxSelection): string {
+function csvPath(selection: InboxSelection, options: readonly [string, string][] = []): string {
   const filters = listSelected(selection).filter(([name]) => name !== 'tab');
-  return `/inbox/decided.csv?${new URLSearchParams(filters).toString()}`;
+  return `/inbox/decided.csv?${new URLSearchParams([...filters, ...options]).toString()}`;
 }
 
 /** Offers the usual periods, and a form for days. */

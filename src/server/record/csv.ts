@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import type { Context } from 'hono';
+import type { JsonObject } from '../../contract/json.ts';
 
 /** Spreadsheets need the byte order mark for letters beyond ASCII. */
 export const CSV_START = '\uFEFF';
@@ -42,6 +43,11 @@ const NUMBER = /^(?=\D*\d)[\d\s.,:/()%\p{Sc}-]+(?:e[+-]?\d+|[ap]m)?$/iu;
 const MONTH =
   'jan(?:uary?)?|feb(?:ruary?)?|mar(?:ch)?|märz?|apr(?:il)?|ma[iy]|jun[ei]?|jul[iy]?|aug(?:ust)?|sept?(?:ember)?|o[ck]t(?:ober)?|nov(?:ember)?|de[cz](?:ember)?';
 const WORD = new RegExp(String.raw`^(?:true|false|wahr|falsch|(?=\D*\d)[\d\s.,/-]*(?:${MONTH})[\d\s.,/-]*)$`, 'i');
+
+/** Escapes the semicolon before a formula, as in `DELETE FROM a; -- all`, where an apostrophe would change the value. */
+export function toJsonCell(value: JsonObject): string {
+  return JSON.stringify(value).replaceAll(FORMULA_AFTER_SEMICOLON, String.raw`\u003b`);
+}
 
 /** Adds an apostrophe to a text that a spreadsheet would calculate or change. */
 function preventSpreadsheetConversion(cell: string): string {

@@ -1,9 +1,11 @@
 import type { RequestRow } from '../../contract/request-table.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { listVoters, rowDecisionText, rowEditsText } from '../../policy/request-row-text.ts';
-import type { CsvCell } from './csv.ts';
+import { toJsonCell, type CsvCell } from './csv.ts';
 
-const COLUMNS: Readonly<Record<string, (row: RequestRow) => CsvCell | undefined>> = {
+type Columns = Readonly<Record<string, (row: RequestRow) => CsvCell | undefined>>;
+
+const COLUMNS: Columns = {
   time: (row) => row.time,
   askedAt: (row) => row.askedAt,
   agent: (row) => row.agent,
@@ -27,11 +29,23 @@ const COLUMNS: Readonly<Record<string, (row: RequestRow) => CsvCell | undefined>
   summary: (row) => row.summary,
 };
 
-export const REQUEST_CSV_HEAD = Object.keys(COLUMNS);
+const WITH_ARGUMENTS: Columns = {
+  ...COLUMNS,
+  arguments: (row) => (typeof row.arguments === 'object' ? toJsonCell(row.arguments) : row.arguments),
+  requestedArguments: (row) => row.requestedArguments && toJsonCell(row.requestedArguments),
+};
 
-export async function* toRequestCsvRows(rows: AsyncIterable<RequestRow>): AsyncGenerator<CsvCell[], void> {
+export function toRequestCsv(
+  rows: AsyncIterable<RequestRow>,
+  includeArguments = false,
+): [head: string[], rows: AsyncIterable<CsvCell[]>] {
+  const columns = includeArguments ? WITH_ARGUMENTS : COLUMNS;
+  return [Object.keys(columns), toCsvRows(rows, columns)];
+}
+
+async function* toCsvRows(rows: AsyncIterable<RequestRow>, columns: Columns): AsyncGenerator<CsvCell[], void> {
   for await (const row of rows) {
-    const cells = Object.values(COLUMNS).map((read) => read(row) ?? '');
+    const cells = Object.values(columns).map((read) => read(row) ?? '');
     yield cells.map((cell) => (typeof cell === 'string' ? escapeControls(cell) : cell));
   }
 }

@@ -1,8 +1,9 @@
-import type { RequestRow } from '../../contract/request-table.ts';
+import type { RequestRow, RequestRowsQuery } from '../../contract/request-table.ts';
 import { findAmounts, type ReportedCall } from '../../judge/amounts.ts';
 import type { RuleSet } from '../../judge/loaded-rules.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getArguments, getTool, isCall } from '../../policy/call/call-request.ts';
+import { toRowArguments } from '../../policy/request-arguments.ts';
 import { readNeededFacts, type DisplayStore } from '../../rules/display/show-calls.ts';
 import { redactSecrets } from '../../values/secrets.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
@@ -12,11 +13,12 @@ import { actionTitle } from './action-title.ts';
 
 /** Yields the complete rows of the table of requests, the oldest first. */
 export async function* streamRequestRows(
-  filter: RequestTableFilter,
+  { includeArguments = false, ...filter }: RequestTableFilter & Pick<RequestRowsQuery, 'includeArguments'>,
   store: DisplayStore & Pick<Store, 'requestTable'>,
 ): AsyncGenerator<RequestRow, void> {
   for await (const page of store.requestTable.streamPages(filter))
-    for (const { row } of await completeRows(page, store)) yield row;
+    for (const { row, state } of await completeRows(page, store))
+      yield includeArguments ? Object.assign({}, row, toRowArguments(state)) : row;
 }
 
 /** Adds what the store cannot know: amounts by the rules that have judged each call, and titles by kinds of actions. */

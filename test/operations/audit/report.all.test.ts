@@ -39,6 +39,13 @@ const FORGERIES: Record<string, Forgery> = {
   'the amount': ['amount', 'quorum', ({ draft }) => (draft.request.action.payload['cents'] = 15)],
   'the edited amount': ['amount', 'edit', ({ draft }) => (draft.edited.payload['cents'] = 15)],
   'the requested amount': ['requestedAmount', 'edit', ({ draft }) => (draft.request.action.payload['cents'] = 15)],
+  'an argument': ['arguments', 'rejection', ({ draft }) => (draft.request.action.payload['text'] = 'Hi'), 'action'],
+  'a requested argument': [
+    'requestedArguments',
+    'edit',
+    ({ draft }) => (draft.request.action.payload['to'] = 'eve'),
+    'action',
+  ],
   'the currency': ['currency', 'quorum', ({ draft }) => (draft.request.action.payload['currency'] = 'KRW')],
   'the rule': ['rule', 'quorum', ({ draft }) => (draft.call.rule = 'label')],
   'the rule of a rejected call': ['rule', 'rejection', ({ draft }) => (draft.call.rule = 'label')],
@@ -136,7 +143,7 @@ describeOnSharedDatabases('verifying the report', (use) => {
     return report!.differences.map(({ requestId, column }) => `${requestId} ${column}`);
   };
   const readColumn = async (id: string, column: keyof RequestRow): Promise<unknown> => {
-    const filter = { ids: [id], includeAllowed: true } as const;
+    const filter = { ids: [id], includeAllowed: true, includeArguments: true } as const;
     for await (const row of streamRequestRows(filter, world.mandate.store)) return row[column];
     return undefined;
   };
