@@ -10,6 +10,8 @@ export type UncheckedReason =
   | 'earlier_version'
   /** The ledger records the value when the action starts, and it never did. */
   | 'not_started'
+  /** The ledger only records the facts with which a call asked and started. */
+  | 'not_recorded'
   /** The row is erased, but the ledger records no retention that could have done it. */
   | 'no_retention'
   /** The signer's public key isn't among the verified entries. */
@@ -27,7 +29,7 @@ export interface SignatureCounts {
 /** A value of the report that the ledger contradicts. Both values are shortened text. */
 export interface ReportDifference {
   readonly requestId: string;
-  /** A field of the row, or `row`, `approvers`, `action`, `rules`, `content` or `index`. */
+  /** A field of the row, or `row`, `approvers`, `action`, `facts`, `rules`, `content` or `index`. */
   readonly column: string;
   readonly report: string;
   readonly ledger: string;

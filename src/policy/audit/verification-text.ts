@@ -16,6 +16,7 @@ const BECAUSE: Readonly<Record<UncheckedReason, string>> = {
   restored: 'restoring a backup may have changed it',
   earlier_version: "an earlier version didn't record it",
   not_started: "the action hasn't started",
+  not_recorded: 'the ledger only records the facts with which a call asked for approval and started',
   no_retention: 'it was erased, although the ledger records no retention since',
   no_key: "the signer's public key isn't among these entries",
 };

@@ -4,6 +4,7 @@ import { errorMessage } from '../../contract/text.ts';
 import type { ReportComparison } from '../../contract/verification.ts';
 import { findAmounts, findMoneyField } from '../../judge/amounts.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { verifyFacts } from '../../policy/audit/compare-facts.ts';
 import { compareRow, mustHaveRow } from '../../policy/audit/compare-row.ts';
 import type { ReportedRequest } from '../../policy/audit/comparison.ts';
 import { RowCheck } from '../../policy/audit/row-check.ts';
@@ -94,18 +95,19 @@ async function compareRequest(
   const row = completeRow({ row: bare, state }, source);
   const findRowAmounts: ReportedRequest['findAmounts'] = (requested, approved) =>
     source === undefined ? {} : findAmounts({ ...source.call, requested, approved }, source.rules);
-  if (source !== undefined && !isErased(evidence)) compareFacts(check, source, evidence);
+  if (source !== undefined && !isErased(evidence)) compareUnitFacts(check, source, evidence);
+  if (check.differences.every(({ column }) => column !== 'facts'))
+    verifyFacts(check, evidence.facts, request, stored.prunedAt !== null);
   check.expectSame('requestId', row.requestId, stored.id);
   compareRow(check, { row, state, isErased: isErased(evidence), lastPruning, findAmounts: findRowAmounts }, evidence);
 }
 
-/** Facts can select the rule that gives an amount its unit. The ledger has the digest of those that a call ran with. */
-function compareFacts(check: RowCheck, { call, rules }: AmountSource, { request }: RequestEvidence): void {
+/** Facts can select the rule that gives an amount its unit. The latest must then be those that the call ran with. */
+function compareUnitFacts(check: RowCheck, { call, rules }: AmountSource, { request }: RequestEvidence): void {
   const hasOwnUnit = rules.lines.some(({ line, show }) => line === call.line && findMoneyField(show) !== undefined);
   if (hasOwnUnit || !needsFacts(call.tool, rules)) return;
   const { claimed } = request.call;
-  if (claimed === undefined) return check.skip('facts', 'not_started');
-  if (isContentErased(claimed)) return;
+  if (claimed === undefined || isContentErased(claimed)) return;
   const digest = call.context && digestOf(call.context);
   check.expectSame('facts', digest, claimed.body['contextDigest'], request.isRestored ? 'restored' : undefined);
 }

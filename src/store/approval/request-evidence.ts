@@ -4,8 +4,10 @@ import { tryParseJson } from '../../contract/json.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findSourceId, type RecordedWithSource } from '../../policy/audit/compare-answer.ts';
+import type { StoredFacts } from '../../policy/audit/compare-facts.ts';
 import { findRequestOfEntry, RecordedRequest, REQUEST_ENTRY_TYPES } from '../../policy/audit/recorded-request.ts';
 import { asText } from '../../values/own-value.ts';
+import { readStoredFacts } from '../call/call-log.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { addContents } from '../ledger-contents.ts';
@@ -23,6 +25,7 @@ export interface RequestEvidence extends RecordedWithSource {
   /** The request that gave the standing approval, as the report finds it. */
   readonly grant: RequestState | undefined;
   readonly keys: readonly Tables['request_keys'][];
+  readonly facts: StoredFacts;
 }
 
 /** Reads what verification compares. It takes no locks, and holds one page in memory. */
@@ -129,6 +132,8 @@ async function readEvidence(db: Kysely<Tables>, ids: readonly string[]): Promise
   const requests = await readRecorded(db, ids, (id) => asText(states.get(id)?.draft?.call?.sessionId));
   const sourceIds = new Set([...requests.values()].flatMap((request) => findSourceId(request) ?? []));
   const sources = await readRecorded(db, [...sourceIds], () => undefined);
+  // Read last, because facts are stored no later than the entry with their digest.
+  const selectFacts = await readStoredFacts(db, ids);
 
   return rows.map((stored) => {
     const state = states.get(stored.id);
@@ -136,7 +141,8 @@ async function readEvidence(db: Kysely<Tables>, ids: readonly string[]): Promise
     const copiedBy = request.approvedIn === undefined ? request.last('approval.ended') : request.opening;
     const source = sources.get(findSourceId(request) ?? '')?.before(copiedBy?.position ?? Infinity);
     const own = keys.filter(({ requestId }) => requestId === stored.id);
-    return { stored, state, grant: state && findGrant(state, grants), keys: own, request, source };
+    const facts = selectFacts(stored.id);
+    return { stored, state, grant: state && findGrant(state, grants), keys: own, facts, request, source };
   });
 }
 

@@ -1,6 +1,7 @@
-import type { Transaction } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
 import type { FactChange, SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import type { StoredFacts } from '../../policy/audit/compare-facts.ts';
 import type { ActionFacts, CallRecord, LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
@@ -161,6 +162,27 @@ export function createCallLog(database: Database) {
       );
       return row === undefined ? [] : (JSON.parse(row.content) as { changes: FactChange[] }).changes;
     },
+  };
+}
+
+/** Reads the facts of some actions for verification, and returns a function that selects those of one. */
+export async function readStoredFacts(
+  db: Kysely<Tables>,
+  ids: readonly string[],
+): Promise<(id: string) => StoredFacts> {
+  const rows = await db
+    .selectFrom('call_facts')
+    .select(['requestId', 'seenBy', 'content'])
+    .where('requestId', 'in', ids)
+    .orderBy('time', 'desc')
+    .execute();
+  return (id) => {
+    const own = rows.filter(({ requestId }) => requestId === id);
+    return {
+      versions: own.filter(({ seenBy }) => seenBy === null).map(({ content }) => content),
+      seen: own.filter(({ seenBy }) => seenBy !== null && seenBy !== CHANGES).map(({ content }) => content),
+      hasChanges: own.some(({ seenBy }) => seenBy === CHANGES),
+    };
   };
 }
 

@@ -172,6 +172,34 @@ describeOnSharedDatabases('verifying the report', (use) => {
     expect(await readFindings()).toContain(`${id} ${finding ?? column}`);
   });
 
+  it.each([
+    ['a call that ran', 'unknown', 'seen_by is null'],
+    ['a call that never ran', 'take-back', 'seen_by is null'],
+    ['a decision', 'unknown', "seen_by = 'ben'"],
+  ])('notices changed facts of %s', async (_name, session, which) => {
+    await execute(
+      `update call_facts set content = replace(content, 'Grace', 'Eve') where request_id = '${ids[session]}' and ${which}`,
+    );
+
+    expect(await readFindings()).toEqual([`${ids[session]} facts`]);
+  });
+
+  it('notices deleted facts', async () => {
+    await execute(`delete from call_facts where request_id = '${ids['unknown']}'`);
+
+    expect(await readFindings()).toEqual([`${ids['unknown']} facts`]);
+  });
+
+  it('lists the facts of a retry as unchecked, because they have no entry', async () => {
+    const facts = { requestId: ids['take-back']!, time: new Date().toISOString(), context: { paid: 1 }, read: [] };
+    await world.mandate.store.callLog.add({ facts });
+
+    expect(await world.mandate.verifyLedger()).toMatchObject({
+      ok: true,
+      report: { unchecked: [{ column: 'facts', reason: 'not_recorded', rows: 1 }] },
+    });
+  });
+
   it('notices another person among those who may approve', async () => {
     await forgeRequest(database, ids['open']!, ({ question }) =>
       question.approval.approvers.push({ id: 'eve', groups: [] }),

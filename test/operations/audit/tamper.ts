@@ -12,7 +12,7 @@ type Mutable<T> = T extends object
 /** A stored request whose fields can all be overwritten. */
 export type Forged = Mutable<RequestState>;
 
-const TABLES = ['requests', 'request_keys', 'rule_versions', 'mandates', 'ledger_contents'] as const;
+const TABLES = ['requests', 'request_keys', 'rule_versions', 'mandates', 'ledger_contents', 'call_facts'] as const;
 
 /** Changes a stored request and rebuilds its index, as someone would who knows the schema. */
 export function forgeRequest(database: Database, id: string, change: (state: Forged) => unknown): Promise<void> {

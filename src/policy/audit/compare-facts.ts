@@ -1,0 +1,50 @@
+import { digestOf } from '../../contract/canonical.ts';
+import { tryParseJson } from '../../contract/json.ts';
+import { asText } from '../../values/own-value.ts';
+import { isContentErased } from '../ledger-content.ts';
+import type { RecordedRequest } from './recorded-request.ts';
+import type { RowCheck } from './row-check.ts';
+
+/** What is stored about the facts of a call, as JSON that may be damaged. */
+export interface StoredFacts {
+  /** Each set of facts that the call was made with, the latest first. */
+  readonly versions: readonly string[];
+  /** Copies of the versions on which approvers decided. */
+  readonly seen: readonly string[];
+  /** Whether the request lists changes of facts as its reason for needing approval. */
+  readonly hasChanges: boolean;
+}
+
+/**
+ * The ledger has the digests of the facts with which a call asked and started. A retry can bring other facts in between
+ * without an entry, so those are unchecked instead of wrong.
+ */
+export function verifyFacts(check: RowCheck, facts: StoredFacts, request: RecordedRequest, isPruned: boolean): void {
+  const entries = [request.call.claimed, request.call.asked].filter((entry) => entry !== undefined);
+  const [versions, seen] = [facts.versions.map(digestFacts), facts.seen.map(digestFacts)];
+  const [latest] = versions;
+  if (isPruned || entries.some(isContentErased)) {
+    if (latest !== undefined) check.skip('facts', 'erased');
+    return;
+  }
+
+  const lost = request.isRestored ? 'restored' : undefined;
+  const recorded = entries.map(({ body }) => asText(body['contextDigest']));
+  const missing = recorded.find((digest) => digest !== undefined && !versions.includes(digest));
+  if (missing !== undefined) {
+    const replacement = versions.find((digest) => !recorded.includes(digest));
+    return check.addDifference('facts', replacement, missing, lost);
+  }
+  const invented = seen.find((digest) => !versions.includes(digest));
+  if (invented !== undefined) return check.addDifference('facts', invented, recorded.at(-1), lost);
+
+  const isConfirmed = latest === recorded[0] && seen.every((digest) => recorded.includes(digest));
+  if (!isConfirmed) check.skip('facts', lost ?? 'not_recorded');
+  if (facts.hasChanges) check.skip('facts.changes', 'not_recorded');
+}
+
+function digestFacts(content: string): string {
+  const stored = tryParseJson(content);
+  const isReadable = typeof stored === 'object' && stored !== null && 'context' in stored;
+  return isReadable ? digestOf(stored.context) : 'unreadable data';
+}
