@@ -20,6 +20,8 @@ const QUERIES: readonly [name: string, query: Omit<InboxQuery, 'limit'>][] = [
   ['for everybody', {}],
   ['for everybody, found by a word', { search: 'third quarter' }],
   ['for everybody, with a word that none has', { search: 'nothing like it' }],
+  ['for everybody, with a word beyond ASCII that none has', { search: 'Жуков' }],
+  ['for everybody, with the name of a stored field', { search: 'deadline' }],
 ];
 
 const { values } = parseArgs({ options: { requests: { type: 'string', default: '10000' }, url: { type: 'string' } } });

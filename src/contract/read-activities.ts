@@ -24,7 +24,7 @@ export interface InboxQuery {
   readonly run?: string | undefined;
   readonly overdue?: boolean | undefined;
   readonly priority?: string | undefined;
-  /** Text in the title, the agent or the people, ignoring case. */
+  /** Text in the title, the agent, the people or an argument's value, ignoring case. */
   readonly search?: string | undefined;
   readonly project?: string | undefined;
   readonly agent?: string | undefined;

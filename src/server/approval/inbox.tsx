@@ -164,7 +164,7 @@ function NoRequests({ selection, hasDecided, viewer: { counts, isOperator } }: I
         }
       >
         {search !== '' &&
-          "Search doesn't cover facts, such as a customer's name. Try a word from the request's title. "}
+          `Search doesn't cover facts, such as a customer's name. Try a word from the request's ${tab === 'decided' ? 'title' : 'title or values'}. `}
         <a href={`/inbox?tab=${tab}`}>Show all</a>
       </Empty>
     );

@@ -5,7 +5,8 @@ import { nameTool } from '../../policy/display-names.ts';
 import { findAllowedProject, isAllowed } from '../../policy/request-row.ts';
 import type { Tables } from '../database/tables.ts';
 import { listMatchingKeys, toKey, toStorableName } from './request-keys.ts';
-import { type SummaryFilter, listSearchSpellings, listSummaryConditions } from './request-lists.ts';
+import { type SummaryFilter, listSummaryConditions } from './request-lists.ts';
+import { listSearchSpellings } from './request-search.ts';
 
 /** A request must match all filters. For requests with keys, an index serves all but `search` and `project`. */
 export interface RowFilter extends Omit<SummaryFilter, 'agent'> {

@@ -7,6 +7,8 @@ import type { OpenedRequest } from '../../policy/run/place-decision.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { readPages } from '../operations/pages.ts';
+import { listCandidateConditions, listSearchSpellings, matchesOpenRequest } from './request-search.ts';
 
 /** Filters. A request must match all of them. */
 export interface StatesQuery {
@@ -53,12 +55,6 @@ export function listSummaryConditions(
   return [sql<boolean>`(${sql.join(listSearchSpellings(search).map(contains), sql` or `)})`, ...conditions];
 }
 
-/** People read "Issue voucher", but the stored title has `issue_voucher` or `issueVoucher`. */
-export function listSearchSpellings(search: string): string[] {
-  const isToolName = /^[a-z]+(?: [a-z]+)+$/i.test(search);
-  return isToolName ? [' ', '_', '-', ''].map((joiner) => search.replaceAll(' ', joiner)) : [search];
-}
-
 // Literal conditions, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`requests.ended = 0`;
 /** Includes approved actions that may have happened after a restored backup. */
@@ -81,6 +77,28 @@ async function readWaits(db: Kysely<Tables>): Promise<ReadonlyMap<string, string
   return new Map(rows.map(({ requestId, waitsUntil }) => [requestId, waitsUntil]));
 }
 
+// Limits the states that a search holds in memory.
+const CANDIDATES_AT_ONCE = 200;
+
+type InboxPosition = Readonly<Record<'priority' | 'deadline' | 'requestId', string>>;
+
+interface Candidate extends InboxPosition {
+  readonly summary: string | null;
+  /** Only read for a search. */
+  readonly state?: string | undefined;
+}
+
+function sqlIsAfter({ priority, deadline, requestId }: InboxPosition): RawBuilder<boolean> {
+  return sql<boolean>`(asked.priority, asked.deadline, asked.request_id) > (${priority}, ${deadline}, ${requestId})`;
+}
+
+function selectMatches(candidates: readonly Candidate[], search: string): InboxRow[] {
+  return candidates.flatMap(({ summary, state }) => {
+    const row = JSON.parse(summary ?? '') as InboxRow;
+    return state === undefined || matchesOpenRequest(row, JSON.parse(state) as RequestState, search) ? [row] : [];
+  });
+}
+
 export function createRequestListQueries(database: Database) {
   return {
     /** Returns open requests, the most urgent first. */
@@ -94,7 +112,8 @@ export function createRequestListQueries(database: Database) {
       waitingFirst,
       limit,
       after,
-      ...texts
+      search = '',
+      ...names
     }: InboxQuery): Promise<InboxRow[]> {
       const whom = who !== undefined ? toPersonKey(who) : group !== undefined ? toGroupKey(group) : ALL;
       const also = who !== undefined && group !== undefined ? toGroupKey(group) : undefined;
@@ -102,7 +121,8 @@ export function createRequestListQueries(database: Database) {
         let query = db
           .selectFrom('asked')
           .innerJoin('requests', 'requests.id', 'asked.requestId')
-          .select(['requests.id', 'requests.summary'])
+          .select(['asked.priority', 'asked.deadline', 'asked.requestId', 'requests.summary'])
+          .$if(search !== '', (all) => all.select('requests.state'))
           .where('asked.who', '=', whom);
         if (also !== undefined) {
           // PostgreSQL checks this subquery row by row until the page is full. With `exists`, it would join and sort
@@ -127,7 +147,11 @@ export function createRequestListQueries(database: Database) {
         }
         if (ids !== undefined) query = query.where('asked.requestId', 'in', ids);
         if (priority !== undefined) query = query.where('asked.priority', '=', priority);
-        for (const condition of listSummaryConditions(sql`found.summary`, texts)) {
+        const conditions = [
+          ...listSummaryConditions(sql`found.summary`, names),
+          ...listCandidateConditions(sql`found.state`, search),
+        ];
+        for (const condition of conditions) {
           // A subquery for each row, as above. Otherwise PostgreSQL would sort all matching rows.
           query = query.where(
             sql<boolean>`(select ${condition} from requests as found where found.id = asked.request_id)`,
@@ -137,23 +161,20 @@ export function createRequestListQueries(database: Database) {
         const first = waitingFirst === true && after === undefined ? [...waits.keys()] : [];
         const waiting = first.length === 0 ? [] : await query.where('asked.requestId', 'in', first).execute();
         if (first.length > 0) query = query.where('asked.requestId', 'not in', first);
-        if (after !== undefined) {
-          const { deadline, requestId } = after;
-          query = query.where(
-            sql<boolean>`(asked.priority, asked.deadline, asked.request_id) > (${after.priority}, ${deadline}, ${requestId})`,
-          );
+        waiting.sort((one, other) => first.indexOf(one.requestId) - first.indexOf(other.requestId));
+
+        const size = search === '' ? limit : CANDIDATES_AT_ONCE;
+        const sorted = query.orderBy('asked.priority').orderBy('asked.deadline').orderBy('asked.requestId').limit(size);
+        const readCandidates = (last: InboxPosition | undefined = after): Promise<Candidate[]> =>
+          (last === undefined ? sorted : sorted.where(sqlIsAfter(last))).execute();
+        const rows = selectMatches(waiting, search);
+        for await (const page of readPages<Candidate>(readCandidates)) {
+          rows.push(...selectMatches(page, search));
+          if (rows.length >= limit || page.length < size) break;
         }
-        const others = await query
-          .orderBy('asked.priority')
-          .orderBy('asked.deadline')
-          .orderBy('asked.requestId')
-          .limit(limit)
-          .execute();
-        waiting.sort((one, other) => first.indexOf(one.id) - first.indexOf(other.id));
-        return [...waiting, ...others].slice(0, limit).map(({ id, summary }) => ({
-          ...(JSON.parse(summary ?? '') as InboxRow),
-          ...omitUndefined({ waitsUntil: waits.get(id) }),
-        }));
+        return rows
+          .slice(0, limit)
+          .map((row) => ({ ...row, ...omitUndefined({ waitsUntil: waits.get(row.requestId) }) }));
       });
     },
 
