@@ -71,6 +71,8 @@ export interface Channel {
   readonly shared?: boolean;
   /** Whether people can answer its messages. Each message then has a code. */
   readonly takesAnswers?: boolean;
+  /** Returns whether anything would receive an answer. If not, a message offers none. Default: always. */
+  readonly isListening?: (() => Promise<boolean>) | undefined;
   /** Whether an answer can include a reason. If not, requests that need a reason must be decided elsewhere. */
   readonly takesReasons?: boolean;
   /** Returns whether the service shows a message without shortening it. Default: always. */

@@ -25,6 +25,7 @@ export interface ChannelSettings {
   readonly mail?: string | undefined;
   /** The mail server's login, for the role `worker`. */
   readonly mailServer?: MailServer | undefined;
+  readonly isMailRead?: Channel['isListening'];
   /** The ntfy server of this deployment. Phones can be linked without one, over the public server. */
   readonly ntfy?: NtfySetting | undefined;
   readonly slack?: SlackSetting | undefined;
@@ -88,7 +89,8 @@ const CHANNEL_TYPES: readonly ChannelType[] = [
   },
   {
     mapToHosts: ({ mail }) => (mail === undefined ? {} : { [MAIL_CHANNEL]: mail }),
-    createChannels: ({ mailServer }) => (mailServer === undefined ? [] : [createMailChannel(mailServer)]),
+    createChannels: ({ mailServer, isMailRead }) =>
+      mailServer === undefined ? [] : [createMailChannel(mailServer, isMailRead)],
   },
   {
     mapToHosts: ({ standIns = [] }) => Object.fromEntries(standIns.map(({ name, host }) => [name, host])),

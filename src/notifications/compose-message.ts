@@ -145,6 +145,7 @@ async function canDecideInChannel(
   to: Message['to'],
   { store }: ComposeDeps,
 ): Promise<boolean> {
+  if ((await channel.isListening?.()) === false) return false;
   if (item.needs['reason'] === true && channel.takesReasons !== true) return false;
   if (!mayBeIrreversible(item) || !usesLinkedAddresses(channel)) return true;
   const linked = await Promise.all(to.map(({ person }) => store.addresses.getActive(channel.name, person)));

@@ -4,12 +4,13 @@ import type { Channel } from './channel.ts';
 import { createMailer, type MailServer } from './mailer.ts';
 
 /** Sends mail to each person: approval requests, which can be answered, and notifications to operators. */
-export function createMailChannel(server: MailServer): Channel {
+export function createMailChannel(server: MailServer, isListening?: Channel['isListening']): Channel {
   const mailer = createMailer(server);
   return {
     name: MAIL_CHANNEL,
     host: new URL(server.smtpUrl).hostname,
     takesAnswers: true,
+    isListening,
     takesReasons: true,
     findAddress: async (_person, email) => email,
     async send(message) {

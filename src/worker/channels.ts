@@ -7,15 +7,25 @@ import { startReplyWorkflowForAnswer } from '../activities/reply/take-answer.ts'
 import type { Config } from '../config/config.ts';
 import { readOutgoingMailSettings } from '../config/mail.ts';
 import type { Store } from '../store/open.ts';
+import { isMailReaderRunning } from './mail-presence.ts';
 import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 /** Creates the configured channels. Without outgoing mail, a secret from the database signs the codes in messages. */
-export async function createConfiguredChannels(config: Config, store: Pick<Store, 'addresses'>): Promise<Channels> {
+export async function createConfiguredChannels(
+  config: Config,
+  store: Pick<Store, 'addresses'>,
+  client: Client,
+): Promise<Channels> {
   const mailServer = readOutgoingMailSettings(config.mail);
   const secret = await store.addresses.ensureSigningSecret();
   const codes = createMailCodeDeriver(mailServer?.secret ?? secret, mailServer?.from);
   const answerKey = createMailCodeDeriver(secret);
-  return createChannels({ ...config.notifications, mailServer }, { codes, answerKey, page: config.page.url });
+  // The mailbox's settings are a secret of the role `mail`, which may run in another process.
+  const isMailRead = async (): Promise<boolean> => config.mail.imapUrl !== undefined || isMailReaderRunning(client);
+  return createChannels(
+    { ...config.notifications, mailServer, isMailRead },
+    { codes, answerKey, page: config.page.url },
+  );
 }
 
 export interface AnswerListenerOptions {

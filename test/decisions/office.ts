@@ -25,6 +25,8 @@ export async function startOffice() {
     ...slack.env,
     MANDATE_NTFY_URL: ntfy.url,
     MANDATE_SMTP_URL: inbox.url,
+    // Makes emails offer a reply. The role `mail` never starts, because the tests hand over the replies.
+    MANDATE_IMAP_URL: 'imap://mail.invalid',
     MANDATE_MAIL_FROM: 'approvals@mandate.example',
     MANDATE_MAIL_SECRET: MAIL_SECRET,
     MANDATE_TRUST_NAMESPACE: 'no',

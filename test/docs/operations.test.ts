@@ -4,7 +4,7 @@ import { DEFAULT_POLL_SECONDS } from '../../packages/tools/temporal/options.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
 import { TOOL_CALL } from '../../src/contract/call/call.ts';
-import { CALLS_QUEUE, MARKS_WORKFLOW, RESTRICTION_COPY, TASK_QUEUES } from '../../src/contract/ids.ts';
+import { CALLS_QUEUE, MARKS_WORKFLOW, RESTRICTION_COPY, MAIL_QUEUE, TASK_QUEUES } from '../../src/contract/ids.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
 it('the page about settings lists every environment variable once', async () => {
@@ -18,7 +18,7 @@ it('the page about deployment lists every role with its task queue', async () =>
   const listed = (await readTables('operations/deploy')).get('Roles')?.map(([role, queue]) => [role, queue]);
 
   const queues = Object.entries(TASK_QUEUES).map(([role, queue]) => [`\`${role}\``, `\`${queue}\``]);
-  expect(listed).toEqual([...queues, ['`mail`', 'none']]);
+  expect(listed).toEqual([...queues, ['`mail`', `\`${MAIL_QUEUE}\``]]);
 });
 
 it('the page about deployment says that standalone activities are a preview in the server that compose pins', async () => {
