@@ -48,7 +48,8 @@ export function BatchDecisionForm({ run, first, items, viewer }: Props): Html {
           </span>
           <Age since={first.createdAt} clock={viewer.clock} />
         </summary>
-        <form class="batch-form" method="post" action="/inbox" autocomplete="off">
+        {/* Without an action, the form is sent to the address of the page, which has the search. */}
+        <form class="batch-form" method="post" autocomplete="off">
           <input type="hidden" name="form" value={viewer.formToken} />
           <input type="hidden" name="decision" value={randomBytes(16).toString('hex')} />
           {hasMembers(common) && (

@@ -72,7 +72,9 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     });
     if (failed.length + saved === 0) {
       const query = new URLSearchParams(items.map(({ requestId }): [string, string] => ['decided', requestId]));
-      return context.redirect(`/inbox?${query.toString()}`, 303);
+      const selection = readSelection(context.req.query());
+      const start = selection.q === undefined ? '/inbox?' : `${inboxPath(selection)}&`;
+      return context.redirect(start + query.toString(), 303);
     }
     const count = items.length - failed.length - saved;
     const verdict = form['verdict'] === 'approve' ? 'approve' : 'reject';

@@ -22,12 +22,14 @@ import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { requestPath, summarizeRequest } from './request-summary.ts';
 import { addRequestFileRoutes } from './request-file-routes.tsx';
 import { grantStandingApprovalForRun } from './allow-for-run.tsx';
+import { rememberSearch } from './remember-search.ts';
 import { hasUnseenDuplicate } from './seen-duplicates.ts';
 import { readEditSetting, showConfirmation, showRequest, showRequestNotFound } from './show-request.tsx';
 import { addUndoRoutes } from './undo-routes.tsx';
 
 /** Adds the pages of single requests, where people decide them. */
 export function addRequestRoutes(app: Page, options: ServerOptions): void {
+  app.use('/requests/*', rememberSearch);
   app.get('/requests/:id', (context) => showRequest(context, options, context.req.param('id')));
   addRequestFileRoutes(app, options);
 
@@ -182,16 +184,18 @@ function showProblem(submission: Submission, problem: FieldError | string, statu
   return showRequest(context, options, id, { notice: <Notice isBad>{text}</Notice>, status, entered: form });
 }
 
-/** Leads to the next request in the inbox, or to the inbox if there is none. */
+/** Leads back to the viewer's search. Otherwise, it leads to the next request, or to the inbox if there is none. */
 async function redirectAfterDecision(
   { context, options, found: { item } }: Submission,
   standingApprovalId: string | undefined,
 ): Promise<Response> {
-  const { upNext } = await findPlaceInInbox(options.store, context.get('viewer'), item);
+  const viewer = context.get('viewer');
   const query = new URLSearchParams({
     decided: item.requestId,
     ...(standingApprovalId !== undefined && { mandate: standingApprovalId }),
   });
+  if (viewer.searchPath !== undefined) return context.redirect(`${viewer.searchPath}&${query.toString()}`, 303);
+  const { upNext } = await findPlaceInInbox(options.store, viewer, item);
   const [next] = upNext;
   return context.redirect(`${next === undefined ? '/inbox' : requestPath(next.requestId)}?${query.toString()}`, 303);
 }

@@ -24,6 +24,8 @@ export interface Viewer {
   readonly isStopped: boolean;
   /** Whether the global stop prevents decisions. */
   readonly areDecisionsStopped: boolean;
+  /** On the pages of a request, the search in the inbox that led there. It always has a query. */
+  readonly searchPath?: string | undefined;
 }
 
 /** Operators and auditors work with IDs, errors and the state of the servers. Approvers don't. */
