@@ -118,7 +118,7 @@ export function RequestPage(props: RequestProps): Html {
       title={summary.sentence}
       place="Inbox"
       viewer={viewer}
-      top={<RequestNavigation place={place} total={viewer.counts.requests} />}
+      top={<RequestNavigation place={place} total={viewer.counts.requests} back={viewer.searchPath} />}
       notice={notice}
     >
       <article
@@ -220,13 +220,15 @@ export function RequestPage(props: RequestProps): Html {
 function RequestNavigation({
   place: { position, previous, next },
   total,
+  back = '/inbox',
 }: {
   place: RequestPlace;
   total: number;
+  back: string | undefined;
 }): Html {
   return (
     <>
-      <BackLink href="/inbox">Inbox</BackLink>
+      <BackLink href={back}>Inbox</BackLink>
       {position !== undefined && (
         <span>
           {position.toLocaleString('en')} of {total.toLocaleString('en')}
