@@ -14,6 +14,20 @@ afterAll(async () => {
   await world.remove();
 });
 
+it('asks for a corrected call, unless a copy has already run', async () => {
+  const project = world.addProject('allow:\n  - { tool: bank/pay, when: input.amount < 10 }\n');
+  const session = await project.connect();
+  const sendBack = async (amount: number) => {
+    const decision = world.decide('eve', 'reject', '--reason', 'Request changes: Pay less');
+    return (await Promise.all([session.call('pay', { to: 'eve', amount }), decision]))[0];
+  };
+
+  expect(await sendBack(90)).toEqual(saying('Pay less. Call pay again now', true));
+  await session.call('pay', { to: 'eve', amount: 9 });
+  project.write('mandate.rules.yaml', 'ask:\n  - tool: bank/pay\n');
+  expect(await sendBack(9)).toEqual(saying('do not try to do the same', true));
+});
+
 it('executes an approved call with its edits, and not a rejected one', async () => {
   const project = world.addProject('ask:\n  - { tool: bank/pay, editable: [amount] }\n');
   const session = await project.connect();

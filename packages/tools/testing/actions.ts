@@ -31,8 +31,8 @@ export interface Action {
   earlier?: EarlierCall | undefined;
   /** Set if an identical call had run, or may have, when its request was opened. */
   mayRepeat?: boolean;
-  /** The changes that the test has requested, and how many actions existed then. */
-  sentBack?: { readonly guidance: string; readonly actionCount: number };
+  /** The changes that the test has requested, and when, on the clock of `tick`. */
+  sentBack?: { readonly guidance: string; readonly at: number };
   /** For the developer. */
   warning?: string | undefined;
   /** When the test has approved it, on the clock of `tick`. */

@@ -53,7 +53,7 @@ export function createDecisions(state: State): Decisions {
     reject(target, { reason = 'no reason given' } = {}) {
       const action = pick(state, 'reject', target, withStatus('waiting'));
       const guidance = readGuidance(reason);
-      if (guidance !== undefined) action.sentBack = { guidance, actionCount: state.actions.length };
+      if (guidance !== undefined) action.sentBack = { guidance, at: tick() };
       change(state, action, 'rejected', `Rejected by ${TESTER}: ${reason}`);
     },
 

@@ -1,8 +1,12 @@
+import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool, isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import type { CallCorrection } from '../../policy/call/model-messages.ts';
+import { selectRepeatable } from '../../policy/call/possible-repeat.ts';
 import {
   getDecidedAtMs,
+  isCopyOf,
+  isSibling,
   matchSentBack,
   mayCorrect,
   readGuidance,
@@ -18,7 +22,16 @@ const MAX_CALLS = 100;
 
 /** Returns whether the agent may be told to correct a call. Undefined for other kinds of request. */
 export async function maySendBack(state: RequestState, store: CallStore): Promise<boolean | undefined> {
-  return isCall(state) ? !risksSecondEffect(state, await listPossibleDuplicates(state, store)) : undefined;
+  if (!isCall(state)) return undefined;
+  const copies = [...(await listPossibleDuplicates(state, store)), ...(await listMcpCopies(state, store))];
+  return !risksSecondEffect(state, copies);
+}
+
+/** Once an MCP client has its answer, the gate takes a copy for a new call, so it isn't among the possible duplicates. */
+async function listMcpCopies(state: CallRequest, { toolCalls }: CallStore): Promise<CallRequest[]> {
+  if (state.draft.call.retryGroup === undefined) return [];
+  const latest = await toolCalls.listLatest(state.draft.request.run, { limit: MAX_CALLS });
+  return selectRepeatable(latest, Date.now()).filter((other) => isCopyOf(state, other));
 }
 
 /** Returns what the model should correct. Signals and emails can request changes to any call, so this checks again. */
@@ -26,12 +39,18 @@ export async function findCorrection(state: RequestState, store: CallStore): Pro
   if (!isCall(state)) return undefined;
   const guidance = readGuidance(state);
   if (guidance === undefined || !(await maySendBack(state, store))) return undefined;
-  const since = await store.toolCalls.listLatest(state.draft.request.run, {
-    fromMs: getDecidedAtMs(state),
-    limit: MAX_CALLS,
-  });
-  const mayBeMade = since.length === MAX_CALLS || since.some((call) => mayCorrect(call, state));
-  return { guidance, tool: getTool(state.draft), mayBeMade };
+  // An MCP client knows `bank/pay` as `pay`.
+  const tool = getTool(state.draft).replace(/^[^/]*\//, '');
+  return { guidance, tool, mayBeMade: await mayBeCorrected(state, store) };
+}
+
+/** A model can correct a call by itself while that still waits. */
+async function mayBeCorrected(state: CallRequest, { toolCalls }: CallStore): Promise<boolean> {
+  const { run, action } = state.draft.request;
+  // A hook's allowed calls aren't stored, and its rejections apply to other sessions too.
+  if (isHookCall(action)) return true;
+  const since = await toolCalls.listLatest(run, { fromMs: state.createdAtMs, limit: MAX_CALLS });
+  return since.length === MAX_CALLS || since.some((call) => isSibling(call, state));
 }
 
 /** Returns the call that was sent back, if this is its session's next call to that tool. */

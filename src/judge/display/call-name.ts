@@ -1,11 +1,14 @@
 import type { ShownCall } from '../../contract/call/shown-call.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { findChanges } from '../../policy/call/call-request.ts';
 import type { CallToShow } from '../../policy/call/call-to-show.ts';
 import { addGapWarning, removeGapWarning } from '../../policy/dispatch/gap.ts';
 import { labelTool, toLabel } from '../../values/label.ts';
+import { isRecord, ownValue } from '../../values/own-value.ts';
+import { redactSecretsIn } from '../../values/secrets.ts';
 import type { RuleLine } from '../rule-line.ts';
 import type { RuleSet } from '../loaded-rules.ts';
+import { readPath } from '../show.ts';
 import { renderTitle } from '../title.ts';
 import { listToolLines } from '../tool-rules.ts';
 import type { DisplayField } from './formats.ts';
@@ -102,7 +105,16 @@ function describeEdits({ record, rows }: Naming): string {
   if (names.length === 0) return '';
   const isEdited = (path = ''): boolean => names.some((name) => `${path}.`.startsWith(`input.${name}.`));
   const edited = rows.filter(({ path, field }) => isEdited(path) || isEdited(field?.currency));
-  return ` (edited: ${shortenValue(edited.map((row) => `${row.label} ${toBriefText(row)}`).join(', '))})`;
+  return ` (edited: ${shortenValue(edited.flatMap((row) => describeEdit(row, readPath({ input: record.requested ?? {} }, row.path ?? ''))).join(', '))})`;
+}
+
+/** Of a record, only the changed fields are named. */
+function describeEdit(row: ShownValue, requested: Json | undefined): string[] {
+  const before = isRecord(requested) ? redactSecretsIn(requested) : undefined;
+  if (!isRecord(row.value) || before === undefined) return [`${row.label} ${toBriefText(row)}`];
+  const changes = Object.entries(findChanges(before, row.value) ?? {});
+  if (changes.length === 0) return [row.label];
+  return changes.flatMap(([name, value]) => describeEdit({ label: toLabel(name), value }, ownValue(before, name)));
 }
 
 function listEditedNames({ input, requested }: CallToShow): string[] {

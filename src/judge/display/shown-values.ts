@@ -1,3 +1,4 @@
+import { coversPath } from '../../contract/value-path.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { describeEncodedData, isEncodedData } from '../../values/encoded-data.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
@@ -37,9 +38,11 @@ export function listArgumentRows(
   const named = show
     .filter((field) => !isFact(field))
     .map((field) => ({ ...toRow(field, values, zone), was: readOldValue(field, values, show, zone) }));
-  const isEditable = (path: string): boolean => editable.some((name) => name.split('.')[0] === path.split('.')[1]);
+  const namedPaths = named.flatMap(({ path = [], value }) => (value === undefined ? [] : path));
+  const unnamed = editable.filter((name) => !coversPath(namedPaths, `input.${name}`));
+  const isEditable = (path: string): boolean => unnamed.some((name) => name.split('.')[0] === path.split('.')[1]);
   const shown = named.flatMap(({ path = '', field }) => [
-    // The fields for editing are in an argument's own row, so one that is only partly shown keeps that row.
+    // Fields that no named row contains are in the argument's own row, so one that is only partly shown keeps that row.
     ...(path.split('.').length > 2 && isEditable(path) ? [] : [path]),
     ...(field && formatField(field, values, zone) !== undefined && findCurrency(field, values)
       ? [field.currency ?? '']
@@ -168,12 +171,22 @@ function omitPaths(object: JsonObject, at: string, paths: readonly string[]): Js
     // No path leads to a name with a dot, although it reads like one.
     if (name.includes('.')) return [[name, value]];
     if (paths.includes(path)) return [];
+    if (Array.isArray(value)) return [[name, value.map((item, index) => omitRecords(item, `${path}.${index}`, paths))]];
     if (!isRecord(value) || Object.keys(value).length === 0 || !paths.some((each) => each.startsWith(`${path}.`)))
       return [[name, value]];
     const rest = omitPaths(value, path, paths);
     return Object.keys(rest).length === 0 ? [] : [[name, rest]];
   });
   return Object.fromEntries(members);
+}
+
+/** A list's items keep their simple values, or a table would have gaps. */
+function omitRecords(item: Json, at: string, paths: readonly string[]): Json {
+  if (!isRecord(item)) return item;
+  const records = paths.filter(
+    (path) => path.startsWith(`${at}.`) && isRecord(readPath(item, path.slice(at.length + 1))),
+  );
+  return omitPaths(item, at, records);
 }
 
 const MAX_NAMES = 4;

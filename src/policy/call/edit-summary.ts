@@ -51,9 +51,11 @@ function listChangedItems(path: string, before: readonly Json[], after: readonly
   if (before.length === after.length && after.every(isRecord))
     return after.flatMap((item, index) => listChanges(`${path}[${index}]`, before[index], item));
   const toTexts = (items: readonly Json[]): string[] => items.map((item) => JSON.stringify(item));
-  return diffArrays(toTexts(before), toTexts(after), DIFF_LIMIT)
-    ?.filter(({ added, removed }) => added || removed)
-    .map(({ added, value }) => `${added ? 'Added to' : 'Removed from'} "${path}": ${value.join(', ')}.`);
+  const parts = diffArrays(toTexts(before), toTexts(after), DIFF_LIMIT)?.filter((part) => part.added || part.removed);
+  // An item that has only moved must not be reported as removed.
+  const kept = new Set(toTexts(after));
+  if (parts?.some(({ removed, value }) => removed && value.some((item) => kept.has(item)))) return undefined;
+  return parts?.map(({ added, value }) => `${added ? 'Added to' : 'Removed from'} "${path}": ${value.join(', ')}.`);
 }
 
 /** Quotes each change with the words around it. Changes that are close together share a passage. */
@@ -65,11 +67,11 @@ function listChangedPassages(path: string, before: string, after: string): strin
   for (const { value, added, removed } of parts) {
     const isGap = !added && !removed && value.length > 2 * CONTEXT;
     // Half of a number would be a wrong number.
-    const text = isGap ? `${value.slice(0, CONTEXT).replace(/\s\S*$/, '')}…` : value;
+    const text = isGap ? `${value.slice(0, CONTEXT).replace(/\s\S*$|[\d.,]+$/, '')}…` : value;
     if (!added) passage.was += text;
     if (!removed) passage.is += text;
     if (!isGap) continue;
-    const lead = `…${value.slice(-CONTEXT).replace(/^\S*\s/, '')}`;
+    const lead = `…${value.slice(-CONTEXT).replace(/^\S*\s|^[\d.,]+/, '')}`;
     passage = { was: lead, is: lead };
     passages.push(passage);
   }

@@ -85,7 +85,7 @@ export function adviseOnRejection(earlier: EarlierCall | undefined): string {
 export interface CallCorrection {
   readonly guidance: string;
   readonly tool: string;
-  /** Whether the session has called the tool since. An outcome can arrive twice, and must not cause two emails. */
+  /** Whether the session may have called the tool again. An outcome that arrives twice must not cause two emails. */
   readonly mayBeMade: boolean;
 }
 

@@ -28,7 +28,7 @@ export function offersChanges({ mayRequestChanges, review }: InboxItem): boolean
 }
 
 export const MAY_TAKE_EFFECT_TWICE =
-  'another copy of this call has run, may have run or is still waiting, so a corrected one could be carried out as well';
+  'another copy of this call may have run, is still waiting or was already sent back, so this could be carried out twice';
 
 export function hasRequestedChanges(votes: readonly Vote[]): boolean {
   return votes.some((vote) => describeVote(vote).verb === 'requested changes');

@@ -111,11 +111,10 @@ function toEditPath({ path = '', field }: ShownValue): EditPath {
   return field === undefined ? [name] : name.split('.');
 }
 
-/** Returns the value's own row, or else that of its argument. */
+/** Returns the innermost row that contains the value. */
 function findRowOf({ path }: EditField, rows: readonly ShownValue[]): ShownValue | undefined {
   const containing = rows.filter((row) => row.value !== undefined && isWithinPath(path, toEditPath(row)));
-  const atDepth = (depth: number): ShownValue | undefined => containing.find((row) => toEditPath(row).length === depth);
-  return atDepth(path.length) ?? atDepth(1);
+  return containing.toSorted((a, b) => toEditPath(b).length - toEditPath(a).length)[0];
 }
 
 function findFileName({ target, payload }: Action): string | undefined {

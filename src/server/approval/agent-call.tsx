@@ -18,6 +18,7 @@ import { Icon, type Html } from '../frame/icon.tsx';
 import { findSessionPlace } from '../session/session-name.ts';
 import { ActionRows, ActionView } from './action-view.tsx';
 import { OmittedArguments, type EditableFields } from './editable.tsx';
+import { isLongValue } from './long-text.tsx';
 import type { RequestRules, WrittenLine } from './rule-line.ts';
 import type { ShownValue } from '../../judge/display/shown-values.ts';
 
@@ -40,7 +41,8 @@ export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, cl
   const { client, input, session, folder, isForSession } = call;
   const quoted = toQuotedAction(call, edits?.fields.flatMap(({ path }) => path.slice(0, 1)) ?? []);
   // A command and a diff have all arguments, but not the rule's links and old values.
-  const shown = quoted === undefined ? rows : rows.filter(({ link, was }) => (link ?? was) !== undefined);
+  const shown =
+    quoted === undefined ? putLongTextsLast(rows) : rows.filter(({ link, was }) => (link ?? was) !== undefined);
   return (
     <section class="call-details">
       <h2>
@@ -71,6 +73,13 @@ export function RequestedCall({ call, rows, isTitled, endedAt, edits, editor, cl
       </ul>
     </section>
   );
+}
+
+/** A Bcc is easy to miss below an email's body. The rows that the rule names keep their order. */
+function putLongTextsLast(rows: readonly ShownValue[]): ShownValue[] {
+  const rank = ({ field, value }: ShownValue): number =>
+    Number(field === undefined && typeof value === 'string' && isLongValue(value));
+  return rows.toSorted((a, b) => rank(a) - rank(b));
 }
 
 function SessionLink({ session }: { session: NamedSession }): Html {

@@ -22,10 +22,12 @@ interface ContextProps {
 /** Shows the latest facts from the agent's program, and those that approvers saw instead. */
 export function CallContext({ facts, ...shown }: ContextProps): Html {
   const outdated = listOutdatedFacts(facts);
+  // An old value is shown next to the new one.
+  const read = facts.read.filter((path) => !shown.show.some(({ was }) => was === `context.${path}`));
   return (
     <>
       <ChangedFacts facts={facts} {...shown} />
-      <FactList heading={outdated.length === 0 ? 'Facts' : 'Latest facts'} facts={facts} {...shown} />
+      <FactList heading={outdated.length === 0 ? 'Facts' : 'Latest facts'} facts={{ ...facts, read }} {...shown} />
       {outdated.map((seen) => (
         <FactList heading={`Facts when ${seen.by} decided`} facts={seen} {...shown} />
       ))}
@@ -62,9 +64,7 @@ function ChangedFacts({ facts: { context, changes = [] }, input, show, clock }: 
 /** Shows the facts that help to decide, and folds the whole `context`. */
 function FactList({ heading, facts, input, show, clock }: ContextProps & { heading: string }): Html {
   const { context, read, time } = facts;
-  // An old value is shown next to the new one.
-  const others = read.filter((path) => !show.some(({ was }) => was === `context.${path}`));
-  const rows = listFactRows({ input, context }, others, show, clock.zone);
+  const rows = listFactRows({ input, context }, read, show, clock.zone);
   return (
     <section>
       <h2>

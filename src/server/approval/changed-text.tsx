@@ -10,6 +10,8 @@ export interface TextChange {
   readonly willBe: string;
   /** Set if the texts have one item per line. */
   readonly isList?: boolean;
+  /** In an update, a missing value leaves a field alone, while an empty one erases it. */
+  readonly isRemoved?: boolean;
 }
 
 // Comparing more words takes seconds, and the result is unreadable.
@@ -17,10 +19,12 @@ export const MOST_MARKS = 500;
 const CONTEXT_WORDS = 8;
 
 /** Shows a change in one place: a short value next to its old one, and of a long one, only the parts that differ. */
-export function ChangedText({ was, willBe, isList = false }: TextChange): Html {
-  const marked = isList ? markItems(was, willBe) : markPassages(was, willBe);
+export function ChangedText({ was, willBe, isList = false, isRemoved = false }: TextChange): Html {
+  const marked = isList && !isRemoved ? markItems(was, willBe) : markPassages(was, willBe);
   if (marked !== undefined) return <div class="long-value">{marked}</div>;
-  return <OldAndNew old={<ValueOrEmpty text={was} />} now={<ValueOrEmpty text={willBe} />} />;
+  return (
+    <OldAndNew old={<ValueOrEmpty text={was} />} now={isRemoved ? <i>left out</i> : <ValueOrEmpty text={willBe} />} />
+  );
 }
 
 export function OldAndNew({ old, now }: { old: Html; now: Html }): Html {

@@ -74,7 +74,6 @@ export function DecideForm(props: DecideProps): Html {
   const { item, summary, viewer, entered = {}, error, paused, hasSessionEnded, isUnreadable } = props;
   const isIrreversible = summary.undo?.possible === 'no';
   const path = requestPath(item.requestId);
-  const hasApprovals = item.votes.some(({ verdict }) => verdict === 'approve');
   return (
     <form class="decide" id={DECIDE_FORM} method="post" action={path} autocomplete="off">
       <HiddenDecisionFields item={item} viewer={viewer} />
@@ -86,7 +85,7 @@ export function DecideForm(props: DecideProps): Html {
       {error?.field === 'reason' && <InvalidFieldNote text={error.text} />}
       <div class="decision-bar">
         <p class="bar-line small" aria-live="polite" data-live="bar-line">
-          <span data-edited={hasApprovals ? '. Earlier approvals are cleared' : ''}>
+          <span>
             {isUnreadable ? (
               'You cannot approve, because the diff cannot be shown'
             ) : (
@@ -140,11 +139,19 @@ function ApproveButtonEffect({
   isIrreversible: boolean;
   paused: string | undefined;
 }): Html {
+  // After an edit, a script replaces the text of the element that has this note.
+  const editNote = item.votes.some(({ verdict }) => verdict === 'approve') ? '. Earlier approvals are cleared' : '';
   if (createAllowForSessionEdit(item) === undefined)
-    return escapeMisleadingCharacters(approveButtonEffectText(item, isIrreversible, paused));
+    return (
+      <span data-edited={editNote}>
+        {escapeMisleadingCharacters(approveButtonEffectText(item, isIrreversible, paused))}
+      </span>
+    );
   return (
     <>
-      <span class="for-once">Allows this call once</span>
+      <span class="for-once" data-edited={editNote}>
+        Allows this call once
+      </span>
       <span class="for-session">
         Allows this {readCodingAgentCall(item)?.isFromHook === true ? 'call' : 'tool'} until the session ends
       </span>

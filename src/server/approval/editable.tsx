@@ -4,13 +4,13 @@ import type { JsonObject } from '../../contract/json.ts';
 import { readAtPath } from '../../contract/value-path.ts';
 import type { OldValue } from '../../judge/display/shown-values.ts';
 import { isWithinPath, type EditPath } from '../../policy/approval/edit-paths.ts';
-import { toLabel } from '../../values/label.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { FieldError } from '../frame/field-error.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { EditField } from './edit-fields.ts';
 import type { FormEdits } from './form-edits.ts';
-import { findOldMember, FormattedValue, ValueRows } from './value-rows.tsx';
+import { findOldMember } from './old-values.ts';
+import { FormattedValue, labelMember, ValueRows } from './value-rows.tsx';
 import type { Pair } from './values.tsx';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */
@@ -46,8 +46,8 @@ export function EditableValue({ path, edits, was, children }: PropsWithChildren<
   const value = readAtPath(edits.payload, path) ?? {};
   const names = new Set([...Object.keys(value), ...parts.flatMap((field) => field.path[path.length] ?? [])]);
   const pairs = [...names].map((name): Pair => [
-    Array.isArray(value) ? String(Number(name) + 1) : toLabel(name),
-    <EditableMember path={[...path, name]} edits={edits} was={findOldMember(was, name)} />,
+    labelMember(value, name),
+    <EditableMember path={[...path, name]} edits={edits} was={findOldMember(was, value, name)} />,
   ]);
   return (
     <>

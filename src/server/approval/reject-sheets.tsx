@@ -112,6 +112,9 @@ function RejectingForm({ id, item, viewer, children }: PropsWithChildren<FormPro
     >
       <HiddenDecisionFields item={item} viewer={viewer} />
       <input type="hidden" name="verdict" value="reject" />
+      <p class="locked-note danger" role="alert">
+        You can't send this, because the request was decided or has changed. Go back to see what happened.
+      </p>
       {children}
     </form>
   );

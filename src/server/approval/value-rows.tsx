@@ -1,15 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { PropsWithChildren } from 'hono/jsx';
 import type { Json } from '../../contract/json.ts';
-import { readAtPath } from '../../contract/value-path.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { toLabel } from '../../values/label.ts';
-import { isRecord } from '../../values/own-value.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { toValueText, type OldValue, type ShownValue } from '../../judge/display/shown-values.ts';
+import { toValueText, type ShownValue } from '../../judge/display/shown-values.ts';
 import { ChangedText, OldAndNew, type TextChange } from './changed-text.tsx';
 import { classifyWidth, isLongValue, ShowAll } from './long-text.tsx';
+import { findOldMember, hasPairedMembers } from './old-values.ts';
 import { Values, type Pair } from './values.tsx';
 
 /** Shows labels and values, aligned with the other such lists of the page. */
@@ -32,10 +31,10 @@ export function FormattedValue({ shown }: { shown: ShownValue }): Html {
   const { value, was } = shown;
   const now = <CurrentValue shown={shown} />;
   if (was === undefined || value === undefined) return now;
-  if (isRecord(value) && Object.keys(value).length > 0 && (was.value === undefined || isRecord(was.value))) {
-    const pairs = Object.entries(value).map(([name, member]): Pair => [
-      toLabel(name),
-      <FormattedValue shown={{ label: '', value: member, was: findOldMember(was, name) }} />,
+  if (hasPairedMembers(value, was.value)) {
+    const pairs = Object.entries(value ?? {}).map(([name, member]): Pair => [
+      labelMember(value, name),
+      <FormattedValue shown={{ label: '', value: member, was: findOldMember(was, value, name) }} />,
     ]);
     return <ValueRows pairs={pairs} />;
   }
@@ -56,10 +55,10 @@ export function FormattedValue({ shown }: { shown: ShownValue }): Html {
   if (change !== undefined)
     return (
       <>
-        {now}
         <div class="differences">
           <ChangedText {...change} />
         </div>
+        {now}
       </>
     );
   const old = { label: '', ...was };
@@ -69,8 +68,8 @@ export function FormattedValue({ shown }: { shown: ShownValue }): Html {
   return <OldAndNew old={<CurrentValue shown={old} />} now={now} />;
 }
 
-export function findOldMember(was: OldValue | undefined, name: string): OldValue | undefined {
-  return was && { value: readAtPath(was, ['value', name]) };
+export function labelMember(parent: Json, name: string): string {
+  return Array.isArray(parent) ? String(Number(name) + 1) : toLabel(name);
 }
 
 /** Returns undefined unless a change is hard to spot in two values side by side. */

@@ -17,12 +17,17 @@ if (address && location.search === '') history.replaceState(null, '', address);
 // Pages that the browser kept for its back button may be outdated.
 addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 
-// The sheets for a rejection and for changes start with the comment.
+// The sheets for a rejection and for changes start with the comment, and keep their text through a reload.
 const comment = document.querySelector('#decide [name=reason]');
 for (const sheet of document.querySelectorAll('#reject, #changes')) {
+  const text = sheet.querySelector('textarea');
+  const key = `${sheet.id} ${sheet.action}`;
+  text.value ||= sessionStorage.getItem(key) ?? '';
+  text.addEventListener('input', () => sessionStorage.setItem(key, text.value));
+  // The second half of a double tap lands on the sheet, and would take the focus away from its field.
+  sheet.addEventListener('click', () => document.activeElement === sheet && text.focus());
   let copied = '';
   sheet.addEventListener('beforetoggle', ({ newState }) => {
-    const text = sheet.querySelector('textarea');
     // "Not this way" leads from one sheet to the other.
     const source = document.querySelector('#reject:popover-open textarea') ?? comment;
     if (newState === 'open' && source && text.value === copied) text.value = copied = source.value;
@@ -62,7 +67,13 @@ for (const field of edited) {
     wasPressed = false;
     field.focus();
     // Otherwise, typing 200 in front of 249.00 would pay 200,249.00.
-    if (isShort) field.select();
+    if (isShort || (field.dataset.kind === 'text' && /^.{0,40}$/.test(field.value))) field.select();
+    // A new address must not run into the first one.
+    if (field.dataset.kind === 'list' && field.value !== '') {
+      field.value = `${field.value.trimEnd()}\n`;
+      field.setSelectionRange(field.value.length, field.value.length);
+      showEdits();
+    }
   });
   details.querySelector('[type=reset]').addEventListener('click', (event) => {
     // The browser would also undo the other fields.
@@ -133,7 +144,8 @@ if (decide) {
   if (isSame && !isReturnedForm) restore(draft);
 }
 for (const id of new URLSearchParams(location.search).getAll('decided'))
-  sessionStorage.removeItem(`draft ${location.origin}/requests/${encodeURIComponent(id)}`);
+  for (const form of ['draft', 'reject', 'changes'])
+    sessionStorage.removeItem(`${form} ${location.origin}/requests/${encodeURIComponent(id)}`);
 
 function saveDraft() {
   sessionStorage.setItem(`draft ${decide.action}`, JSON.stringify([...new FormData(decide)]));
@@ -154,7 +166,8 @@ function restore(draft) {
 function showEdits() {
   let count = 0;
   for (const field of edited) {
-    const parts = compare(field.dataset.before, field.value);
+    const emptyLine = field.dataset.kind === 'list' && field.value.endsWith('\n') ? '\n' : '';
+    const parts = compare(field.dataset.before + emptyLine, field.value);
     const changes = parts.filter(({ isChange }) => isChange).length;
     count += SHORT_KINDS.includes(field.dataset.kind) ? Math.min(changes, 1) : changes;
     field.previousSibling.replaceChildren(

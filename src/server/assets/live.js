@@ -59,7 +59,9 @@ function lockDecided(fresh) {
     if (edited.length > 0) showEdits();
     return;
   }
-  locked.push(...document.querySelectorAll(':is(#decide, #reject, #changes) button:enabled'));
+  locked.push(
+    ...document.querySelectorAll('#decide button:enabled, :is(#reject, #changes) button:enabled:not([type=button])'),
+  );
   for (const button of locked) button.disabled = true;
   document.querySelector('.request').classList.add('is-locked');
   const isOpen = fresh.querySelector('#decide') !== null;

@@ -44,7 +44,8 @@ it('asks a coding agent for the requested changes, as news and when it repeats t
   const { requestId } = await world.requestAbout(command);
   await castVote(world.client, requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: Use next' });
 
-  for (const next of ['ls', command]) expect(await world.call(next, sender)).toContain('Use next. Call Bash again now');
+  for (const next of ['ls', command])
+    expect(await world.call(next, sender)).toMatch(/Use next.*do not make another.*call Bash again/);
 });
 
 it('tells nothing that the agent has learned from a repeated call', async () => {

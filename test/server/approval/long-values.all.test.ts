@@ -37,6 +37,7 @@ describe('a value', () => {
 
   it.each([
     ['an ordinary email', PROSE],
+    ['a list of checksums', `${'0a'.repeat(32)}\n`.repeat(6)],
     ['a long path', '/srv/shared/reports'.repeat(20)],
     ['a long link', `https://example.org/?token=${FILE}`],
   ])('is shown whole if it is %s', async (_what, value) => {
@@ -45,6 +46,7 @@ describe('a value', () => {
 
   it.each([
     'Bonjour M.~Dupont~! Remise~: 1~200~€/mois, «~ferme~».',
+    'Total = 1~500~€ le~1er~janvier. Tél.~: 1 | Fax~: 2',
     'z.~B. 5~km, w~domu',
     'Voir ici~: https://a.fr/?b=1',
   ])('keeps the no-break spaces of %s', async (text) => {
@@ -56,6 +58,8 @@ describe('a value', () => {
     'See https://example.org/a~1',
     'rm -r build~2',
     'git~push',
+    'rm backup~2024',
+    '-- fix\nTRUNCATE a, logs~2024',
     'DELETE FROM a\nLIMIT~1',
     "plan = 'Team~5'",
   ])('flags the no-break space in %j', async (text) => {
@@ -83,6 +87,18 @@ describe('"was" in show', () => {
       { a: 1, b: { c: false } },
       'A: 1 unchanged; B: C: [-true-] → [+false+]',
     ],
+    [
+      'records by their ID',
+      [
+        { id: 1, n: 5 },
+        { id: 2, n: 6 },
+      ],
+      [
+        { id: 2, n: 7 },
+        { id: 1, n: 5 },
+      ],
+      'N: [-6-] → [+7+]',
+    ],
     ['a new field', {}, { a: 1 }, 'A: [+1+] no old value found'],
     ['a cleared field', 'x', '', '[-x-] → [+empty+]'],
     ['another type', false, 'false', '[-false-] → [+&quot;false&quot;+]'],
@@ -99,6 +115,16 @@ describe('"was" in show', () => {
     const text = await render({ price: 500, currency: 'JPY' }, { price: 500, currency: 'EUR' }, { Price, Currency });
 
     expect(text).toBe('[-5.00 EUR-] → [+500 JPY+]');
+  });
+
+  it('shows an editable record from a list only once', () => {
+    const fields = parseShow({ Deal: { text: 'input.deals.0.fields', was: 'context.deal' } }, 'tool');
+
+    const rows = listArgumentRows({ input: { deals: [{ id: 1, fields: { n: 5 } }] } }, fields, {
+      editable: ['deals.0.fields'],
+    });
+
+    expect(rows.map(({ value }) => value)).toEqual([{ n: 5 }, [{ id: 1 }]]);
   });
 
   it('counts as a fact that the approver saw', () => {

@@ -3,8 +3,10 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { findSentBack } from '../../../src/activities/approval/sent-back-calls.ts';
+import { findSentBack, maySendBack } from '../../../src/activities/approval/sent-back-calls.ts';
+import { joinRequestedChanges } from '../../../src/contract/agent/rounds.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import type { Warning } from '../../../src/contract/warning.ts';
 import { built } from '../../cli/support/built.ts';
 import { openCli } from '../../cli/support/mandate-cli.ts';
 import { CallWorld } from '../../support/call-world.ts';
@@ -33,7 +35,7 @@ async function findDraftOf(id: string) {
   return (await findSentBack((await store.requests.get(id))!.state, store))?.requestId;
 }
 
-it('asks the model for one corrected call, however often it reads the answer', async () => {
+it('asks for a corrected call, and warns against another once the tool was called again', async () => {
   const { call, ask } = startChat();
   await sendBack(await ask({ text: '40%' }));
 
@@ -42,6 +44,39 @@ it('asks the model for one corrected call, however often it reads the answer', a
   });
   await call({ text: '10%' });
   expect(await call({ text: '40%' })).toMatchObject({ message: expect.stringContaining('do not make another') });
+});
+
+it('gives that warning if the model corrected its call before the decision', async () => {
+  const { call, ask } = startChat();
+  const id = await ask({ text: '40%' });
+  await call({ text: '10%' });
+  await sendBack(id);
+
+  expect(await call({ text: '40%' })).toMatchObject({ message: expect.stringContaining('do not make another') });
+});
+
+it('offers no changes after a warning that the call may have run', async () => {
+  const { store } = world.mandate;
+  const { state } = (await store.requests.get(await startChat().ask({})))!;
+  const offers = (code: string) =>
+    maySendBack({ ...state, question: { ...state.question!, warnings: [{ code } as Warning] } }, store);
+
+  expect(await offers('tool_changed')).toBe(true);
+  for (const code of ['may_have_run', 'answer_lost', 'unanswered', 'erred', 'gap', 'restored'])
+    expect(await offers(code)).toBe(false);
+});
+
+it('treats a rejection as final if any approver meant it to be', () => {
+  expect(joinRequestedChanges([{ reason: 'Request changes: Offer 10%' }, { reason: 'Never' }])).toBeUndefined();
+});
+
+it("doesn't let an unrelated call take the place of the correction", async () => {
+  const { ask } = startChat();
+  const draft = await ask({ to: 'anna', text: 'We can offer you 40%' });
+  await sendBack(draft);
+  await ask({ to: 'gus', text: 'Shall we have lunch at noon?' });
+
+  expect(await findDraftOf(await ask({ to: 'anna', text: 'We can offer you 10%' }))).toBe(draft);
 });
 
 it('accepts --changes only while no copy of the call is open', async () => {

@@ -54,6 +54,16 @@ export const CORRECTION_SITUATIONS: Situations = {
     SEND_BACK,
     gets('rejected', { repeatable: 'ask' }),
   ],
+  'a copy of a corrected call is sent back too': [
+    ASK,
+    waits(worded('wet')),
+    SEND_BACK,
+    ALLOW,
+    runs(LOW),
+    waits(worded('damp')),
+    SEND_BACK,
+    gets('rejected', worded('damp')),
+  ],
   'a call is sent back while a later copy is open': [
     ASK,
     waits(worded('wet')),

@@ -87,8 +87,7 @@ class Action:
     """Set if an identical call had run, or may have, when its request was opened."""
     guidance: str | None = None
     """The changes that the test has requested."""
-    count_at_rejection: int = 0
-    """How many actions existed then."""
+    rejected_at: int = 0
     warning: str | None = None
     """For the developer."""
     approved_at: int | None = None

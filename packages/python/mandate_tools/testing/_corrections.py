@@ -37,12 +37,13 @@ def read_guidance(reason: str) -> str | None:
 
 
 def find_correction(actions: list[Action], action: Action) -> Correction | None:
-    """Returns None if a copy of the call ran, may have run or is open, because a corrected one could run as well."""
+    """Returns None if a copy of the call may have run, is open or was sent back first."""
     call = action.call
     if action.guidance is None or action.may_repeat:
         return None
-    if any(other.status != "rejected" for other in list_alike(actions, call, action)):
-        return None
-    since = [other.call for other in actions[action.count_at_rejection :] if other.status != "denied"]
+    for copy in list_alike(actions, call, action):
+        if copy.status != "rejected" or (copy.guidance and copy.rejected_at < action.rejected_at):
+            return None
+    since = [other.call for other in actions[actions.index(action) + 1 :] if other.status != "denied"]
     may_be_made = any(other.session == call.session and other.tool == call.tool for other in since)
     return Correction(action.guidance, call.tool, may_be_made)

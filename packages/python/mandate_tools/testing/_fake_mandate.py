@@ -108,7 +108,7 @@ class FakeMandate:
         with self._state.changed:
             action = self._pick("reject", call, "waiting")
             action.guidance = read_guidance(reason)
-            action.count_at_rejection = len(self._state.actions)
+            action.rejected_at = tick()
             self._change(action, "rejected", f"Rejected by {TESTER}: {reason}")
 
     def expire(self, call: RecordedCall | str | None = None) -> None:
