@@ -164,7 +164,9 @@ function NoRequests({ selection, hasDecided, viewer: { counts, isOperator } }: I
         }
       >
         {search !== '' &&
-          `Search doesn't cover facts, such as a customer's name. Try a word from the request's ${tab === 'decided' ? 'title' : 'title or values'}. `}
+          (tab === 'decided'
+            ? "In decided requests, search doesn't cover values or facts. Try a word from the request's title. "
+            : "Search doesn't cover facts, such as a customer's name. Try a word from the request's title or values. ")}
         <a href={`/inbox?tab=${tab}`}>Show all</a>
       </Empty>
     );

@@ -139,6 +139,9 @@ export function RequestPage(props: RequestProps): Html {
             {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>
           <Warnings item={item} warnings={warnings} />
+          {item.mayRequestChanges === false && warnings.length === 0 && (
+            <p class="warnings">The agent has made the same call before. Check below whether it already ran.</p>
+          )}
           <div data-live="pause" hidden={!isHeld}>
             {isHeld && (
               <p class="warnings">This won't run until an operator resumes {escapeMisleadingCharacters(paused)}.</p>

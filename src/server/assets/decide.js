@@ -66,8 +66,11 @@ for (const field of edited) {
     if (!details.open || !wasPressed) return;
     wasPressed = false;
     field.focus();
+    // The second half of a double tap lands beside the field, and would take the focus away.
+    const keepFocus = (event) => event.detail > 1 && event.preventDefault();
+    document.addEventListener('mousedown', keepFocus, { once: true });
     // Otherwise, typing 200 in front of 249.00 would pay 200,249.00.
-    if (isShort || (field.dataset.kind === 'text' && /^.{0,40}$/.test(field.value))) field.select();
+    if (isShort || (field.dataset.kind === 'text' && /^(?:.{0,40}|\S+)$/.test(field.value))) field.select();
     // A new address must not run into the first one.
     if (field.dataset.kind === 'list' && field.value !== '') {
       field.value = `${field.value.trimEnd()}\n`;

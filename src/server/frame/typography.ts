@@ -19,7 +19,8 @@ const SENTENCE = /[.,!?](?:\s|$)/;
 const CANDIDATE = /[\u00A0\u2009\u202F\u3000]/;
 
 const ADDRESS = /[@=]|:\/\/|\p{L}\.\p{L}{2}/u;
-const LINK_OR_TAG = /<\/?[a-z][^<>]*>|https?:\/\/\S+/g;
+// Folding an inline image cuts its tag in two.
+const LINK_OR_TAG = /<\/?[a-z][^<>]*(?:>|;base64,$)|^['"][^<>]*>|https?:\/\/\S+/g;
 const STATEMENTS = 'SELECT|INSERT|UPDATE|DELETE|ALTER|CREATE|DROP|TRUNCATE|GRANT|REVOKE|WITH';
 // A line of prose can start with "update", but hardly a whole text.
 const SQL = new RegExp(String.raw`\b(?:${STATEMENTS})\s|^\s*(?:--\s|(?:${STATEMENTS.toLowerCase()})\s)`);

@@ -184,7 +184,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const ana = await newPerson();
       const payload = {
         body: 'One.\n\nTwo.\n\nThree.',
-        terms: Array.from({ length: 60 }, (_line, index) => `Rule ${index + 1}`).join('\n'),
+        terms: Array.from({ length: 160 }, (_line, index) => `Rule ${index + 1}`).join('\n'),
         orders: Array.from({ length: 240 }, (_order, index) => ({ order: `A-${index + 1}`, amount: index })),
       };
       const page = await show(await ask(ana, { action: { kind: 'mail', target: {}, payload } }), ana, look);
@@ -195,7 +195,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       await main.getByText('Show all 240').click();
       expect(await main.locator('tbody tr:visible').count()).toBe(240);
       const folded = (await main.locator('.fold-text').boundingBox())!.height;
-      await main.getByText('Show all 60 lines').click();
+      await main.getByText('Show all 160 lines').click();
       expect((await main.locator('.fold-text').boundingBox())!.height).toBeGreaterThan(folded * 2);
     });
 
