@@ -140,7 +140,7 @@ export function RequestPage(props: RequestProps): Html {
           </p>
           <Warnings item={item} warnings={warnings} />
           {item.mayRequestChanges === false && warnings.length === 0 && (
-            <p class="warnings">The agent has made the same call before. Check below whether it already ran.</p>
+            <p class="warnings">The agent has made this call more than once. Check below whether a copy has run.</p>
           )}
           <div data-live="pause" hidden={!isHeld}>
             {isHeld && (
