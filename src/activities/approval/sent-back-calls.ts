@@ -1,16 +1,15 @@
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { getTool, isCall, type CallRequest } from '../../policy/call/call-request.ts';
+import { matchSentBack, mayCorrect } from '../../policy/call/match-correction.ts';
 import type { CallCorrection } from '../../policy/call/model-messages.ts';
 import { selectRepeatable } from '../../policy/call/possible-repeat.ts';
 import {
   getDecidedAtMs,
-  isCopyOf,
   isSibling,
-  matchSentBack,
-  mayCorrect,
   readGuidance,
   risksSecondEffect,
+  selectCopies,
 } from '../../policy/call/sent-back.ts';
 import { listPossibleDuplicates } from '../../rules/display/duplicate-warnings.ts';
 import type { Store } from '../../store/open.ts';
@@ -31,7 +30,7 @@ export async function maySendBack(state: RequestState, store: CallStore): Promis
 async function listMcpCopies(state: CallRequest, { toolCalls }: CallStore): Promise<CallRequest[]> {
   if (state.draft.call.retryGroup === undefined) return [];
   const latest = await toolCalls.listLatest(state.draft.request.run, { limit: MAX_CALLS });
-  return selectRepeatable(latest, Date.now()).filter((other) => isCopyOf(state, other));
+  return selectCopies(state, selectRepeatable(latest, Date.now()));
 }
 
 /** Returns what the model should correct. Signals and emails can request changes to any call, so this checks again. */

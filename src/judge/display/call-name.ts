@@ -105,13 +105,14 @@ function describeEdits({ record, rows }: Naming): string {
   if (names.length === 0) return '';
   const isEdited = (path = ''): boolean => names.some((name) => `${path}.`.startsWith(`input.${name}.`));
   const edited = rows.filter(({ path, field }) => isEdited(path) || isEdited(field?.currency));
-  return ` (edited: ${shortenValue(edited.flatMap((row) => describeEdit(row, readPath({ input: record.requested ?? {} }, row.path ?? ''))).join(', '))})`;
+  const requested = { input: redactSecretsIn(record.requested ?? {}) };
+  const changes = edited.flatMap((row) => describeEdit(row, readPath(requested, row.path ?? '')));
+  return ` (edited: ${shortenValue(changes.join(', '))})`;
 }
 
 /** Of a record, only the changed fields are named. */
-function describeEdit(row: ShownValue, requested: Json | undefined): string[] {
-  const before = isRecord(requested) ? redactSecretsIn(requested) : undefined;
-  if (!isRecord(row.value) || before === undefined) return [`${row.label} ${toBriefText(row)}`];
+function describeEdit(row: ShownValue, before: Json | undefined): string[] {
+  if (!isRecord(row.value) || !isRecord(before)) return [`${row.label} ${toBriefText(row)}`];
   const changes = Object.entries(findChanges(before, row.value) ?? {});
   if (changes.length === 0) return [row.label];
   return changes.flatMap(([name, value]) => describeEdit({ label: toLabel(name), value }, ownValue(before, name)));

@@ -171,9 +171,9 @@ function omitPaths(object: JsonObject, at: string, paths: readonly string[]): Js
     // No path leads to a name with a dot, although it reads like one.
     if (name.includes('.')) return [[name, value]];
     if (paths.includes(path)) return [];
+    if (!paths.some((each) => each.startsWith(`${path}.`))) return [[name, value]];
     if (Array.isArray(value)) return [[name, value.map((item, index) => omitRecords(item, `${path}.${index}`, paths))]];
-    if (!isRecord(value) || Object.keys(value).length === 0 || !paths.some((each) => each.startsWith(`${path}.`)))
-      return [[name, value]];
+    if (!isRecord(value) || Object.keys(value).length === 0) return [[name, value]];
     const rest = omitPaths(value, path, paths);
     return Object.keys(rest).length === 0 ? [] : [[name, rest]];
   });

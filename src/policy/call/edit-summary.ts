@@ -51,9 +51,10 @@ function listChangedItems(path: string, before: readonly Json[], after: readonly
   if (before.length === after.length && after.every(isRecord))
     return after.flatMap((item, index) => listChanges(`${path}[${index}]`, before[index], item));
   const toTexts = (items: readonly Json[]): string[] => items.map((item) => JSON.stringify(item));
-  const parts = diffArrays(toTexts(before), toTexts(after), DIFF_LIMIT)?.filter((part) => part.added || part.removed);
+  const [old, now] = [toTexts(before), toTexts(after)];
+  const parts = diffArrays(old, now, DIFF_LIMIT)?.filter((part) => part.added || part.removed);
   // An item that has only moved must not be reported as removed.
-  const kept = new Set(toTexts(after));
+  const kept = new Set(now);
   if (parts?.some(({ removed, value }) => removed && value.some((item) => kept.has(item)))) return undefined;
   return parts?.map(({ added, value }) => `${added ? 'Added to' : 'Removed from'} "${path}": ${value.join(', ')}.`);
 }

@@ -19,9 +19,6 @@ const MAY_HAVE_RUN: readonly Warning['code'][] = [
   'restored',
 ];
 
-const MIN_OVERLAP = 0.3;
-const MAX_WORDS = 1_000;
-
 /** Returns whether a corrected call could take effect on top of a copy of this one. */
 export function risksSecondEffect(request: CallRequest, possibleDuplicates: readonly CallRequest[]): boolean {
   const warnings = [...listRequestWarnings(request), ...listConcerns(request.draft.call)];
@@ -33,15 +30,15 @@ export function risksSecondEffect(request: CallRequest, possibleDuplicates: read
   });
 }
 
-/** Returns whether two actions of a session differ only in remarks, before or after edits. */
-export function isCopyOf(call: CallRequest, other: CallRequest): boolean {
-  const listGists = ({ draft }: CallRequest): string[] =>
-    [draft.request.action.payload, getArguments(draft)].map((input) =>
-      digestGist(draft.call.sessionId, getTool(draft), input, true),
-    );
-  if (!isSibling(call, other)) return false;
+/** Returns the actions of a call's session that differ from it only in remarks, before or after edits. */
+export function selectCopies(call: CallRequest, others: readonly CallRequest[]): CallRequest[] {
   const gists = listGists(call);
-  return listGists(other).some((gist) => gists.includes(gist));
+  return others.filter((other) => isSibling(call, other) && listGists(other).some((gist) => gists.includes(gist)));
+}
+
+function listGists({ draft }: CallRequest): string[] {
+  const versions = new Set([draft.request.action.payload, getArguments(draft)]);
+  return [...versions].map((input) => digestGist(draft.call.sessionId, getTool(draft), input, true));
 }
 
 /** Returns what approvers have asked the agent to change, if they sent this call back. */
@@ -61,63 +58,4 @@ export function isSibling(call: CallRequest, other: CallRequest): boolean {
     call.draft.call.sessionId === other.draft.call.sessionId &&
     getTool(call.draft) === getTool(other.draft)
   );
-}
-
-export function mayCorrect(call: CallRequest, sentBack: CallRequest): boolean {
-  return isSibling(call, sentBack) && call.createdAtMs >= getDecidedAtMs(sentBack);
-}
-
-/**
- * Returns the sent-back call that `call` follows up. `between` are the calls made since the first of them, oldest first.
- * If three emails were sent back at once, each of the next three is paired with the one that it resembles most.
- */
-export function matchSentBack(
-  call: CallRequest,
-  sentBack: readonly CallRequest[],
-  between: readonly CallRequest[],
-): CallRequest | undefined {
-  // A repeat isn't a correction, and a call that expired or was replaced has left its draft unanswered.
-  const others = between.filter(
-    (other) => !isAbandoned(other) && readErrorCause(other.draft).code !== 'rejected_earlier',
-  );
-  let unanswered = sentBack;
-  for (const other of others) {
-    const closest = findClosest(other, unanswered);
-    if (closest !== undefined && resembles(other, closest)) unanswered = unanswered.filter((each) => each !== closest);
-  }
-  const closest = findClosest(call, unanswered);
-  if (closest === undefined) return undefined;
-  const isNextCall = !others.some((other) => mayCorrect(other, closest));
-  return isNextCall || resembles(call, closest) ? closest : undefined;
-}
-
-export function resembles(call: CallRequest, sentBack: CallRequest): boolean {
-  return measureOverlap(call, sentBack) >= MIN_OVERLAP;
-}
-
-function isAbandoned(call: CallRequest): boolean {
-  return ['lapsed', 'withdrawn', 'interrupted', 'failed'].includes(getCallStatus(call));
-}
-
-function findClosest(call: CallRequest, sentBack: readonly CallRequest[]): CallRequest | undefined {
-  const scored = sentBack
-    .filter((each) => mayCorrect(call, each))
-    .map((each) => ({ each, score: measureOverlap(call, each) }));
-  return scored.toSorted((a, b) => b.score - a.score)[0]?.each;
-}
-
-const WORDS = new WeakMap<CallRequest, ReadonlySet<string>>();
-
-function listWords(call: CallRequest): ReadonlySet<string> {
-  const words =
-    WORDS.get(call) ?? new Set(JSON.stringify(call.draft.request.action.payload).split(/[\s",:{}[\]]+/, MAX_WORDS));
-  WORDS.set(call, words);
-  return words;
-}
-
-/** Returns the share of words that two calls have in common. */
-function measureOverlap(call: CallRequest, sentBack: CallRequest): number {
-  const [one, other] = [listWords(call), listWords(sentBack)];
-  const shared = [...one].filter((word) => other.has(word)).length;
-  return shared / (one.size + other.size - shared);
 }

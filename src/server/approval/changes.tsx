@@ -38,25 +38,12 @@ export function listShownChanges(before: Action, after: Action, setting: EditSet
     const [oldValue, newValue] = [readField(field, old), readField(field, now)];
     const was = oldValue === undefined ? '' : field.format(oldValue, old);
     const willBe = newValue === undefined ? '' : field.format(newValue, now);
-    const isRemoved = newValue === undefined;
+    const common = { label: field.label, isFormatted, isRemoved: newValue === undefined };
     const isRetyped = !isFormatted && was !== '' && willBe !== '' && listTypes(oldValue) !== listTypes(newValue);
     // The page shows a time without its seconds, and "false" like false.
     if (was === willBe || isRetyped)
-      return {
-        label: field.label,
-        was: JSON.stringify(oldValue) ?? '',
-        willBe: JSON.stringify(newValue) ?? '',
-        isFormatted,
-        isRemoved,
-      };
-    return {
-      label: field.label,
-      was,
-      willBe,
-      isFormatted,
-      isRemoved,
-      isList: field.kind === 'list' && isSimpleList(newValue ?? []),
-    };
+      return { ...common, was: JSON.stringify(oldValue) ?? '', willBe: JSON.stringify(newValue) ?? '' };
+    return { ...common, was, willBe, isList: field.kind === 'list' && isSimpleList(newValue ?? []) };
   });
   return changes.filter(({ was, willBe }) => was !== willBe);
 }

@@ -10,8 +10,8 @@ import type { Html } from '../frame/icon.tsx';
 import type { EditField } from './edit-fields.ts';
 import type { FormEdits } from './form-edits.ts';
 import { findOldMember } from './old-values.ts';
-import { FormattedValue, labelMember, ValueRows } from './value-rows.tsx';
-import type { Pair } from './values.tsx';
+import { FormattedValue, ValueRows } from './value-rows.tsx';
+import { labelMember, type Pair } from './values.tsx';
 
 /** The id of the form that approves. Fields in the action refer to it, because they are outside of the form. */
 export const DECIDE_FORM = 'decide';

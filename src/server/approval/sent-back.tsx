@@ -1,7 +1,8 @@
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isCall, type CallRequest } from '../../policy/call/call-request.ts';
-import { readGuidance, resembles } from '../../policy/call/sent-back.ts';
+import { resembles } from '../../policy/call/match-correction.ts';
+import { readGuidance } from '../../policy/call/sent-back.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';

@@ -9,7 +9,7 @@ import { toValueText, type ShownValue } from '../../judge/display/shown-values.t
 import { ChangedText, OldAndNew, type TextChange } from './changed-text.tsx';
 import { classifyWidth, isLongValue, ShowAll } from './long-text.tsx';
 import { findOldMember, hasPairedMembers } from './old-values.ts';
-import { Values, type Pair } from './values.tsx';
+import { labelMember, Values, type Pair } from './values.tsx';
 
 /** Shows labels and values, aligned with the other such lists of the page. */
 export function ValueRows({ pairs }: { pairs: readonly Pair[] }): Html {
@@ -66,10 +66,6 @@ export function FormattedValue({ shown }: { shown: ShownValue }): Html {
   if (toValueText(old) === toValueText(shown) || isRetyped(was.value, value))
     return <ChangedText was={JSON.stringify(was.value)} willBe={JSON.stringify(value)} />;
   return <OldAndNew old={<CurrentValue shown={old} />} now={now} />;
-}
-
-export function labelMember(parent: Json, name: string): string {
-  return Array.isArray(parent) ? String(Number(name) + 1) : toLabel(name);
 }
 
 /** Returns undefined unless a change is hard to spot in two values side by side. */

@@ -1,4 +1,5 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { toLabel } from '../../values/label.ts';
 import { ownValue } from '../../values/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -37,11 +38,15 @@ export function Values({ value, show = escapeMisleadingCharacters, depth = 0, la
   return (
     <Pairs
       pairs={entries.map(([name, member]) => [
-        Array.isArray(value) ? String(Number(name) + 1) : label(name),
+        labelMember(value, name, label),
         <Values value={member} show={show} depth={depth + 1} label={label} />,
       ])}
     />
   );
+}
+
+export function labelMember(parent: Json, name: string, label: (name: string) => string = toLabel): string {
+  return Array.isArray(parent) ? String(Number(name) + 1) : label(name);
 }
 
 export type Pair = readonly [name: string, value: Html];
