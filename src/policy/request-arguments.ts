@@ -2,6 +2,7 @@ import type { Action } from '../contract/action.ts';
 import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import { canonicalize } from '../contract/canonical.ts';
+import { isHookCall } from '../contract/dispatch/subject.ts';
 import type { JsonObject } from '../contract/json.ts';
 import type { RequestRow } from '../contract/request-table.ts';
 import { redactSecretsIn } from '../values/secrets.ts';
@@ -9,10 +10,16 @@ import type { RequestState } from './approval/request-state.ts';
 import { currentAction } from './dispatch/draft-state.ts';
 import { isErased, REMOVED } from './retention.ts';
 
+/** Returns whether `allowed_for` in a payload is Mandate's own field, and not an argument. */
+export function hasSessionField(action: Action, { draft }: RequestState): boolean {
+  return draft?.call?.offersSession === true || action.kind === AGENT_CALL_KIND || isHookCall(action);
+}
+
 /** Returns the arguments of a call without Mandate's own fields, or the target and payload of another action. */
-export function extractArguments({ kind, target, payload }: Action, { draft }: RequestState): JsonObject {
+export function extractArguments(action: Action, state: RequestState): JsonObject {
+  const { kind, target, payload } = action;
   if (kind !== TOOL_CALL && kind !== AGENT_CALL_KIND) return { target, payload };
-  if (kind === TOOL_CALL && draft?.call?.offersSession !== true) return payload;
+  if (!hasSessionField(action, state)) return payload;
   const { [ALLOWED_FOR]: _session, ...input } = payload;
   return input;
 }

@@ -1,6 +1,5 @@
-import { AGENT_CALL_KIND, ALLOWED_FOR } from '../contract/agent/agent-call.ts';
+import { ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import type { Edits } from '../contract/approval/terms.ts';
-import { isHookCall } from '../contract/dispatch/subject.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { ownValue } from '../values/own-value.ts';
@@ -9,6 +8,7 @@ import type { RequestState } from './approval/request-state.ts';
 import { getAppliedEdits, listValidVotes, TAKEN_BACK, takesBack, type ApprovalState } from './approval/state.ts';
 import { findChanges } from './call/call-request.ts';
 import { redactSecrets, redactSecretsIn } from '../values/secrets.ts';
+import { hasSessionField } from './request-arguments.ts';
 
 type Change = Pick<RowDecision, 'edits' | 'isForSession'>;
 
@@ -17,8 +17,7 @@ export function listDecisions(state: RequestState | undefined): RowDecision[] {
   if (state?.question === undefined) return [];
   const { approval } = state.question;
   const { action } = approval.terms;
-  const offersSession =
-    state.draft?.call?.offersSession === true || action.kind === AGENT_CALL_KIND || isHookCall(action);
+  const offersSession = hasSessionField(action, state);
   const unlisted = new Set(listValidVotes(approval));
   let payload = action.payload;
 
