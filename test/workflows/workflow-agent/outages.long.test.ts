@@ -153,6 +153,21 @@ describe.concurrent("Mandate's activities", () => {
     expect(await run.effects()).toEqual(['scale']);
   });
 
+  it("don't take parallel actions for duplicates if a check of the turn starts them", async () => {
+    const run = await world.start();
+    const release = run.holdAcceptedProposals();
+    (await run.next()).call(scale(), scale());
+    const { agents } = world.mandate.store;
+    await until('both proposals', async () => (await agents.listAcceptedProposals(run.agentId)).length === 2);
+    await world.mandate.client.workflow.getHandle(run.agentId).signal('goOn');
+    await until('both effects', async () => (await run.effects()).length === 2);
+    release();
+    (await run.next()).finish();
+
+    expect(await run.result()).toMatchObject({ status: 'completed' });
+    expect(await run.effects()).toEqual(['scale', 'scale']);
+  });
+
   it("fail the stage if a restored database doesn't know the turn", async () => {
     const run = await world.start({ stage: { plan: { agent: true } } });
     const planning = await run.next();
