@@ -1,15 +1,16 @@
+import { readAccess } from './access.ts';
 import type { DoneAnswer, LastAnswer, RunAnswer } from './answer.ts';
 import { applyEdits, copyArguments, toArguments } from './arguments.ts';
 import { withdrawQuietly } from './ask.ts';
 import { describe, findKey, isAborted, type Call } from './call.ts';
-import { readAccess } from './connection.ts';
 import { checkEdits } from './edits.ts';
 import { CallError, NothingHappened } from './errors.ts';
 import { stringify } from './json.ts';
 import { describeDuplicate, describeEdits, notDone, TELL_NOT_DONE } from './messages.ts';
 import type { GovernOptions } from './options.ts';
 import { OutageError } from './outage.ts';
-import { fail, finish, leaveForLater, lookUp, report, type FailureOptions, type Finished } from './outcome.ts';
+import { report } from './outcome-report.ts';
+import { fail, finish, leaveForLater, lookUp, type FailureOptions, type Finished } from './outcome.ts';
 import { tryTo, type Fields } from './values.ts';
 import { waitForClaim, type Asking } from './wait.ts';
 import { warn } from './warnings.ts';
@@ -57,7 +58,10 @@ async function ask(asking: Asking): Promise<LastAnswer> {
   try {
     return await waitForClaim(asking);
   } catch (error) {
-    if (error instanceof OutageError) warn(`${asking.call.tool} was not executed: ${error.advice}`);
+    if (error instanceof OutageError) {
+      const mayRun = asking.options.later === true && error.mayHaveArrived;
+      warn(`${asking.call.tool} ${mayRun ? 'is unconfirmed, and may still run' : 'was not executed'}: ${error.advice}`);
+    }
     await withdrawIfAborted(asking);
     throw error;
   }

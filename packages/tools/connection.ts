@@ -1,17 +1,19 @@
+import { readAccess, type Access } from './access.ts';
 import type { Answer } from './answer.ts';
-import { AccessError, invalid, SettingError, TooOldError } from './errors.ts';
+import { TooOldError } from './errors.ts';
 import { toJson } from './json.ts';
-import { CORRECT_OR_TELL } from './messages.ts';
-import { findMissingFeature, findMissingRoute, inferWaitsFor, isAboutRemarks } from './older-servers.ts';
+import { inferWaitsFor, isAboutRemarks } from './older-servers.ts';
 import type { GovernOptions } from './options.ts';
 import { OutageError } from './outage.ts';
-import { field, isObject, sleep, tryTo, unref, type Fields } from './values.ts';
+import { claimOutages, serverOutages } from './recent-outages.ts';
+import { DEFAULT_RETRY_MS, MAX_BODY_BYTES, sendOnce } from './request.ts';
+import { field, settlesWithin, sleep, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
-const MAX_RESULT_BYTES = 15 * 1_024 * 1_024;
 export const RETRY_MS = 500;
-// Any other answer has an id or a message, which tells it from that of another site.
-const BARE_STATUSES: readonly unknown[] = ['listed', 'approved', 'ended', 'not_due', 'released'];
+const SHORT_TRY_MS = 2_000;
+// A timeout that fires a moment early must not start another full wait.
+const TIMER_SLACK_MS = 50;
 
 interface Waiting {
   /** Retries go on until this time, and at least for `retrySeconds`. */
@@ -23,18 +25,14 @@ interface Waiting {
   readonly isClaim?: boolean;
   /** What the model reads if Mandate is unreachable. Default: that the call was not done. */
   readonly outageMessage?: string | undefined;
-}
-
-interface Access {
-  readonly url: string;
-  readonly agentKey: string;
+  /** Called for each try that got no answer, but may have arrived. */
+  readonly onLost?: () => void;
+  /** Gets the answer to a short try, if it arrives after the call has given up. */
+  readonly onLateAnswer?: (answer: Fields) => void;
 }
 
 /** A function is called again for each try. */
 type Body = Fields | (() => Promise<Fields>);
-
-/** The server's answer, or why another try is needed. */
-type Received = { readonly code: number; readonly body: unknown } | { readonly failure: unknown };
 
 /** Sends a call, and prints the warning of its answer. */
 export async function postCall(options: GovernOptions, given: Body, waiting: Waiting = {}): Promise<Answer> {
@@ -58,87 +56,47 @@ function canOmitRemarks({ remarks }: GovernOptions, error: unknown): boolean {
 
 /** Posts to a route below `/api/calls`, and retries while Mandate does not answer. */
 export async function post(options: GovernOptions, path: string, given: Body, waiting: Waiting = {}): Promise<Fields> {
-  const { until = 0, seconds = 0, signal, isClaim = false } = waiting;
+  const { until = 0, seconds = 0, signal, isClaim = false, outageMessage } = waiting;
+  const { retrySeconds } = options;
   const access = readAccess(options);
-  const retryMs = (options.retrySeconds ?? 20) * 1_000;
+  const { url } = access;
+  const retryMs = retrySeconds === undefined ? DEFAULT_RETRY_MS : retrySeconds * 1_000;
+  const sending = { timeoutMs: seconds * 1_000 + Math.max(retryMs, 1_000), signal: isClaim ? undefined : signal };
+  const mayShorten = retrySeconds === undefined && until === 0;
+  const isShort = mayShorten && serverOutages.has(url);
+  let mayHaveArrived = false;
   let giveUpAt: number | undefined;
   for (;;) {
-    const body = await readBody(given);
-    const text = toJson(body, MAX_RESULT_BYTES);
+    const text = toJson(await readBody(given), MAX_BODY_BYTES);
     giveUpAt ??= Math.max(until, Date.now() + retryMs);
-    const timeout = AbortSignal.timeout(Math.ceil(seconds * 1_000 + Math.max(retryMs, 1_000)));
-    const ending = signal === undefined || isClaim ? timeout : AbortSignal.any([signal, timeout]);
-    const received = await send(access, path, text, ending);
-    if ('code' in received) return readAnswer(received.code, received.body, path);
+    try {
+      return await (isShort ? tryBriefly(access, path, text, waiting) : sendOnce(access, path, text, sending));
+    } catch (error) {
+      if (!(error instanceof OutageError)) throw error;
+      mayHaveArrived ||= error.mayHaveArrived;
+      if (error.mayHaveArrived) waiting.onLost?.();
+      signal?.throwIfAborted();
 
-    const isOver = Date.now() >= giveUpAt;
-    const isLastTry = isOver || signal?.aborted === true;
-    // Remarks do not identify the attempt, and an older server would refuse them.
-    if (isClaim && isLastTry) await giveBack(access, JSON.stringify({ ...body, remarks: undefined, unstarted: true }));
-    signal?.throwIfAborted();
-    if (isOver) throw new OutageError(access.url, received.failure, waiting.outageMessage);
+      const isOver = Date.now() + TIMER_SLACK_MS >= giveUpAt;
+      if (isOver && retrySeconds === undefined) serverOutages.add(url);
+      const isClaimUnavailable = mayShorten && isClaim && field(error.cause, 'status') === 503;
+      const givesUp = isOver || isShort || (isClaimUnavailable && claimOutages.has(url));
+      if (givesUp && isClaimUnavailable) claimOutages.add(url);
+      if (givesUp) throw new OutageError(url, error.cause, outageMessage, mayHaveArrived);
+    }
     await sleep(RETRY_MS);
   }
 }
 
+/** Waits only briefly, but gives the request its full time, so that the answer of a slow server ends the outage. */
+async function tryBriefly(access: Access, path: string, text: string, { onLateAnswer }: Waiting): Promise<Fields> {
+  const sent = sendOnce(access, path, text, { timeoutMs: DEFAULT_RETRY_MS, isBackground: true });
+  void sent.catch(() => serverOutages.renew(access.url));
+  if (await settlesWithin(sent, SHORT_TRY_MS)) return sent;
+  void sent.then(onLateAnswer, () => undefined);
+  throw new OutageError(access.url, new Error(`still silent after ${SHORT_TRY_MS / 1_000} seconds`));
+}
+
 async function readBody(given: Body): Promise<Fields> {
   return typeof given === 'function' ? given() : given;
-}
-
-async function send({ url, agentKey }: Access, path: string, text: string, signal: AbortSignal): Promise<Received> {
-  const headers = { authorization: `Bearer ${agentKey}`, 'content-type': 'application/json' };
-  try {
-    const response = await fetch(`${url}/api/calls${path}`, {
-      method: 'POST',
-      headers,
-      body: text,
-      redirect: 'manual',
-      signal,
-    });
-    const answered = await response.text();
-    const body = tryTo((): unknown => JSON.parse(answered));
-    const code = response.status;
-    if (!isTemporary(code)) return { code, body };
-    const reason = field(field(body, 'error'), 'message');
-    return { failure: new Error(typeof reason === 'string' ? `HTTP ${code}: ${reason}` : `HTTP ${code}`) };
-  } catch (failure) {
-    return { failure };
-  }
-}
-
-/** Reports that an attempt without an answer will never start. Retries for eight minutes, unless the process ends. */
-async function giveBack(access: Access, text: string, delayMs = 1_000): Promise<void> {
-  const received = await send(access, '', text, AbortSignal.timeout(1_000));
-  if ('code' in received || delayMs > 256_000) return;
-  unref(setTimeout(() => void giveBack(access, text, delayMs * 2), delayMs));
-}
-
-function isTemporary(code: number): boolean {
-  return code >= 500 || code === 408 || code === 429;
-}
-
-export function readAccess(options: GovernOptions): Access {
-  const env = typeof process === 'undefined' ? {} : process.env;
-  const url = (options.url ?? env['MANDATE_URL'] ?? '').trim().replace(/\/+$/, '');
-  const agentKey = (options.agentKey ?? env['MANDATE_AGENT_KEY'] ?? '').trim();
-  if (!/^https?:/i.test(url) || !URL.canParse(url)) throw new SettingError('MANDATE_URL is not an HTTP address.');
-  if (!/^[!-~]+$/.test(agentKey)) throw new SettingError('MANDATE_AGENT_KEY is not a key.');
-  return { url, agentKey };
-}
-
-function readAnswer(code: number, body: unknown, path: string): Fields {
-  if (code === 200 && isAnswer(body)) return body;
-  const error = field(body, 'error');
-  const reason = field(error, 'message');
-  const foreign = new AccessError(`the answer (HTTP ${code}) is not Mandate's.`, 'Tell the user to check MANDATE_URL.');
-  if (typeof reason !== 'string') throw foreign;
-  if (code === 401 || code === 403) throw new AccessError(reason);
-  const missing = code === 404 ? findMissingRoute(path) : findMissingFeature(error);
-  if (missing !== undefined) throw new TooOldError(missing);
-  throw code === 404 ? foreign : invalid(reason, CORRECT_OR_TELL);
-}
-
-function isAnswer(body: unknown): body is Fields {
-  if (!isObject(body) || typeof body['status'] !== 'string') return false;
-  return typeof (body['id'] ?? body['message']) === 'string' || BARE_STATUSES.includes(body['status']);
 }

@@ -26,6 +26,8 @@ export class CallError extends Error {
   readonly isToolError: boolean;
   /** With `rejected`: what an approver wants changed, if the agent should make a corrected call. */
   declare readonly requestedChanges?: string;
+  /** With `unreachable`: whether Mandate may have received the request. A call with `later` may then still run. */
+  declare readonly mayHaveArrived?: boolean;
 
   constructor(status: CallStatus, message: string, actionId?: string, cause?: unknown, isToolError = false) {
     super(message, cause === undefined ? {} : { cause });
@@ -73,13 +75,19 @@ export class AccessError extends CallError {
   }
 }
 
+/** The address is wrong, or a proxy has lost its route to Mandate. */
+export class ForeignAnswerError extends AccessError {
+  constructor(code: number) {
+    super(`the answer (HTTP ${code}) is not Mandate's.`, 'Tell the user to check MANDATE_URL.');
+  }
+}
+
 /** The address or the agent key is missing or malformed. */
 export class SettingError extends CallError {
   /** The cause and the remedy, for the developer. */
   readonly advice: string;
 
-  constructor(problem: string) {
-    const value = 'the value from: mandate keys create NAME';
+  constructor(problem: string, value = 'the value from: mandate keys create NAME') {
     super('invalid', notDone(problem, `Tell the user to set it to ${value}.`));
     this.advice = `${problem} Set it to ${value}.`;
   }
@@ -108,5 +116,7 @@ export class TemporaryError extends CallError {
 export class LaterError extends CallError {
   constructor(message: string, actionId: string, status: 'waiting' | 'unreachable' = 'waiting') {
     super(status, message, actionId);
+    // The report that schedules the next attempt is resent, so it may yet arrive.
+    if (status === 'unreachable') Object.assign(this, { mayHaveArrived: true });
   }
 }

@@ -5,6 +5,12 @@ export const CORRECT_OR_TELL =
   'Correct the call if it has a mistake. Otherwise tell the user that it could not be done.';
 export const TELL_NOT_DONE = 'Tell the user that it could not be done.';
 export const TELL_NOT_NOW = 'Tell the user that it cannot be done right now.';
+export const UNREACHABLE =
+  'Not done: the service that must permit this call is unavailable. Tell the user to try again later. Do not try it in another way.';
+// The model may be repeating a call that waits for approval.
+export const UNREACHABLE_FOR_LATER = `${UNREACHABLE} If the same was requested earlier, that request may still be carried out.`;
+export const UNCONFIRMED =
+  'Not confirmed. The request may have been received, and may still be carried out. Tell the user that, and to ask again in this conversation later. Do not try it in another way.';
 export const NOT_CANCELLED =
   'Not cancelled: the service that must cancel the call is unavailable, so the call may still run. Tell the user that it is not cancelled and may still happen, and try to cancel it again later.';
 

@@ -1,18 +1,18 @@
 import { CallError } from './errors.ts';
-import { readReason } from './messages.ts';
+import { readReason, UNREACHABLE } from './messages.ts';
 import { field, toText } from './values.ts';
 
 const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
-const FOR_MODEL =
-  'Not done: the service that must permit this call is unavailable. Tell the user to try again later. Do not try it in another way.';
 const CERTIFICATE_CODE = /CERT|SIGNATURE|ISSUER/;
+const UNCONNECTED_CODE = /^(?:ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ERR_SSL_WRONG_VERSION_NUMBER)$/;
 
 /** Mandate has not answered. The message is for the model, which may be talking to a customer. */
 export class OutageError extends CallError {
   /** The cause and the remedy, for the developer. */
   readonly advice: string;
+  override readonly mayHaveArrived: boolean;
 
-  constructor(url: string, cause: unknown, message = FOR_MODEL) {
+  constructor(url: string, cause: unknown, message = UNREACHABLE, mayHaveArrived?: boolean) {
     super('unreachable', message, undefined, cause);
     // `fetch` only says "fetch failed", and keeps the reason in its cause.
     const reason = field(cause, 'cause') ?? cause;
@@ -20,12 +20,18 @@ export class OutageError extends CallError {
     // The error for a host with several addresses has only a code.
     const text = toText(reason) || String(code);
     this.advice = `${new URL(url).origin} does not answer (${text}). To fix it, ${findRemedy(code)}.`;
+    this.mayHaveArrived = mayHaveArrived ?? !hasFailedToConnect(reason);
   }
 }
 
 /** Returns the text of an error for the developer, without the words that are meant for the model. */
 export function explain(error: unknown): string {
   return error instanceof OutageError ? error.advice : readReason(toText(error));
+}
+
+function hasFailedToConnect(reason: unknown): boolean {
+  const code = String(field(reason, 'code'));
+  return field(reason, 'syscall') === 'connect' || UNCONNECTED_CODE.test(code) || CERTIFICATE_CODE.test(code);
 }
 
 function findRemedy(code: unknown): string {

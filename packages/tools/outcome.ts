@@ -2,8 +2,7 @@ import { throwForActivity } from './activity.ts';
 import type { RunAnswer } from './answer.ts';
 import { applyEdits } from './arguments.ts';
 import { isAborted } from './call.ts';
-import { post } from './connection.ts';
-import { CallError, classifyFailure, LaterError, TemporaryError, TooOldError } from './errors.ts';
+import { CallError, classifyFailure, LaterError, TemporaryError } from './errors.ts';
 import { warnAboutContext } from './later/run-context.ts';
 import {
   CORRECT_OR_TELL,
@@ -15,10 +14,9 @@ import {
   describeUnknownOutcome,
   notDone,
 } from './messages.ts';
-import { explain, OutageError } from './outage.ts';
+import { report, requestRetry } from './outcome-report.ts';
 import { field, toText, type Fields } from './values.ts';
 import type { Asking } from './wait.ts';
-import { warnOnce } from './warnings.ts';
 
 // Reports how a claimed call has ended, and tells its caller.
 
@@ -34,8 +32,6 @@ export interface FailureOptions {
   /** Set if the caller gets the tool's own error, and so can't be told that the call will be retried. */
   readonly isPassedOn?: boolean;
 }
-
-type RetryAnswer = 'confirmed' | 'refused' | 'unanswered';
 
 interface Action {
   readonly id: string;
@@ -84,27 +80,12 @@ async function failTemporarily(asking: Asking, action: Action, cause: unknown, i
   const later = runsLater && call.due === undefined ? { session, tool, callId, input, hints } : undefined;
 
   const retry = await requestRetry(asking, action, error, later);
-  // Mandate may have stored the report although no answer arrived, and `runApproved` would then execute the call.
+  // Once Mandate has the report, `runApproved` executes the call.
   if (retry === 'unanswered' && runsLater)
     throw new LaterError(describeUnconfirmedDelay(action.id), action.id, 'unreachable');
   if (retry !== 'confirmed') throw toFinalFailure(action.id, cause);
   if (runsLater) leaveForLater(asking, describeDelay(action.id), action.id);
   throw new TemporaryError(describeTemporaryFailure(error), action.id, cause);
-}
-
-/** Reports a temporary failure, and returns whether Mandate has confirmed another attempt. */
-async function requestRetry(asking: Asking, action: Action, error: string, later?: Fields): Promise<RetryAnswer> {
-  const failed = { outcome: 'failed', error };
-  try {
-    const { retryAt } = await send(asking, action, { ...failed, temporary: true, later });
-    return retryAt === undefined ? 'refused' : 'confirmed';
-  } catch (refusal) {
-    if (refusal instanceof OutageError) return 'unanswered';
-    const reason = refusal instanceof TooOldError ? 'this Mandate is too old. Upgrade it.' : explain(refusal);
-    warnOnce(`temporary failures are treated as final: ${reason}`);
-    await report(asking, action, failed);
-    return 'refused';
-  }
 }
 
 function toFinalFailure(actionId: string, cause: unknown): CallError {
@@ -127,26 +108,4 @@ export async function lookUp(asking: Asking, action: Action, message: string, ca
   }
   if (found === undefined || found === null) throw new CallError('unknown', message, action.id, cause, true);
   return finish(asking, action, found);
-}
-
-/** Never throws: the caller needs the result even if Mandate is away, and then records the outcome as unknown. */
-export async function report(asking: Asking, action: Action, fields: Fields): Promise<void> {
-  try {
-    await send(asking, action, fields);
-  } catch (error) {
-    if (error instanceof OutageError) return;
-    // The outcome matters more than a result that is too large or no JSON.
-    const bare = { attempt: asking.attempt, outcome: fields['outcome'] };
-    await post(asking.options, pathOf(action), bare).catch(() => undefined);
-  }
-}
-
-function send({ options, call, attempt }: Asking, action: Action, fields: Fields): Promise<Fields> {
-  // Only a server that knows `later` accepts this field.
-  const aborted = options.later === true && isAborted(call) ? true : undefined;
-  return post(options, pathOf(action), { attempt, ...fields, aborted });
-}
-
-function pathOf({ id }: Action): string {
-  return `/${encodeURIComponent(id)}/outcome`;
 }

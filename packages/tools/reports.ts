@@ -1,64 +1,60 @@
-import { post, RETRY_MS } from './connection.ts';
+import { readAccess } from './access.ts';
 import { share } from './copies.ts';
+import { toJson } from './json.ts';
 import type { GovernOptions } from './options.ts';
 import { explain } from './outage.ts';
-import { field, unref, type Fields } from './values.ts';
+import { describeLoss, ReportQueue, type Report } from './report-queue.ts';
+import { MAX_BODY_BYTES } from './request.ts';
+import { tryTo, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
-interface Report {
-  readonly options: GovernOptions;
-  /** Missing if the call cannot be described. */
-  readonly body: Promise<Fields | undefined>;
-  readonly giveUpAt: number;
-}
+const WATCHED_CALL = 'a watched call';
 
-const MAX_REPORTS = 10_000;
-// A program that ends waits this long for a server that stays silent.
-const REPORT_SECONDS = 4;
-const reports: Report[] = [];
+const queues = new Map<string, ReportQueue>();
 // Each copy of this package has its own reports, and `flushReports` sends those of all.
 const senders = share('reportSenders', new Set<() => Promise<void>>());
-let sending: Promise<void> | undefined;
-let retry: ReturnType<typeof setTimeout> | undefined;
 
-export function addReport(options: GovernOptions, body: Report['body']): void {
-  if (reports.length >= MAX_REPORTS) return warnUnrecorded(`${MAX_REPORTS} reports are waiting.`);
-  reports.push({ options, body, giveUpAt: Date.now() + (options.retrySeconds ?? 20) * 1_000 });
-  senders.add(startSending);
-  void startSending();
-}
-
-/** Sends the reports of watched calls. Only needed before `process.exit`, or before a serverless function returns. */
+/**
+ * Sends the reports of watched calls, and the outcomes that Mandate hasn't confirmed. Only needed before `process.exit`,
+ * or before a serverless function returns.
+ */
 export async function flushReports(): Promise<void> {
   await Promise.all([...senders].map((send) => send()));
 }
 
-function startSending(): Promise<void> {
-  return (sending ??= Promise.resolve().then(sendReports));
-}
-
-/** Sends the reports in their order, which decides what counts as a repeat. A retry keeps no program running. */
-async function sendReports(): Promise<void> {
-  for (let report = reports[0]; report !== undefined; report = reports[0]) {
-    const { options, giveUpAt } = report;
-    let isAway = false;
-    try {
-      const body = await report.body;
-      const seconds = Math.max(REPORT_SECONDS, options.retrySeconds ?? 0);
-      if (body !== undefined) await post({ ...options, retrySeconds: 0 }, '/watched', body, { seconds });
-    } catch (error) {
-      isAway = field(error, 'status') === 'unreachable';
-      warnUnrecorded(error);
-    }
-    if (!isAway || Date.now() >= giveUpAt) reports.shift();
-    if (!isAway) continue;
-    clearTimeout(retry);
-    if (reports.length > 0) unref((retry = setTimeout(() => void startSending(), RETRY_MS)));
-    break;
+/** `body` is missing if the call can't be described. */
+export function reportWatched(options: GovernOptions, body: Promise<Fields | undefined>): void {
+  try {
+    const access = readAccess(options);
+    const text = body.then((fields) => fields && toJson(fields, MAX_BODY_BYTES)).catch(warnUnrecorded);
+    const { retrySeconds } = options;
+    getQueue(access.url, 'watched').send({ access, path: '/watched', text, subject: WATCHED_CALL, retrySeconds });
+  } catch (error) {
+    warnUnrecorded(error);
   }
-  sending = undefined;
 }
 
-export function warnUnrecorded(reason: unknown): void {
-  warnOnce(`a watched call is not recorded: ${explain(reason)}`);
+/** Keeps sending an outcome, or the news that a tool never started, until Mandate answers. */
+export function resend(report: Report): void {
+  getQueue(report.access.url, 'outcomes').resend(report);
+}
+
+export function warnUnrecorded(reason: unknown): undefined {
+  warnOnce(describeLoss(WATCHED_CALL, explain(reason)));
+}
+
+/** Watched calls have their own queue, so that they can't crowd out outcomes. Their order decides which are repeats. */
+function getQueue(url: string, kind: 'watched' | 'outcomes'): ReportQueue {
+  const known = queues.get(`${kind} ${url}`);
+  if (known !== undefined) return known;
+  // Not every runtime has this event.
+  if (queues.size === 0) tryTo(() => process.once('exit', warnOfUnsent));
+  const queue = new ReportQueue({ isOrdered: kind === 'watched' });
+  queues.set(`${kind} ${url}`, queue);
+  senders.add(() => queue.flush());
+  return queue;
+}
+
+function warnOfUnsent(): void {
+  for (const queue of queues.values()) queue.dropAll('the process ended before Mandate answered.');
 }

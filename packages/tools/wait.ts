@@ -1,11 +1,21 @@
+import { readAccess } from './access.ts';
 import { requireOpenActivity, withActivitySignal } from './activity.ts';
 import type { Answer, LastAnswer, Refusal, RunAnswer, WaitingAnswer } from './answer.ts';
 import type { Call } from './call.ts';
-import { post, postCall, readAccess, RETRY_MS } from './connection.ts';
+import { post, postCall, RETRY_MS } from './connection.ts';
 import { findContext, type Found } from './context.ts';
-import { classifyFailure } from './errors.ts';
-import { CORRECT_OR_TELL, describeTemporaryFailure, notDone } from './messages.ts';
+import { AccessError, classifyFailure } from './errors.ts';
+import { giveBack, giveBackLater } from './give-back.ts';
+import {
+  CORRECT_OR_TELL,
+  describeTemporaryFailure,
+  notDone,
+  UNCONFIRMED,
+  UNREACHABLE,
+  UNREACHABLE_FOR_LATER,
+} from './messages.ts';
 import type { GovernOptions } from './options.ts';
+import { OutageError } from './outage.ts';
 import { sleep, toText, type Fields } from './values.ts';
 import { warn } from './warnings.ts';
 
@@ -34,11 +44,16 @@ interface Wait {
   sentAt: number;
   claimsSent: number;
   announcedId?: string;
+  /** Whether Mandate may have received any of the requests. */
+  mayHaveArrived?: boolean;
+  mayHoldClaim?: boolean;
+  /** Whether the last answer said that a duplicate is running. */
+  awaitsDuplicate?: boolean;
 }
 
 /** Asks until the call has a claim or an outcome, or must stop waiting. */
 export async function waitForClaim(asking: Asking): Promise<LastAnswer> {
-  const { pause, waitSeconds = 300 } = asking.options;
+  const { waitSeconds = 300 } = asking.options;
   const wait: Wait = {
     asking,
     signal: asking.call.signal as AbortSignal | undefined,
@@ -47,6 +62,16 @@ export async function waitForClaim(asking: Asking): Promise<LastAnswer> {
     sentAt: 0,
     claimsSent: 0,
   };
+  try {
+    return await keepAsking(wait);
+  } catch (error) {
+    if (wait.mayHoldClaim) await giveBack(asking);
+    throw explainOutage(wait, error);
+  }
+}
+
+async function keepAsking(wait: Wait): Promise<LastAnswer> {
+  const { pause } = wait.asking.options;
   let answer: Answer | undefined;
   for (let round = 0; ; round += 1) {
     answer = await claim(wait, answer);
@@ -77,9 +102,40 @@ async function claim(wait: Wait, previous: Answer | undefined): Promise<Answer> 
   };
   // Only a call that already waits in this process sits out an outage.
   const outlastsOutage = previous !== undefined && !endsEarly(options);
-  const answer = await postCall(options, toBody, { until: outlastsOutage ? wait.until : 0, signal, isClaim: true });
-  if (answer.id !== undefined) asking.actionId = answer.id;
+  const answer = await postCall(options, toBody, {
+    until: outlastsOutage ? wait.until : 0,
+    signal,
+    isClaim: true,
+    onLost() {
+      wait.mayHaveArrived = true;
+      wait.mayHoldClaim = true;
+    },
+    // The first report that the tool never started may have overtaken this claim.
+    onLateAnswer({ status }) {
+      if (status === 'run') giveBackLater(asking);
+    },
+  });
+  remember(wait, answer);
   return answer;
+}
+
+function remember(wait: Wait, answer: Answer): void {
+  if (answer.id !== undefined) wait.asking.actionId = answer.id;
+  wait.mayHaveArrived = true;
+  wait.mayHoldClaim = answer.status === 'run' || answer.status === 'unknown';
+  wait.awaitsDuplicate = answer.status === 'waiting' && answer.waitsFor === 'call';
+}
+
+/** The model only reads "Not done" if the effect can't happen without another call. */
+function explainOutage({ asking, mayHaveArrived = false, awaitsDuplicate }: Wait, error: unknown): unknown {
+  const { url } = readAccess(asking.options);
+  const isLater = asking.options.later === true;
+  const mayHappen = (isLater && mayHaveArrived) || awaitsDuplicate === true;
+  // A refused retry says nothing about the try whose answer was lost.
+  if (error instanceof AccessError && mayHappen) return new OutageError(url, error, UNCONFIRMED, true);
+  if (!(error instanceof OutageError)) return error;
+  if (mayHappen) return new OutageError(url, error.cause, UNCONFIRMED, true);
+  return new OutageError(url, error.cause, isLater ? UNREACHABLE_FOR_LATER : UNREACHABLE, mayHaveArrived);
 }
 
 /** Waits without an attempt, so that a caller that is aborted or dies while it waits has claimed nothing. */
@@ -92,7 +148,7 @@ async function poll(wait: Wait, waiting: WaitingAnswer): Promise<Answer> {
   const seconds = Math.min(secondsLeft, POLL_SECONDS);
   const body = { ...asking.described, ...wait.found.fields, waitSeconds: seconds, totalWaitSeconds };
   const answer = await postCall(asking.options, body, { until, seconds, signal: withActivitySignal(wait.signal) });
-  if (answer.id !== undefined) asking.actionId = answer.id;
+  remember(wait, answer);
   await requireOpenActivity(answer.id);
   return answer;
 }

@@ -3,7 +3,7 @@ import { findContext, type Found } from './context.ts';
 import { classifyFailure } from './errors.ts';
 import { ABANDONED, isLazy, observe } from './lazy-result.ts';
 import type { GovernOptions } from './options.ts';
-import { addReport, warnUnrecorded } from './reports.ts';
+import { reportWatched, warnUnrecorded } from './reports.ts';
 import { field, isThenable, sleep, toText, type Fields } from './values.ts';
 import { warnOnce } from './warnings.ts';
 
@@ -29,17 +29,14 @@ export async function* watchStream(options: GovernOptions, call: Call, run: Run)
 
 function startWatching(options: GovernOptions, call: Call): { found: Promise<Found>; execute: (run: Run) => unknown } {
   const attempt = crypto.randomUUID();
-  const described = describe(options, call).catch((error: unknown) => {
-    warnUnrecorded(error);
-    return undefined;
-  });
+  const described = describe(options, call).catch(warnUnrecorded);
   const found = findContext(options, call);
   const end = (outcome: Fields): void => {
     const body = Promise.all([described, found]).then(([fields, context]) => {
       if ('cause' in context) warnOnce(`the context of ${call.tool} is missing: ${toText(context.cause)}`);
       return fields && { ...fields, ...context.fields, attempt, ...outcome };
     });
-    addReport(options, body);
+    reportWatched(options, body);
   };
   const endWith = (error: unknown): void =>
     end({ outcome: classifyFailure(options, error) === undefined ? 'unknown' : 'failed', error: toText(error) });

@@ -5,7 +5,7 @@ import type { CallRequest } from '../policy/call/call-request.ts';
 import type { Charge } from '../store/call/budgets.ts';
 import type { Store } from '../store/open.ts';
 import type { OutcomeDeps } from './deps.ts';
-import { withinTime } from './workflow.ts';
+import { withinTime } from './within-time.ts';
 
 // Temporal keeps a copy of each claim as a standalone activity, which no worker executes and the report ends. Its
 // id can be used once, so a claim that a restored database has lost cannot be made again.

@@ -73,9 +73,10 @@ function createApproverCheck(deps: CallDeps): Check {
     const isSame = inputs === last.inputs;
     // A failure lasts until the next look, so that it is logged once.
     if (isSame && performance.now() < last.atMs + LOOK_EVERY_MS) return last.failures;
+    // A change would hide that a restored request is older than its workflow. This also spares the first call the check,
+    // which would fail if Temporal were down by then.
+    await deps.checkRestore?.();
     const open = (await store.toolCalls.listUnclaimed()).filter(({ state }) => followsRules(state));
-    // A change would hide that a restored request is older than its workflow.
-    if (open.length > 0) await deps.checkRestore?.();
     const reader = createRulesReader(deps);
     const checked = new Set<string>();
     const check = async (action: StoredCall): Promise<Changed | undefined> => {

@@ -24,6 +24,7 @@ export class Wait {
   private readonly startMs = performance.now();
   private readonly calledAtMs = Date.now();
   private readAtMs = this.startMs;
+  private openWithinMs: number;
   private startedId: string | undefined;
   private askedId: string | undefined;
   private hasSavedFacts = false;
@@ -32,6 +33,7 @@ export class Wait {
     this.call = call;
     this.deps = deps;
     this.waitMs = call.given.waitSeconds * 1_000;
+    this.openWithinMs = deps.openWithinMs ?? OPEN_WITHIN_MS;
   }
 
   /** Waits until the action may have changed. Returns the answer if the time is up, or if the caller has gone. */
@@ -48,12 +50,12 @@ export class Wait {
     const isPending = status === 'pending';
     if (isPending && ruling !== undefined) await this.refreshFacts(requestId, ruling);
     if (isPending && execution === NO_WORKFLOW && this.startedId !== requestId) {
-      await startWorkflow(deps.client, state);
+      // The request is stored, so it's pending even without Temporal. Workers start its workflow when that is back.
+      await startWorkflow(deps.client, state).catch(() => (this.openWithinMs = 0));
       this.startedId = requestId;
     }
     if (isPending && question !== undefined && this.askedId !== requestId) await this.announce(state);
-    const { openWithinMs = OPEN_WITHIN_MS } = deps;
-    const limitMs = isPending && question === undefined ? Math.max(waitMs, openWithinMs) : waitMs;
+    const limitMs = isPending && question === undefined ? Math.max(waitMs, this.openWithinMs) : waitMs;
     const leftMs = this.startMs + limitMs - performance.now();
     if (leftMs <= 0) return answer;
     const dueMs = status === 'running' ? getDueMs(draft) : (draft.deferred?.untilMs ?? Infinity);

@@ -6,11 +6,10 @@ import type { CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded } from '../policy/call/call-status.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { Changed } from './change.ts';
+import { withinTime } from './within-time.ts';
 
 // Makes the workflow read its request again.
 const GO_ON = 'goOn';
-
-const ANSWER_WITHIN_MS = 20_000;
 
 /** Starts the workflow of an open call, or tells the running one that the call has changed. */
 export async function wakeWorkflow(client: Client, request: CallRequest): Promise<void> {
@@ -53,14 +52,13 @@ export async function notifyWorkflow(client: Client, changed: Changed): Promise<
   // Operators settle a held action through its workflow.
   const isNewlyHeld =
     status === 'approved' && state.draft.restoredFrom !== undefined && changed.execution === NO_WORKFLOW;
-  if (status === 'pending' || isNewlyHeld) await wakeWorkflow(client, state);
-  else if (hasCallEnded(state)) void signalWorkflow(client, state).catch(() => undefined);
+  if (hasCallEnded(state)) void signalWorkflow(client, state).catch(() => undefined);
+  if (status !== 'pending' && !isNewlyHeld) return changed;
+  await wakeWorkflow(client, state).catch((error: unknown) => {
+    // Workers start a missing workflow later.
+    if (changed.execution !== NO_WORKFLOW) throw error;
+  });
   return changed;
-}
-
-/** Limits a request to Temporal, which the SDK would retry for longer than an agent waits. */
-export function withinTime<Result>(client: Client, request: () => Promise<Result>): Promise<Result> {
-  return client.withDeadline(Date.now() + ANSWER_WITHIN_MS, request);
 }
 
 function createStart({ workflowId, draft }: CallRequest): WorkflowOptions & { readonly args: unknown[] } {

@@ -15,6 +15,7 @@ import { toActionError } from '../policy/dispatch/action-error.ts';
 import { RunLifecycle } from '../policy/run/run-lifecycle.ts';
 import { hasOwnWorkflow, type RunRecord } from '../policy/run/record.ts';
 import { NO_ANSWER, type StoredRequest } from '../store/approval/requests.ts';
+import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
@@ -129,11 +130,17 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
     const { draft } = existing.state;
     if (draft?.status === 'executing' || draft?.status === 'needs_reconciliation')
       await startOutcomeLookUp(workflowId, draft.request, workflows);
-    else return await cancelOrphanedRequest(id, existing, status === undefined, store);
+    else if (status !== undefined || !awaitsFirstWorkflow(existing))
+      return await cancelOrphanedRequest(id, existing, status === undefined, store);
   } catch (error) {
     // An error in one workflow must not prevent the cleanup of the others.
     onTrouble(error);
   }
+}
+
+/** A call that was stored while Temporal was down hasn't lost its workflow. `attendCalls` is about to start it. */
+function awaitsFirstWorkflow({ execution, state }: StoredRequest): boolean {
+  return isCall(state) && execution === NO_WORKFLOW && state.draft.restoredFrom === undefined;
 }
 
 /** A terminated request can't tell its run. This comes before its cancellation, so that the next sweep retries it. */

@@ -10,12 +10,21 @@ from typing import cast
 from ._activity import require_open_activity
 from ._answers import Answer, FinalAnswer, RefusedAnswer, RunAnswer, WaitingAnswer
 from ._call import Attempt
-from ._connection import RETRY_SECONDS, Connection, Fields, to_action_path
+from ._connection import RETRY_SECONDS, Claimant, Connection, Fields, to_action_path
 from ._context import LookUp
-from ._errors import CallError, to_reason, to_text
+from ._errors import AccessError, CallError, to_reason, to_text
 from ._older_servers import TooOldError, add_waits_for
 from ._options import Options
-from ._texts import TELL_NOT_DONE, describe_failure, describe_temporary_failure
+from ._outage import to_unreachable
+from ._outcome_report import give_back
+from ._texts import (
+    TELL_NOT_DONE,
+    UNCONFIRMED,
+    UNREACHABLE,
+    UNREACHABLE_FOR_LATER,
+    describe_failure,
+    describe_temporary_failure,
+)
 from ._warnings import warn, warn_once
 
 # Proxies close connections that stay silent for 30 seconds.
@@ -39,9 +48,43 @@ class Wait:
         self.claim_sent_at = 0.0
         self.claims_sent = 0
         self.announced_id: str | None = None
+        # Whether Mandate may have received any of the requests.
+        self.may_have_arrived = False
+        self.may_hold_claim = False
+        # Whether the last answer said that a duplicate is running.
+        self.awaits_duplicate = False
 
     def for_claim(self) -> FinalAnswer:
         """Returns the first answer that is final, or that of the end of the wait."""
+        try:
+            return self._keep_asking()
+        except BaseException as error:
+            if self.may_hold_claim:
+                give_back(self.attempt)
+            self._raise_outage(error)
+            raise
+
+    def on_lost(self) -> None:
+        self.may_have_arrived = self.may_hold_claim = True
+
+    def on_late_answer(self, answer: Fields) -> None:
+        # The first report that the tool never started may have overtaken this claim.
+        if answer["status"] == "run":
+            give_back(self.attempt)
+
+    def _raise_outage(self, error: BaseException) -> None:
+        """The model only reads "Not done" if the effect can't happen without another call."""
+        is_later = self.options.later
+        may_happen = (is_later and self.may_have_arrived) or self.awaits_duplicate
+        if isinstance(error, AccessError) and may_happen:
+            # A refused retry says nothing about the try whose answer was lost.
+            warn_once(to_reason(error))
+            raise to_unreachable(UNCONFIRMED, True) from error
+        if isinstance(error, CallError) and error.status == "unreachable":
+            not_done = UNREACHABLE_FOR_LATER if is_later else UNREACHABLE
+            raise to_unreachable(UNCONFIRMED if may_happen else not_done, self.may_have_arrived) from error.__cause__
+
+    def _keep_asking(self) -> FinalAnswer:
         answer: Answer | None = None
         is_first_round = True
         while not self.attempt.cancelled.is_set():
@@ -80,7 +123,14 @@ class Wait:
             self.claims_sent += 1
             return {**facts, "attempt": self.attempt.id}
 
-        return _send_call(self.attempt, to_fields, retry_until)
+        answer = _send_call(self.attempt, to_fields, retry_until, self)
+        self._remember(answer)
+        return answer
+
+    def _remember(self, answer: Answer) -> None:
+        self.may_have_arrived = True
+        self.may_hold_claim = answer["status"] in ("run", "unknown")
+        self.awaits_duplicate = answer["status"] == "waiting" and answer["waitsFor"] == "call"
 
     def _may_have_lapsed(self, answer: RunAnswer) -> bool:
         """Returns whether the permission may have run out on its way. The same attempt can ask how much is left."""
@@ -120,6 +170,7 @@ class Wait:
         seconds_left = max(0, min(_MAX_WAIT_SECONDS, self.until - time.time()))
         waits = {"waitSeconds": min(_POLL_SECONDS, seconds_left), "totalWaitSeconds": seconds_left}
         answer = _send_call(self.attempt, lambda: {**self.look_up.fields, **waits}, self.until)
+        self._remember(answer)
         require_open_activity(self.attempt.action_id)
         return answer
 
@@ -138,17 +189,21 @@ def ask_once(attempt: Attempt) -> tuple[Answer, BaseException | None]:
     return _send_call(attempt, lambda: facts), look_up.error
 
 
-def _send_call(attempt: Attempt, to_fields: Callable[[], Fields], retry_until: float = 0) -> Answer:
+def _send_call(
+    attempt: Attempt, to_fields: Callable[[], Fields], retry_until: float = 0, claimant: Claimant | None = None
+) -> Answer:
     """Sends the call with further fields, which `to_fields` makes anew for each try."""
     try:
-        found = attempt.connection.post("", lambda: {**attempt.body, **to_fields()}, retry_until, attempt.cancelled)
+        found = attempt.connection.post(
+            "", lambda: {**attempt.body, **to_fields()}, retry_until, attempt.cancelled, claimant=claimant
+        )
     except TooOldError as error:
         is_optional = error.lacks_remarks and attempt.options.remarks is None
         if not is_optional or "remarks" not in attempt.body:
             raise
         warn_once("this Mandate is too old to notice a call that the model repeats in other words. Upgrade it.")
         del attempt.body["remarks"]
-        return _send_call(attempt, to_fields, retry_until)
+        return _send_call(attempt, to_fields, retry_until, claimant)
     answer = cast(Answer, add_waits_for(found))
     attempt.action_id = answer.get("id", attempt.action_id)
     if warning := answer.get("warning"):
@@ -158,7 +213,8 @@ def _send_call(attempt: Attempt, to_fields: Callable[[], Fields], retry_until: f
 
 def withdraw_abandoned(options: Options, action_id: str, session: str, reason: str) -> None:
     """Never raises, because the caller has left, and a request that stays open executes nothing."""
-    impatient = dataclasses.replace(options, retry_seconds=min(options.retry_seconds, _WITHDRAW_SECONDS))
+    seconds = _WITHDRAW_SECONDS if options.retry_seconds is None else min(options.retry_seconds, _WITHDRAW_SECONDS)
+    impatient = dataclasses.replace(options, retry_seconds=seconds)
     try:
         Connection(impatient).post(to_action_path(action_id, "withdraw"), {"session": session, "reason": reason})
     except CallError as error:

@@ -2,48 +2,55 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import functools
 import http.client
 import json
-import os
-import re
-import ssl
 import threading
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Protocol
 
-from ._errors import AccessError, CallError, invalid, to_text
+from ._access import read_key, read_url
+from ._errors import AccessError, CallError, ForeignAnswerError, invalid
 from ._json import encode
 from ._older_servers import find_too_old
 from ._options import Options
+from ._outage import NoAnswerError, claim_outages, explain_failure, server_outages, to_unreachable
 from ._texts import UNREACHABLE, describe_failure, read_reason
+from ._threads import start_thread
 from ._warnings import warn_once
 
 Fields = dict[str, Any]
 
 RETRY_SECONDS = 0.5
-REMEDY = "start Mandate (mandate dev) or check MANDATE_URL"
+DEFAULT_RETRY_SECONDS = 20
+_SHORT_TRY_SECONDS = 2
 _MAX_RESULT_BYTES = 15 * 1024 * 1024
+
+
+class Claimant(Protocol):
+    """The sender of a claim, which must give it back if the answer is lost."""
+
+    def on_lost(self) -> None:
+        """Called for each try that got no answer, but may have arrived."""
+
+    def on_late_answer(self, answer: Fields) -> None:
+        """Gets the answer to a short try, if it arrives after the call has given up."""
 
 
 class Connection:
     """Each operation can be repeated. The methods block."""
 
     def __init__(self, options: Options) -> None:
-        self.url = (options.url or os.environ.get("MANDATE_URL", "")).strip().rstrip("/")
-        self.agent_key = (options.agent_key or os.environ.get("MANDATE_AGENT_KEY", "")).strip()
-        self.retry_seconds = options.retry_seconds
-        self.failure: BaseException | None = None
-        advice = "Set it to the value from: mandate keys create NAME"
-        if not re.fullmatch(r"https?://[!-~]+", self.url, re.IGNORECASE):
-            raise invalid(f"MANDATE_URL is not an HTTP address. {advice}", AccessError)
-        if not re.fullmatch(r"[!-~]+", self.agent_key):
-            raise invalid(f"MANDATE_AGENT_KEY is not a key. {advice}", AccessError)
+        self.url = read_url(options)
+        self.agent_key = read_key(options)
+        self.has_default_wait = options.retry_seconds is None
+        self.retry_seconds = DEFAULT_RETRY_SECONDS if options.retry_seconds is None else options.retry_seconds
 
     def post(
         self,
@@ -52,8 +59,12 @@ class Connection:
         until: float = 0,
         cancelled: threading.Event | None = None,
         outage_message: str = UNREACHABLE,
+        claimant: Claimant | None = None,
     ) -> Fields:
         """Retries until the given time, and at least for retry_seconds. A function makes a body for each try."""
+        may_shorten = self.has_default_wait and not until
+        is_short = may_shorten and self.url in server_outages
+        may_have_arrived = False
         give_up_at = None
         while True:
             body = given() if callable(given) else given
@@ -61,53 +72,68 @@ class Connection:
             if len(data) > _MAX_RESULT_BYTES:
                 raise invalid(f"the result has {len(data)} bytes, and the limit is {_MAX_RESULT_BYTES}.")
             give_up_at = give_up_at or max(until, time.time() + self.retry_seconds)
-            answer = self.send(path, data, body.get("waitSeconds", 0) + max(self.retry_seconds, 1))
-            if answer is not None:
-                return answer
-            if time.time() >= give_up_at or (cancelled and cancelled.is_set()):
-                if not path and "attempt" in body:
-                    self._give_back(encode({**body, "unstarted": True}))
-                explanation = self.explain_failure()
-                warn_once(explanation)
-                cause = ConnectionError(explanation)
-                cause.__cause__ = self.failure
-                raise CallError("unreachable", outage_message) from cause
+            timeout = body.get("waitSeconds", 0) + max(self.retry_seconds, 1)
+            try:
+                return self._try_briefly(path, data, claimant) if is_short else self.send(path, data, timeout)
+            except NoAnswerError as failure:
+                may_have_arrived |= failure.may_have_arrived
+                if claimant and failure.may_have_arrived:
+                    claimant.on_lost()
+
+                is_over = time.time() >= give_up_at
+                if is_over and self.has_default_wait:
+                    server_outages.add(self.url)
+                is_claim_unavailable = may_shorten and claimant is not None and failure.http_status == 503
+                gives_up = is_over or is_short or (is_claim_unavailable and self.url in claim_outages)
+                if gives_up and is_claim_unavailable:
+                    claim_outages.add(self.url)
+                if gives_up or (cancelled and cancelled.is_set()):
+                    warn_once(str(failure))
+                    raise to_unreachable(outage_message, may_have_arrived) from failure
             time.sleep(RETRY_SECONDS)
 
-    def send(self, path: str, data: bytes, timeout: float) -> Fields | None:
-        """Returns None if Mandate does not answer."""
+    def send(self, path: str, data: bytes, timeout: float) -> Fields:
+        """Sends one request. Raises NoAnswerError if another try may succeed."""
+        code, body = self._exchange(path, data, timeout)
+        if code >= 500 or code in (408, 429):
+            failure = explain_failure(self.url, http.client.HTTPException(f"HTTP {code}"))
+            failure.http_status = code
+            raise failure
+        server_outages.end(self.url)
+        answer = _read_answer(code, body, path)
+        if answer["status"] == "run":
+            claim_outages.end(self.url)
+        return answer
+
+    def _exchange(self, path: str, data: bytes, timeout: float) -> tuple[int, bytes]:
         headers = {"Authorization": f"Bearer {self.agent_key}", "Content-Type": "application/json"}
         request = urllib.request.Request(f"{self.url}/api/calls{path}", data, headers)
         try:
             with _open_request(request, timeout) as response:
-                code: int = response.status
-                if code < 500 and code not in (408, 429):
-                    return _read_answer(code, response.read(), path)
-                self.failure = http.client.HTTPException(f"HTTP {code}")
+                return response.status, response.read()
         except urllib.error.URLError as error:
-            self.failure = error.reason if isinstance(error.reason, BaseException) else error
+            failure = explain_failure(self.url, error.reason if isinstance(error.reason, BaseException) else error)
+            # urllib only wraps the errors that occur before the whole request is sent.
+            failure.may_have_arrived = False
         except (OSError, http.client.HTTPException) as error:
-            self.failure = error
-        return None
+            failure = explain_failure(self.url, error)
+        raise failure
 
-    def explain_failure(self) -> str:
-        """Returns why the last request got no answer, for the developer."""
-        remedy = REMEDY
-        if isinstance(self.failure, ssl.SSLCertVerificationError):
-            remedy = "check the server's certificate, or set SSL_CERT_FILE to that of its authority"
-        elif isinstance(self.failure, ssl.SSLError):
-            remedy = "check whether MANDATE_URL must start with http or with https"
-        # An address can hold a password.
-        address = re.sub(r"//[^/]*@", "//", self.url)
-        return f"Mandate does not answer at {address}: {to_text(self.failure)}. To fix it, {remedy}."
+    def _try_briefly(self, path: str, data: bytes, claimant: Claimant | None) -> Fields:
+        """Waits only briefly, but gives the request its full time, so that a slow server's answer ends the outage."""
+        sent = start_thread(self.send, path, data, DEFAULT_RETRY_SECONDS)
+        is_late = not concurrent.futures.wait([sent], _SHORT_TRY_SECONDS).done
 
-    def _give_back(self, data: bytes, delay: int = 1) -> None:
-        """Reports that an attempt without an answer will never start. Retries for eight minutes in the background."""
-        with contextlib.suppress(CallError):
-            if self.send("", data, 1) is None and delay <= 256:
-                timer = threading.Timer(delay, self._give_back, (data, delay * 2))
-                timer.daemon = True
-                timer.start()
+        def on_end(_: object) -> None:
+            if sent.exception():
+                server_outages.renew(self.url)
+            elif is_late and claimant:
+                claimant.on_late_answer(sent.result())
+
+        sent.add_done_callback(on_end)
+        if is_late:
+            raise explain_failure(self.url, TimeoutError(f"still silent after {_SHORT_TRY_SECONDS} seconds"))
+        return sent.result()
 
 
 def to_action_path(action_id: str, operation: str) -> str:
@@ -144,7 +170,7 @@ def _read_answer(code: int, data: bytes, path: str) -> Fields:
             raise invalid(reason, AccessError)
         if code != 404:
             raise CallError("invalid", describe_failure(read_reason(reason)))
-    raise invalid(f"the answer (HTTP {code}) is not Mandate's. Check MANDATE_URL.", AccessError)
+    raise invalid(f"the answer (HTTP {code}) is not Mandate's. Check MANDATE_URL.", ForeignAnswerError)
 
 
 def _is_answer(body: Fields, path: str) -> bool:

@@ -13,6 +13,8 @@ class CallError(Exception):
 
     requested_changes: str | None = None
     """With `rejected`: what an approver wants changed, if the agent should make a corrected call."""
+    may_have_arrived: bool = False
+    """With `unreachable`: whether Mandate may have received the request. A call with `later` may then still run."""
 
     def __init__(self, status: str, message: str, action_id: str | None = None, is_tool_error: bool = False) -> None:
         super().__init__(status, message, action_id)
@@ -43,6 +45,10 @@ class SetupError(CallError):
 
 class AccessError(SetupError):
     """The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call."""
+
+
+class ForeignAnswerError(AccessError):
+    """The address is wrong, or a proxy has lost its route to Mandate."""
 
 
 class NothingHappened(Exception):

@@ -87,7 +87,7 @@ class Options:
     ignore: Iterable[str] | None = None
     raises: bool = False
     timeout_seconds: int = 60
-    retry_seconds: float = 20
+    retry_seconds: float | None = None
     url: str | None = None
     agent_key: str | None = dataclasses.field(default=None, repr=False)
 

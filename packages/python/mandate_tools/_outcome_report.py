@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import Any, Literal
 
 from ._call import Attempt
 from ._connection import Fields, to_action_path
-from ._errors import CallError
-from ._json import to_json
+from ._errors import CallError, to_reason
+from ._json import encode, to_json
 from ._older_servers import TooOldError
+from ._outage import NoAnswerError
+from ._report_queue import Report, describe_loss, describe_resending, is_unanswered
+from ._reports import resend
 from ._stored import to_stored
-from ._warnings import warn_once
+from ._warnings import warn, warn_once
 
 _LATER_FIELDS = ("session", "tool", "callId", "input", "hints")
 
@@ -19,15 +21,15 @@ RetryAnswer = Literal["confirmed", "refused", "unanswered"]
 
 
 def report_outcome(attempt: Attempt, action_id: str, **report: Any) -> None:
-    """The caller needs the result even if Mandate is unreachable, which then records an unknown outcome."""
+    """The caller needs the result even if Mandate is unreachable."""
     try:
         _post_outcome(attempt, action_id, to_json(to_stored(report)))
-    except Exception as error:
-        if isinstance(error, CallError) and error.status == "unreachable":
-            return
+    except Exception:
         # The outcome matters more than a result that is too large or isn't JSON.
-        with contextlib.suppress(CallError):
+        try:
             _post_outcome(attempt, action_id, {"outcome": report["outcome"]})
+        except CallError as error:
+            warn(describe_loss(_name_outcome(action_id, report), to_reason(error)))
 
 
 def report_temporary_failure(attempt: Attempt, action_id: str, error: str, makes_due: bool) -> RetryAnswer:
@@ -36,15 +38,44 @@ def report_temporary_failure(attempt: Attempt, action_id: str, error: str, makes
     if makes_due:
         report["later"] = {name: attempt.body[name] for name in _LATER_FIELDS if name in attempt.body}
     try:
-        return "confirmed" if "retryAt" in _post_outcome(attempt, action_id, report) else "refused"
+        answer = _post_outcome(attempt, action_id, report)
     except CallError as refusal:
-        if refusal.status == "unreachable":
-            return "unanswered"
         if isinstance(refusal, TooOldError):
             warn_once("this Mandate is too old to retry a temporary failure, so the failure is final. Upgrade it.")
         report_outcome(attempt, action_id, outcome="failed", error=error)
         return "refused"
+    if answer is None:
+        return "unanswered"
+    return "confirmed" if "retryAt" in answer else "refused"
 
 
-def _post_outcome(attempt: Attempt, action_id: str, report: Fields) -> Fields:
-    return attempt.connection.post(to_action_path(action_id, "outcome"), {"attempt": attempt.id, **report})
+def give_back(attempt: Attempt) -> None:
+    """Reports that an attempt whose answer was lost never started. Otherwise its outcome would become unknown."""
+    subject = f"the report that {attempt.tool} never started (session {attempt.body['session']})"
+    data = encode({**attempt.body, "attempt": attempt.id, "unstarted": True})
+    try:
+        # The process may end right after the call, so the first try is awaited.
+        attempt.connection.send("", data, 1)
+    except (CallError, NoAnswerError) as error:
+        if is_unanswered(error):
+            resend(Report(attempt.connection, "", data, subject))
+
+
+def _post_outcome(attempt: Attempt, action_id: str, report: Fields) -> Fields | None:
+    """Returns None, and continues in the background, if Mandate doesn't answer."""
+    path, body = to_action_path(action_id, "outcome"), {"attempt": attempt.id, **report}
+    try:
+        return attempt.connection.post(path, body)
+    except CallError as error:
+        if not is_unanswered(error):
+            raise
+        subject = _name_outcome(action_id, report)
+        bare_data = encode({"attempt": attempt.id, "outcome": report["outcome"]})
+        warn(describe_resending(subject, error))
+        resend(Report(attempt.connection, path, encode(body), subject, bare_data))
+        return None
+
+
+def _name_outcome(action_id: str, report: Fields) -> str:
+    """Includes the outcome, so that an operator can reconcile a lost one from the log."""
+    return f"the outcome of action {action_id} ({report['outcome']})"

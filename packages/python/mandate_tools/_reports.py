@@ -1,97 +1,64 @@
-"""Sends the reports of watched calls in the background."""
+"""The reports that are sent in the background."""
 
 from __future__ import annotations
 
-import collections
+import atexit
 import os
-import threading
-import time
 
-from ._connection import RETRY_SECONDS, Connection, Fields
+from ._connection import Connection, Fields
 from ._context import LookUp
-from ._errors import to_text
+from ._errors import to_reason
 from ._json import encode
-from ._texts import read_reason
-from ._warnings import warn_once
+from ._report_queue import Report, ReportQueue, describe_loss
+from ._warnings import warn, warn_once
 
-_MAX_REPORTS = 10_000
-# A program that ends waits this long for a server that stays silent.
-_REPORT_SECONDS = 5
+_WATCHED_CALL = "a watched call"
+
+_queues: dict[tuple[str, bool], ReportQueue] = {}
 
 
 def flush_reports() -> None:
-    """Sends the reports of watched calls. Only needed before os._exit, or before a serverless function returns."""
-    report_queue.flush()
+    """Sends the reports of watched calls, and the outcomes that Mandate hasn't confirmed.
+
+    Only needed before os._exit, or before a serverless function returns.
+    """
+    for queue in list(_queues.values()):
+        queue.flush()
 
 
-def warn_unrecorded(reason: object) -> None:
-    warn_once(f"a watched call is not recorded: {read_reason(to_text(reason))}")
+def report_watched(connection: Connection, body: Fields, look_up: LookUp) -> None:
+    try:
+        report = Report(connection, "/watched", encode(body), _WATCHED_CALL, look_up=look_up)
+        _get_queue(connection.url, is_watched=True).send(report)
+    except Exception as error:
+        warn_unrecorded(error)
 
 
-class _ReportQueue:
-    """Keeps the order of the reports, which decides what counts as a repeat."""
-
-    def __init__(self) -> None:
-        self.waiting: collections.deque[tuple[Connection, Fields, LookUp, float]] = collections.deque()
-        self.lock = threading.Lock()
-        self.thread: threading.Thread | None = None
-        self.is_flushing = False
-        self.ended_at: float | None = None
-
-    def add(self, connection: Connection, body: Fields, look_up: LookUp) -> None:
-        with self.lock:
-            if len(self.waiting) >= _MAX_REPORTS:
-                raise RuntimeError(f"{_MAX_REPORTS} reports are waiting.")
-            self.waiting.append((connection, body, look_up, time.monotonic() + connection.retry_seconds))
-            if self.thread is None:
-                # No daemon, so that a short program's reports arrive.
-                thread = threading.Thread(target=self._send_all, name="mandate-reports", daemon=False)
-                thread.start()
-                self.thread = thread
-
-    def flush(self) -> None:
-        thread, self.is_flushing = self.thread, True
-        if thread:
-            thread.join()
-        self.is_flushing = False
-
-    def _is_overdue(self) -> bool:
-        """Returns whether the program has ended more than a second ago."""
-        if self.ended_at is None and not threading.main_thread().is_alive():
-            self.ended_at = time.monotonic()
-        return self.ended_at is not None and time.monotonic() > self.ended_at + 1
-
-    def _send_all(self) -> None:
-        is_away = False
-        while True:
-            with self.lock:
-                if not self.waiting or (is_away and (self.is_flushing or not threading.main_thread().is_alive())):
-                    self.thread = None
-                    return
-                connection, body, look_up, give_up_at = self.waiting[0]
-            is_away = not self._send(connection, body, look_up)
-            if not is_away or time.monotonic() >= give_up_at:
-                self.waiting.popleft()
-            if is_away and self.waiting:
-                time.sleep(RETRY_SECONDS)
-
-    def _send(self, connection: Connection, body: Fields, look_up: LookUp) -> bool:
-        """Returns False if Mandate does not answer."""
-        try:
-            data = encode({**body, **look_up.wait(self._is_overdue)})
-            if look_up.error:
-                warn_once(look_up.explain())
-            # A longer patience than the default is meant for a slow server.
-            seconds = connection.retry_seconds if connection.retry_seconds > 20 else _REPORT_SECONDS
-            if connection.send("/watched", data, seconds) is None:
-                warn_unrecorded(connection.explain_failure())
-                return False
-        except Exception as error:
-            warn_unrecorded(error)
-        return True
+def resend(report: Report) -> None:
+    """Keeps sending an outcome, or the news that a tool never started, until Mandate answers."""
+    try:
+        _get_queue(report.connection.url, is_watched=False).resend(report)
+    except RuntimeError as error:
+        # An interpreter that is shutting down starts no thread.
+        warn(describe_loss(report.subject, to_reason(error)))
 
 
-report_queue = _ReportQueue()
+def warn_unrecorded(error: BaseException) -> None:
+    warn_once(describe_loss(_WATCHED_CALL, to_reason(error)))
+
+
+def _get_queue(url: str, is_watched: bool) -> ReportQueue:
+    """Watched calls have their own queue, so that they can't crowd out outcomes. Their order decides what repeats."""
+    key = (url, is_watched)
+    return _queues.get(key) or _queues.setdefault(key, ReportQueue(is_ordered=is_watched))
+
+
+def _warn_of_unsent() -> None:
+    for queue in list(_queues.values()):
+        queue.warn_of_unsent()
+
+
+atexit.register(_warn_of_unsent)
 if hasattr(os, "register_at_fork"):
-    # A child has neither the thread nor the duty to send its parent's reports.
-    os.register_at_fork(after_in_child=report_queue.__init__)
+    # A child has neither the threads nor the duty to send its parent's reports.
+    os.register_at_fork(after_in_child=_queues.clear)

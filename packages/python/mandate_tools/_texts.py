@@ -14,6 +14,12 @@ UNREACHABLE = (
     f"{NOT_DONE}the service that must permit this call is unavailable. Tell the user to try again later. Do not try it "
     "in another way."
 )
+# The model may be repeating a call that waits for approval.
+UNREACHABLE_FOR_LATER = f"{UNREACHABLE} If the same was requested earlier, that request may still be carried out."
+UNCONFIRMED = (
+    "Not confirmed. The request may have been received, and may still be carried out. Tell the user that, and to ask "
+    "again in this conversation later. Do not try it in another way."
+)
 NOT_CANCELLED = (
     "Not cancelled: the service that must cancel the call is unavailable, so the call may still run. Tell the user "
     "that it is not cancelled and may still happen, and try to cancel it again later."

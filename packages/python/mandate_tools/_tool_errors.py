@@ -27,8 +27,10 @@ def report_tool_error(
         makes_due = is_delayed and attempt.call.due is None
         retry = report_temporary_failure(attempt, action_id, text, makes_due)
         if retry == "unanswered" and is_delayed:
-            # Mandate may have stored the report although no answer arrived, and `run_approved` would then run the call.
-            return LaterError("unreachable", describe_unconfirmed_delay(action_id), action_id)
+            # Once Mandate has the report, `run_approved` runs the call.
+            unconfirmed = LaterError("unreachable", describe_unconfirmed_delay(action_id), action_id)
+            unconfirmed.may_have_arrived = True
+            return unconfirmed
         if retry != "confirmed":
             return CallError("failed", describe_failure(text), action_id, is_tool_error=True)
         if is_delayed:

@@ -14,7 +14,7 @@ from ._context import LookUp
 from ._errors import to_text
 from ._options import Options
 from ._pending import follow, is_pending
-from ._reports import report_queue, warn_unrecorded
+from ._reports import report_watched, warn_unrecorded
 
 # Facts that are at hand are read before the tool changes them. A slower look-up runs beside the tool.
 _HEAD_START_SECONDS = 0.005
@@ -72,7 +72,4 @@ class _Watch:
         if error is not None:
             had_no_effect = attempt.options.classify_error(error) is not None
             outcome = {"outcome": "failed" if had_no_effect else "unknown", "error": to_text(error)}
-        try:
-            report_queue.add(attempt.connection, {**attempt.body, "attempt": attempt.id, **outcome}, self.look_up)
-        except RuntimeError as cause:
-            warn_unrecorded(cause)
+        report_watched(attempt.connection, {**attempt.body, "attempt": attempt.id, **outcome}, self.look_up)

@@ -30,7 +30,7 @@ const REVIEWS: Readonly<Record<EarlierCall | 'first', string>> = {
   rejected: `Pending review. Nothing has been done. A person declined the same call earlier in this conversation, and may decline it again. Tell the user only that it is under review again, ${PROMISE_NOTHING}`,
 };
 
-const NO_WORKER = `Pending review. Nothing has been done yet, and nobody can review this until a worker of Mandate is running. Tell the user only that it is waiting for a review, ${PROMISE_NOTHING}`;
+const NO_WORKER = `Pending review. Nothing has been done yet, and nobody can review this until a worker of Mandate is running and connected. Tell the user only that it is waiting for a review, ${PROMISE_NOTHING}`;
 
 interface Waiting {
   readonly id: string;

@@ -162,7 +162,7 @@ def _refuse(error: CallError, call: ActivityCall, options: PluginOptions) -> str
 
 
 class _PatientConnection(Connection):
-    def send(self, path: str, data: bytes, timeout: float) -> Fields | None:
+    def send(self, path: str, data: bytes, timeout: float) -> Fields:
         return super().send(path, data, timeout + _ANSWER_SECONDS)
 
 

@@ -1,0 +1,55 @@
+"""Reads Mandate's address and the agent key, from the options or the environment."""
+
+from __future__ import annotations
+
+import codecs
+import os
+import re
+from pathlib import Path
+
+from ._errors import AccessError, CallError, invalid
+from ._options import Options
+
+_KEY = re.compile(r"[!-~]+")
+_KEY_FILE = "MANDATE_AGENT_KEY_FILE"
+_PATH_OF_KEY = "the path of a file that contains only the key"
+
+
+def read_url(options: Options) -> str:
+    url = (options.url or os.environ.get("MANDATE_URL", "")).strip().rstrip("/")
+    if not url:
+        raise _refuse("MANDATE_URL isn't set.")
+    if not re.fullmatch(r"https?://[!-~]+", url, re.IGNORECASE):
+        raise _refuse("MANDATE_URL is not an HTTP address.")
+    return url
+
+
+def read_key(options: Options) -> str:
+    key = (options.agent_key or os.environ.get("MANDATE_AGENT_KEY", "")).strip()
+    if _KEY.fullmatch(key):
+        return key
+    if key:
+        raise _refuse("MANDATE_AGENT_KEY is not a key.")
+    file = os.environ.get(_KEY_FILE)
+    if not file:
+        raise _refuse("MANDATE_AGENT_KEY isn't set.")
+
+    stored = _read_key_file(file).strip()
+    if not _KEY.fullmatch(stored):
+        raise _refuse(f"{_KEY_FILE} names a file that doesn't contain a key.", _PATH_OF_KEY)
+    return stored
+
+
+def _read_key_file(file: str) -> str:
+    """Reads the file each time, so that a rotated key needs no restart."""
+    try:
+        data = Path(file).read_bytes()
+    except OSError as error:
+        # The error's message quotes the path, which may be a key in the wrong variable.
+        raise _refuse(f"{_KEY_FILE} names a file that can't be read ({error.strerror}).", _PATH_OF_KEY) from None
+    # Windows PowerShell's `>` writes UTF-16.
+    return data.decode("utf-16" if data.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig", "replace")
+
+
+def _refuse(problem: str, value: str = "the value from: mandate keys create NAME") -> CallError:
+    return invalid(f"{problem} Set it to {value}", AccessError)

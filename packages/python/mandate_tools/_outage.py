@@ -1,0 +1,66 @@
+"""Requests that Mandate hasn't answered."""
+
+from __future__ import annotations
+
+import re
+import ssl
+import time
+
+from ._errors import CallError, to_text
+
+REMEDY = "start Mandate (mandate dev) or check MANDATE_URL"
+# After a quiet minute, the next call gets its full time again.
+_REMEMBER_SECONDS = 60
+
+
+class NoAnswerError(ConnectionError):
+    """One try has failed, and another may succeed. The message is for the developer."""
+
+    may_have_arrived = True
+    http_status: int | None = None
+
+
+def explain_failure(url: str, cause: BaseException) -> NoAnswerError:
+    remedy = REMEDY
+    if isinstance(cause, ssl.SSLCertVerificationError):
+        remedy = "check the server's certificate, or set SSL_CERT_FILE to that of its authority"
+    elif isinstance(cause, ssl.SSLError):
+        remedy = "check whether MANDATE_URL must start with http or with https"
+    # An address can hold a password.
+    address = re.sub(r"//[^/]*@", "//", url)
+    failure = NoAnswerError(f"Mandate does not answer at {address}: {to_text(cause)}. To fix it, {remedy}.")
+    failure.__cause__ = cause
+    return failure
+
+
+def to_unreachable(message: str, may_have_arrived: bool) -> CallError:
+    error = CallError("unreachable", message)
+    error.may_have_arrived = may_have_arrived
+    return error
+
+
+class _RecentOutages:
+    """The servers that have recently let a call wait for its full time."""
+
+    def __init__(self) -> None:
+        self.seen_at: dict[str, float] = {}
+
+    def __contains__(self, url: str) -> bool:
+        return time.monotonic() - self.seen_at.get(url, float("-inf")) < _REMEMBER_SECONDS
+
+    def add(self, url: str) -> None:
+        self.seen_at[url] = time.monotonic()
+
+    def renew(self, url: str) -> None:
+        """Does nothing if the server has answered in the meantime."""
+        if url in self.seen_at:
+            self.add(url)
+
+    def end(self, url: str) -> None:
+        self.seen_at.pop(url, None)
+
+
+# Any answer ends these.
+server_outages = _RecentOutages()
+# Only the permission to run a tool ends these. Without Temporal, Mandate still answers everything else.
+claim_outages = _RecentOutages()
