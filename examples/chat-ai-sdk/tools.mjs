@@ -43,7 +43,7 @@ function withStatus(governedTool) {
 function createWithdrawTool(chatId) {
   return tool({
     description: 'Withdraws a waiting refund. To correct a refund, withdraw it and read the result first.',
-    inputSchema: z.object({ id: z.string().describe('The ID at the end of the result of the refund') }),
+    inputSchema: z.object({ id: z.string().describe('The ID of the waiting call') }),
     async execute({ id }) {
       // The session never comes from the model, so it can't reach another customer's request.
       const { message } = await withdraw({ session: chatId, actionId: id, reason: 'The customer took it back.' });

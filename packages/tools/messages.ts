@@ -53,7 +53,7 @@ export function describeUnknownOutcome(error: string, actionId: string): string 
 }
 
 export function describeDuplicate(time: string): string {
-  return `Already done: the same call was completed at ${time}. It was not done a second time, and this is its earlier result. Tell the user that it has already been done, unless that result says otherwise.`;
+  return `Already ran: the same call ran at ${time}. It was not run a second time, and this is its earlier result. Tell the user what that result says.`;
 }
 
 export function describeEdits(edits: object | undefined): string | undefined {

@@ -6,7 +6,7 @@ import { createEmptyChanges, type Fact } from '../policy/approval/request-state.
 import { findChanges, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, hasCallEnded, hasStarted, isReplaceable } from '../policy/call/call-status.ts';
 import type { LaterCall } from '../policy/call/later-call.ts';
-import { explainWithdrawal } from '../policy/call/model-messages.ts';
+import { explainUnknownId, explainWithdrawal } from '../policy/call/model-messages.ts';
 import { hasLeft, isOwner, isShared, listWaiters } from '../policy/call/waiters.ts';
 import { toActionError } from '../policy/dispatch/action-error.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
@@ -76,9 +76,8 @@ export async function withdrawWaiting(
     ? listAffected(owner, deps.store)
     : findNamed(owner, actionId, deps.store));
   if (calls === undefined) {
-    const message =
-      'this conversation has no call with that ID. Check the ID, or tell the user that nothing was cancelled.';
-    return { status: 'refused', message };
+    const open = await listWaiting(owner, deps.store);
+    return { status: 'refused', message: explainUnknownId(open.calls) };
   }
   const results: WithdrawnCalls = { withdrawn: [], tooLate: [], continuing: [] };
   // Withdrawing the first call would let a poller start the second.

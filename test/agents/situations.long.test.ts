@@ -268,7 +268,7 @@ it.each(TYPESCRIPT_HOSTS)("%s can call a governed plain function with the framew
 it.each(HOSTS)('%s answers a repeat with the result and a note', async (host) => {
   const { bare, governed } = await endingsOf(host);
 
-  expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('Already done')] });
+  expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('Already ran')] });
 });
 
 it.each(selectHosts(['openai']))("%s lets a guardrail read the members of a duplicate's result", async (host) => {
@@ -280,7 +280,7 @@ it.each(selectHosts(['openai']))("%s lets a guardrail read the members of a dupl
 it.each(selectHosts(['langgraph', 'mastra']))("%s keeps both a duplicate's attachment and its note", async (host) => {
   const { bare, governed } = await endingsOf(host);
 
-  expect(governed.attachment).toMatchObject({ inputs: ONCE, told: [bare.attachment.told[0], saying('Already done')] });
+  expect(governed.attachment).toMatchObject({ inputs: ONCE, told: [bare.attachment.told[0], saying('Already ran')] });
   expect(governed.attachment.artifact).toEqual(bare.attachment.artifact);
 });
 
@@ -346,7 +346,7 @@ it.each(selectHosts(['openai', 'langgraph', 'claude', ...PYTHON_HOSTS]))(
   async (host) => {
     const { bare, governed } = await endingsOf(host);
 
-    expect(governed.parts.told).toEqual([bare.parts.told[0], saying('Already done')]);
+    expect(governed.parts.told).toEqual([bare.parts.told[0], saying('Already ran')]);
     expect(governed.parts.told[1]).not.toContain('note');
   },
 );

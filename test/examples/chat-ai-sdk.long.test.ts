@@ -49,6 +49,7 @@ let bankPort: number;
 let chatPath: string;
 let script: Step[];
 let paid: number[];
+let instructions = '';
 
 const bank = createServer((request, response) => {
   void json(request).then((body) => {
@@ -73,6 +74,7 @@ beforeAll(async () => {
   world = await CallWorld.start({ rules: readFileSync(join(EXAMPLE, 'mandate.rules.yaml'), 'utf8') });
   model = await startModel((_, request) => {
     const { messages } = JSON.parse(request) as { messages: { content: string }[] };
+    instructions = messages[0]?.content ?? '';
     const step = script.shift() ?? say('An unexpected turn.');
     return step(messages.at(-1)?.content ?? '');
   });
@@ -168,7 +170,8 @@ it('pays only the corrected amount, and streams a waiting call as a result', asy
   expect(stream).toMatch(/"type":"tool-output-available".*"output":\{"status":"waiting"/);
   const [, first = ''] = /\(request ([^)]+)\)/.exec(model.results().join('')) ?? [];
 
-  await send('I meant 90.', withdrawRequest(first), refund(90), say('Corrected.'));
+  const withdrawListed = () => withdrawRequest(/"id":"(.*?)"/.exec(instructions)?.[1] ?? '')();
+  await send('I meant 90.', withdrawListed, refund(90), say('Corrected.'));
   await readTranscript(5);
   script.push(say('Paid.'));
   await approve((await waitForCall('pending')).actionId);

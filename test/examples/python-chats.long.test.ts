@@ -182,7 +182,8 @@ describe.each([
     const requestId = await askForRefund('A-8');
 
     expect(await askToWithdraw('')).toContain('Nothing was withdrawn');
-    expect(await askToWithdraw('no-such-request')).toContain('may still be open');
+    expect(await askToWithdraw('no-such-request')).toContain(`(ID ${requestId})`);
+    expect(/Waiting calls \(.*?\]/.exec(model.body)?.[0]).toContain(requestId);
     expect(await isInInbox(requestId)).toBe(true);
 
     await askToWithdraw(requestId);

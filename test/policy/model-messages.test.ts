@@ -24,7 +24,7 @@ describe.each([true, false])('the answer to a call (later: %s)', (isLater) => {
   it.each([
     ['Pending review. Nothing has been done yet.', read(PENDING)],
     ['Pending review. Nothing has been done yet, and nobody', read(anAction('pending'))],
-    ['Already done:', read(PENDING, { earlier: 'done' })],
+    ['Already ran:', read(PENDING, { earlier: 'done' })],
     ['In progress: the same call was started earlier', read(PENDING, { earlier: 'running' })],
     ['Outcome unknown: the same call', read(PENDING, { earlier: 'unknown' })],
     ['Still pending.', read(PENDING, { earlier: 'open' })],
@@ -34,7 +34,7 @@ describe.each([true, false])('the answer to a call (later: %s)', (isLater) => {
     ["Outcome unknown: Mandate's database", read(anAction('approved', undefined, { ...DEFERRED, restoredFrom: 'x' }))],
     ['In progress: the same call is already running', read(anAction('executing'))],
     ['Outcome unknown.', read(anAction('needs_reconciliation'))],
-    ['Already done: this call', read(anAction('completed'))],
+    ['Already ran: this call', read(anAction('completed'))],
     ['Not done: The bank is closed. You may', read(anAction('completed_with_error'))],
     ['Not done: The bank is closed. Tell the user that it was declined', read(anAction('rejected', 'rejected'))],
     ['Not done: The bank is closed. Tell the user that it could not', read(anAction('expired'))],
@@ -69,7 +69,7 @@ describe('the outcome of a call with later', () => {
   it('does not let a rejected duplicate sound as if the first call had been declined', () => {
     const duplicate = anAction('rejected', 'rejected', { call: { earlier: 'done' } });
 
-    expect(toLaterOutcome(later, duplicate, 'rejected').message).toContain('The earlier one was completed.');
+    expect(toLaterOutcome(later, duplicate, 'rejected').message).toContain('The earlier one has run.');
   });
 });
 

@@ -59,7 +59,7 @@ describe('equal calls', () => {
     for (const seat of ['12A', '14C', '12A'])
       notes.push((await runCall({ tool: 'ping', input: { seat } }, () => seat, options)).note);
 
-    expect(notes).toEqual([undefined, undefined, expect.stringMatching(/Already done.*may have replaced/)]);
+    expect(notes).toEqual([undefined, undefined, expect.stringMatching(/Already ran.*may have replaced/)]);
     expect(warnings).toEqual([expect.stringContaining('repeatable')]);
   });
 

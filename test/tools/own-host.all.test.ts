@@ -38,7 +38,7 @@ it('lets an adapter pause, and then run the approved call once', async () => {
   expect(await runCall(call, pay, options)).toEqual({ result: 200, note: expect.stringContaining('approver changed') });
   expect(await runCall(call, pay, options)).toEqual({
     result: 200,
-    note: expect.stringMatching(/^Already done.*unless that result says otherwise/),
+    note: expect.stringMatching(/^Already ran.*what that result says/),
   });
   expect(pay).toHaveBeenCalledOnce();
 });

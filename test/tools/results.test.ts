@@ -119,7 +119,7 @@ describe("an outcome's message", () => {
 });
 
 describe('a result with a note', () => {
-  const note = 'Already done.';
+  const note = 'Already ran.';
 
   it('keeps its own members, except for those named note and result', () => {
     const result = { status: 'paid', note: 'mine', result: 1 };

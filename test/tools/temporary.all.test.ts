@@ -100,7 +100,11 @@ describe('a temporary failure with later', () => {
       isToolError: false,
       message: `Delayed. Nothing has been done yet, because of a temporary failure. It will be tried again automatically. Tell the user only that it is delayed, and promise nothing until you are told the result. Do not repeat the call. (action ${error.actionId})`,
     });
-    expect(await runToEnd(refund)).toMatchObject([{ status: 'done', callId: 'call-1', result: 'paid' }]);
+    const outcomes = await runToEnd(refund);
+    expect(outcomes).toMatchObject([
+      { status: 'done', callId: 'call-1', result: 'paid', firstActionId: error.actionId },
+    ]);
+    expect(outcomes[0]?.actionId).not.toBe(error.actionId);
     expect(spy.mock.calls).toEqual([[input], [input]]);
   });
 

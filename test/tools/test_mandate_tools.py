@@ -120,7 +120,7 @@ class Govern(Case):
     def test_a_model_reads_notes_and_refusals(self):
         ping = governed(raises=False)(self.tool)
         ping()
-        self.assertIn("Already done", ping()["note"])
+        self.assertIn("Already ran", ping()["note"])
         self.assertIn("Denied by rule", governed(name="refund", raises=False)(lambda amount: 1)(9000))
 
     def test_a_duplicate_keeps_the_members_of_its_result(self):
@@ -128,12 +128,12 @@ class Govern(Case):
         ping = governed(raises=False)(lambda: result)
         ping()
         self.assertEqual(ping(), {"note": mock.ANY, "status": "paid", "result": result})
-        self.assertIn("Already done", ping()["note"])
+        self.assertIn("Already ran", ping()["note"])
 
     def test_the_note_on_a_duplicate_defers_to_the_earlier_result(self):
         ping = governed(raises=False)(lambda: {"status": "rejected"})
         ping()
-        self.assertIn("already been done, unless that result says otherwise.", ping()["note"])
+        self.assertIn("already been done, what that result says.", ping()["note"])
 
     def test_a_session_function_that_needs_a_missing_context_is_a_setup_error(self):
         for session in [lambda ctx: ctx.state["chat_id"], lambda ctx: ctx["chat_id"]]:
@@ -220,7 +220,7 @@ class Govern(Case):
         self.assertEqual([must_wait(small, **options), asyncio.run(must_wait_async(large, **options))], [False, True])
         first, second = run_call(small, self.tool, **options), asyncio.run(run_call_async(small, execute, **options))
         self.assertEqual((first.note, second.result, self.runs), (None, {"runs": 1}, [{"amount": 5}]))
-        self.assertIn("Already done", second.note)
+        self.assertIn("Already ran", second.note)
 
     def test_an_unknown_option_and_an_unknown_tool_are_refused(self):
         self.assertRaisesRegex(TypeError, "the option keys is unknown", governed, keys=str)

@@ -69,6 +69,15 @@ describe('withdraw', () => {
     expect(await withdraw({ ...inChat(), actionId })).toMatchObject({ withdrawn: [], tooLate: [{ actionId }] });
   });
 
+  it("lists the waiting calls of the session, and no other's, if the model has guessed an ID", async () => {
+    const actionId = await idOf(aRefund().refund({ amount: 900 }));
+    const guess = async (session?: string) =>
+      (await errorOf(withdraw({ ...inChat(session), actionId: 'A-1' }))).message;
+
+    expect(await guess()).toContain(`the call refund {"amount":900} (ID ${actionId})`);
+    expect(await guess('other')).toContain('no call is waiting');
+  });
+
   it('refuses the call of another session', async () => {
     const actionId = await idOf(aRefund().refund({ amount: 900 }));
 

@@ -78,11 +78,14 @@ class LookUp:
             raise ValueError(f"it has {size} bytes, and the limit is {_MAX_CONTEXT_BYTES}. {advice}")
         self.future.set_result(found)
 
+    def has_ended(self) -> bool:
+        return self.attempt.options.context is None or self.future.done() or time.monotonic() >= self.give_up_at
+
     def wait(self, must_stop: Callable[[], bool]) -> Fields:
         """Returns the fields that the look-up adds to a call."""
         if self.attempt.options.context is None or self.fields:
             return self.fields
-        while not self.future.done() and time.monotonic() < self.give_up_at and not must_stop():
+        while not self.has_ended() and not must_stop():
             concurrent.futures.wait([self.future], 0.05)
         late = TimeoutError(f"its look-up has not ended in time (at most {_CONTEXT_SECONDS} seconds).")
         found = self.future.result() if self.future.done() else late

@@ -42,6 +42,8 @@ class LaterOutcome:
     """With `failed`: whether the call was withdrawn."""
     requested_changes: str | None = None
     """With `rejected`: what an approver wants changed, if the agent should make a corrected call."""
+    first_action_id: str | None = None
+    """The ID that the caller was given. `action_id` differs from it after a temporary failure or a new request."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,6 +78,7 @@ def read_outcome(fields: dict[str, Any], own_result: Any, result_text: str) -> L
         error=fields.get("error"),
         is_withdrawn=fields.get("isWithdrawn", False),
         requested_changes=fields.get("requestedChanges"),
+        first_action_id=fields.get("firstActionId"),
     )
 
 

@@ -99,7 +99,7 @@ class ReportQueue:
     def _add(self, report: Report) -> None:
         if len(self.reports) >= _MAX_REPORTS:
             return self._warn(describe_loss(report.subject, f"{_MAX_REPORTS} reports are already waiting."))
-        if self.size + len(report.data) > _MAX_BYTES:
+        if self.size + len(report.data) > _MAX_BYTES and report.data != report.bare_data:
             reason = f"the waiting reports would exceed {_MAX_BYTES // 1024**2} MB."
             if report.bare_data is None:
                 return self._warn(describe_loss(report.subject, reason))
@@ -169,21 +169,26 @@ class ReportQueue:
             if not self.is_ordered:
                 # One report that always fails must not hold up the others.
                 self.reports.rotate(-1)
-            self._drop_expired()
+            self._sift()
             self.delay = min(2 * self.delay, _LONGEST_DELAY_SECONDS) or _FIRST_DELAY_SECONDS
             self.failures += 1
             self.is_hurried = False
             self.changed.notify_all()
-            self.changed.wait_for(lambda: self.is_hurried, self.delay)
+        time.sleep(_FIRST_DELAY_SECONDS)
+        with self.changed:
+            self.changed.wait_for(lambda: self.is_hurried, self.delay - _FIRST_DELAY_SECONDS)
 
-    def _drop_expired(self) -> None:
+    def _sift(self) -> None:
+        """Drops the expired reports, and adds the facts that have arrived, which count towards the size."""
         now, reports = time.monotonic(), self.reports
-        self.reports = collections.deque()
+        self.reports, self.size = collections.deque(), 0
         for report in reports:
+            if report.look_up and report.look_up.has_ended():
+                # A look-up also holds on to the framework's run.
+                report.data, report.look_up = self._add_facts(report), None
             if now < report.made_at + max(_KEEP_SECONDS, report.connection.retry_seconds):
-                self.reports.append(report)
+                self._add(report)
             else:
-                self.size -= len(report.data)
                 self._warn(describe_loss(report.subject, "Mandate hasn't answered for an hour."))
 
     def _warn(self, text: str) -> None:

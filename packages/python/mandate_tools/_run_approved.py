@@ -167,7 +167,8 @@ class _Pass:
         # A call that must wait again is listed again, so it need not hold up the others.
         options = dataclasses.replace(runner.options, later=True, pause=None, wait_seconds=0, withdraw_on_abort=False)
         url, agent_key = options.url or self.access.url, options.agent_key or self.access.agent_key
-        options = dataclasses.replace(options, url=url, agent_key=agent_key)
+        retry_seconds = self.access.retry_seconds if options.retry_seconds is None else options.retry_seconds
+        options = dataclasses.replace(options, url=url, agent_key=agent_key, retry_seconds=retry_seconds)
         # The lease's time is for the facts and the claim.
         seconds = options.timeout_seconds + self.lease_seconds
         if runner.run_async and (runner.run is None or "isAsync" in due.hints):

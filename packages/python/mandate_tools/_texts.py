@@ -32,7 +32,7 @@ EARLIER_FAILURE = (
     f"{NOT_DONE}an earlier attempt at this call failed. Make the call again, or tell the user that it could not be "
     "done."
 )
-DONE_WITHOUT_RESULT = "Already done. Its result is not available. Tell the user that it has already been done."
+DONE_WITHOUT_RESULT = "Already ran. Its result is not available. Tell the user that it was not repeated."
 
 
 def describe_failure(error: str, advice: str = CORRECT_OR_TELL) -> str:
@@ -93,8 +93,8 @@ def describe_earlier_unknown(action_id: str | None) -> str:
 
 def describe_duplicate(time: str) -> str:
     return (
-        f"Already done: the same call was completed at {time}. It was not done a second time, and this is its earlier "
-        "result. Tell the user that it has already been done, unless that result says otherwise."
+        f"Already ran: the same call ran at {time}. It was not run a second time, and this is its earlier "
+        "result. Tell the user what that result says."
     )
 
 

@@ -6,6 +6,8 @@ export interface LaterOutcome {
   readonly id: string;
   readonly status: 'done' | 'rejected' | 'expired' | 'denied' | 'failed' | 'unknown';
   readonly actionId: string;
+  /** The ID that the caller was given. `actionId` differs from it after a temporary failure or a new request. */
+  readonly firstActionId?: string;
   readonly session: string;
   readonly tool: string;
   /** The framework's id of the call that had to wait. */

@@ -13,6 +13,7 @@ import {
   explainUnknownOutcome,
   NO_OTHER_WAY,
   TELL_FAILURE,
+  TELL_NOT_REPEATED,
 } from './messages.ts';
 
 /** The name of the approver and of the rule. */
@@ -106,10 +107,10 @@ function nameAction(action: Action, call: ToolCall): { id: string; edits?: JsonO
 
 function describeResult({ result, isSettled }: Action): { result: Json } | { message: string } {
   if (result !== undefined) return { result };
-  const opening = 'Already done: this call was completed earlier, and was not done a second time.';
-  const why =
-    isSettled === true ? `A person (${TESTER}) has confirmed that it took effect.` : 'Its result was not stored.';
-  return { message: `${opening} ${why} Tell the user that it has already been done.` };
+  const opening = 'Already ran: this call ran earlier, and was not run a second time.';
+  if (isSettled !== true) return { message: `${opening} Its result was not stored. ${TELL_NOT_REPEATED}` };
+  const confirmed = `A person (${TESTER}) has confirmed that it took effect.`;
+  return { message: `${opening} ${confirmed} Tell the user that it has already been done.` };
 }
 
 export function describeDenial(because: string, edits: JsonObject | undefined): CallAnswer {

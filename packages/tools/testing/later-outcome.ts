@@ -11,7 +11,7 @@ export type Ending = LaterOutcome['status'];
 type Wording = readonly [state: string, advice?: string];
 
 export function toOutcome(due: DueCall, status: Ending, correction: Correction | undefined): LaterOutcome {
-  const { action } = due;
+  const { action, firstActionId } = due;
   const { session, tool, input, callId = '' } = due.call;
   const changes = findChanges(input, getArguments(action));
   // A session that has joined by its key was judged only for its own arguments.
@@ -28,7 +28,17 @@ export function toOutcome(due: DueCall, status: Ending, correction: Correction |
   const summary = [state, changed, advice].filter((each) => each !== undefined).join(' ');
   const message = typeof result === 'string' ? `${summary} Result: ${result.slice(0, 2_000)}` : summary;
   const outcome = { id: `${due.id}/${action.id}/${status}`, status, actionId: action.id, session, tool, callId, input };
-  return { ...outcome, message, summary, edits, result, error, isWithdrawn, requestedChanges } as LaterOutcome;
+  return {
+    ...outcome,
+    firstActionId,
+    message,
+    summary,
+    edits,
+    result,
+    error,
+    isWithdrawn,
+    requestedChanges,
+  } as LaterOutcome;
 }
 
 function wasWithdrawn({ ownEnd, action }: DueCall): boolean {

@@ -5,6 +5,8 @@ import type { Correction } from './corrections.ts';
 
 // The sentences are the server's, because a test may show them to a real model.
 
+const MAX_LISTED_CALLS = 20;
+
 const PROMISE_NOTHING = 'and promise nothing until you are told the result.';
 const SECOND_IS_CHECKED = 'a person will check whether a second one was meant.';
 const NO_REPEAT = 'Do not repeat the call.';
@@ -12,11 +14,13 @@ const REPEAT = 'Continue with other work, and make exactly the same call again l
 const REPEAT_IF_MEANT = 'Only if a second one was meant, make exactly the same call again later.';
 
 export const NO_OTHER_WAY = 'do not try to do the same in another way.';
+export const TELL_NOT_REPEATED =
+  'Tell the user that it was not repeated, and only what you know of its earlier result.';
 export const TELL_FAILURE = 'Tell the user that it could not be done.';
 
 const REVIEWS: Readonly<Record<EarlierCall | 'first', string>> = {
   first: `Pending review. Nothing has been done yet. A person will review this and may decline it. Tell the user only that it is under review, ${PROMISE_NOTHING}`,
-  done: `Already done: the same call was completed earlier in this conversation. It was not done a second time; ${SECOND_IS_CHECKED} Tell the user that it has already been done.`,
+  done: `Already ran: the same call ran earlier in this conversation. It was not run a second time; ${SECOND_IS_CHECKED} ${TELL_NOT_REPEATED}`,
   running: `In progress: the same call was started earlier in this conversation, and has not finished. It was not started a second time; ${SECOND_IS_CHECKED} Tell the user only that it is in progress, ${PROMISE_NOTHING}`,
   unknown: `Outcome unknown: the same call was started earlier in this conversation, and may or may not have been done. It was not started a second time; ${SECOND_IS_CHECKED} Tell the user only that it is being checked, ${PROMISE_NOTHING}`,
   open: `Still pending. Nothing has been done yet. The same call was made earlier in this conversation, and ${SECOND_IS_CHECKED} Tell the user only that it is still pending, ${PROMISE_NOTHING}`,
@@ -47,7 +51,7 @@ export function explainUnknownOutcome(id: string, error: string): string {
 /** Says what to tell the user about a rejection. That of a duplicate doesn't undo the first call. */
 export function adviseOnRejection(earlier: EarlierCall | undefined): string {
   if (earlier === undefined || earlier === 'rejected') return `Tell the user that it was declined, and ${NO_OTHER_WAY}`;
-  const first = earlier === 'done' ? 'The earlier one was completed.' : 'This does not affect the earlier one.';
+  const first = earlier === 'done' ? 'The earlier one has run.' : 'This does not affect the earlier one.';
   return `The same call was made earlier in this conversation. ${first} Tell the user that only the second one was declined, and ${NO_OTHER_WAY}`;
 }
 
@@ -87,4 +91,13 @@ export function explainWithdrawal(
     ? `Tell the user that it is cancelled${rest}.`
     : 'Tell the user what could not be cancelled, and do not make another call in its place.';
   return [...sentences, advice].join(' ');
+}
+
+export function explainUnknownId(waiting: readonly SessionCall[]): string {
+  const opening = 'Nothing was cancelled: this conversation has no call with that ID';
+  if (waiting.length === 0) return `${opening}, and no call is waiting. Tell the user that nothing was cancelled.`;
+  const listed = waiting.slice(-MAX_LISTED_CALLS).map((each) => `Still open: ${nameCall(each)} (ID ${each.actionId}).`);
+  const advice =
+    'If the user means one of these, try again with its ID. Otherwise tell them that nothing was cancelled.';
+  return `${opening}. ${listed.join(' ')} ${advice}`;
 }

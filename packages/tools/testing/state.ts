@@ -20,6 +20,7 @@ export interface DueCall {
   readonly made: Moment;
   call: Pick<ToolCall, 'session' | 'tool' | 'callId' | 'input' | 'hints'>;
   action: Action;
+  firstActionId: string;
   /** Set if the call has ended without its action, as when one of two sessions that share a key is denied or withdraws. */
   ownEnd?: { readonly status: 'denied' | 'failed'; readonly message: string } | { readonly status: 'left' } | undefined;
   /** Set while pollers fail to run the call: until when it still holds up the later ones. */
@@ -79,9 +80,10 @@ export class State {
     const known = this.findDue(action, call.session);
     if (known === undefined) {
       const id = randomUUID();
-      this.dueCalls.set(id, { id, made, call, action });
+      this.dueCalls.set(id, { id, made, call, action, firstActionId: action.id });
     } else if (known.ownEnd !== undefined) {
       known.call = call;
+      known.firstActionId = action.id;
       known.ownEnd = undefined;
     }
   }

@@ -2,7 +2,7 @@ import type { Withdrawal, WithdrawalAnswer } from '../../../src/contract/call/ca
 import type { SessionWithdrawal, SessionWithdrawalAnswer, WithdrawnCalls } from '../../../src/contract/call/waiting.ts';
 import { findCurrent, isOwner, listWaiters, mayGoOn, mayHaveRun, type Action } from './actions.ts';
 import { TESTER } from './answers.ts';
-import { explainWithdrawal } from './messages.ts';
+import { explainUnknownId, explainWithdrawal } from './messages.ts';
 import type { State } from './state.ts';
 import { describeForSession, listOpenCalls, listWaiting, type CallOfSession } from './waiting.ts';
 
@@ -33,11 +33,7 @@ export function withdrawRequest(state: State, id: string, { session, reason }: W
 export function withdrawWaiting(state: State, withdrawal: SessionWithdrawal): SessionWithdrawalAnswer {
   const { session, actionId, reason } = withdrawal;
   const calls = actionId === undefined ? listAffected(state, session) : findNamed(state, session, actionId);
-  if (calls === undefined) {
-    const message =
-      'this conversation has no call with that ID. Check the ID, or tell the user that nothing was cancelled.';
-    return { status: 'refused', message };
-  }
+  if (calls === undefined) return { status: 'refused', message: explainUnknownId(listWaiting(state, session).calls) };
   const results: WithdrawnCalls = { withdrawn: [], tooLate: [], continuing: [] };
   for (const call of calls) {
     const result = isShared(state, call.action, session) ? leave(call, session) : endForAgent(call.action, reason);

@@ -44,6 +44,8 @@ export const LaterOutcome = z.object({
   id: z.string(),
   status: z.enum(['done', 'rejected', 'expired', 'denied', 'failed', 'unknown']),
   actionId: z.string(),
+  /** The ID that the caller was given. `actionId` differs from it after a temporary failure or a new request. */
+  firstActionId: z.string().exactOptional(),
   session: z.string(),
   tool: z.string(),
   /** The framework's id of the call that had to wait. */

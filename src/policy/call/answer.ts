@@ -22,6 +22,7 @@ import {
   explainUnopened,
   NO_OTHER_WAY,
   TELL_FAILURE,
+  TELL_NOT_REPEATED,
   type CallCorrection,
 } from './model-messages.ts';
 
@@ -37,7 +38,6 @@ export const NOT_DUE = {
 
 const WITHDRAWN =
   'Not done: this call was withdrawn. Tell the user that it was cancelled. Make the call again only if they have asked for it again since.';
-const TELL_DONE = 'Tell the user that it has already been done.';
 
 /** What the answer to a call depends on, besides its action. */
 export interface CallReader {
@@ -76,7 +76,7 @@ export function describeCall(request: CallRequest, reader: CallReader, result?: 
         ...action,
         at: new Date(draft.begunAtMs ?? request.createdAtMs).toISOString(),
         isReplay: callId !== '' && draft.call.callId === callId,
-        ...(result === undefined ? { message: `${explainMissingResult(request)} ${TELL_DONE}` } : { result }),
+        ...(result === undefined ? { message: explainMissingResult(request) } : { result }),
       };
     case 'completed_with_error':
       return {
@@ -142,10 +142,10 @@ function explainErasedError(request: CallRequest): string {
 }
 
 function explainMissingResult({ draft: { receipt = {}, call } }: CallRequest): string {
-  const opening = 'Already done: this call was completed earlier, and was not done a second time.';
-  if (isErased(call)) return `${opening} Retention has removed its result.`;
+  const opening = 'Already ran: this call ran earlier, and was not run a second time.';
+  if (isErased(call)) return `${opening} Retention has removed its result. ${TELL_NOT_REPEATED}`;
   const { settledBy, reason } = receipt;
-  if (typeof settledBy !== 'string') return `${opening} Its result was not stored.`;
+  if (typeof settledBy !== 'string') return `${opening} Its result was not stored. ${TELL_NOT_REPEATED}`;
   const why = typeof reason === 'string' ? `: ${ensureEndPunctuation(reason)}` : '.';
-  return `${opening} A person (${settledBy}) has confirmed that it took effect${why}`;
+  return `${opening} A person (${settledBy}) has confirmed that it took effect${why} Tell the user that it has already been done.`;
 }

@@ -31,6 +31,8 @@ export interface LaterCallWithAction {
 
 export interface LaterContent {
   readonly callId: string;
+  /** The ID that the caller was given. Missing in calls that version 0.5.0 or earlier has stored. */
+  readonly firstActionId?: string;
   readonly input: JsonObject;
   readonly hints?: JsonObject | undefined;
   /** Explains `endedAs`. */

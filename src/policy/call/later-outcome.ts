@@ -36,6 +36,7 @@ export function toLaterOutcome(
   correction?: CallCorrection,
 ): LaterOutcome {
   const { agent, session, tool, actionId, content } = later;
+  const { firstActionId, input } = content ?? {};
   const { draft } = action;
   const changes = content && findChanges(content.input, getArguments(draft));
   // The rules have judged a session that joined by its key only for its own arguments.
@@ -51,7 +52,7 @@ export function toLaterOutcome(
   const [state, advice] = describeEnding(later, action, status, correction);
   const summary = joinSentences(
     state,
-    edits && summarizeEdits(content?.input ?? {}, edits),
+    edits && summarizeEdits(input ?? {}, edits),
     content === undefined ? 'Retention has removed its arguments.' : undefined,
     advice,
   );
@@ -64,7 +65,7 @@ export function toLaterOutcome(
     callId: content?.callId ?? '',
     message: typeof result === 'string' ? `${summary} Result: ${truncate(result, MAX_QUOTED_RESULT)}` : summary,
     summary,
-    ...omitUndefined({ input: content?.input, edits, result, error, isWithdrawn, requestedChanges }),
+    ...omitUndefined({ firstActionId, input, edits, result, error, isWithdrawn, requestedChanges }),
   };
 }
 

@@ -184,7 +184,7 @@ function toReply(
   switch (answer.status) {
     case 'done': {
       const stored = answer.result as CallToolResult | undefined;
-      const note = `Already done: the same call was completed at ${answer.at}. It was not done a second time, and this is its earlier result. Tell the user that it has already been done, unless that result says otherwise.`;
+      const note = `Already ran: the same call ran at ${answer.at}. It was not run a second time, and this is its earlier result. Tell the user what that result says.`;
       const result =
         stored?.content === undefined
           ? say(answer.message ?? 'Done. Its result is not available. Tell the user that it has been done.')

@@ -180,7 +180,7 @@ export async function moveLaterCalls(tx: Transaction<Tables>, fromId: string, to
 
 /** Stores a call, unless its session already waits for the action. */
 export async function addLaterCall(tx: Transaction<Tables>, { content, ...call }: NewLaterCall): Promise<void> {
-  const open = { content: JSON.stringify(content), endedAs: null };
+  const open = { content: JSON.stringify({ ...content, firstActionId: call.actionId }), endedAs: null };
   await send(
     tx,
     tx

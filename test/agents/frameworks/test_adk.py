@@ -115,11 +115,11 @@ class InAdk(unittest.IsolatedAsyncioTestCase):
             return {"status": "paid", **dict.fromkeys(members, "own")}
 
         first, second = [await self.call(refund, {"members": []}) for _ in range(2)]
-        self.assertIn("Already done", second.pop("note"))
+        self.assertIn("Already ran", second.pop("note"))
         self.assertEqual(second, {**first, "result": first})
 
         first, second = [await self.call(refund, {"members": ["note", "result"]}) for _ in range(2)]
-        self.assertIn("Already done", second.pop("call_note"))
+        self.assertIn("Already ran", second.pop("call_note"))
         self.assertEqual(second, first)
 
     async def test_a_delayed_call_ends_with_its_result(self):

@@ -289,7 +289,7 @@ class EachHost:
             self.runs.clear()
             decorated = released.govern(session=self.session, **PATIENT, **options)(remit)
             await self.host.call(self.host.make(decorated, "send_money"), given)
-            self.assertIn("Already done", await self.host.call(self.make(remit, "send_money", **options), given))
+            self.assertIn("Already ran", await self.host.call(self.make(remit, "send_money", **options), given))
             self.assertEqual(self.runs, [("A",)])
 
     async def test_invalid_arguments_end_as_they_do_without_mandate(self):
@@ -663,7 +663,7 @@ class InOpenAi(EachHost, Case):
 
         first, second = [await self.host.call(refund, {}, self.session) for _ in range(2)]
         self.assertEqual((second[1:], len(self.runs)), (first, 1))
-        self.assertIn("Already done", second[0]["text"])
+        self.assertIn("Already ran", second[0]["text"])
 
     async def test_the_decorator_quotes_an_error_unless_the_application_handles_it(self):
         def call(**handling):
@@ -968,7 +968,7 @@ class PlainFunctions(Case):
         self.assertIn("mcp.server", sys.modules)
         for function in (refund, count):
             self.assertEqual(self.govern(function)(), self.govern(function)())
-        self.assertIn("Already done", [self.govern(tell)() for _ in range(2)][1])
+        self.assertIn("Already ran", [self.govern(tell)() for _ in range(2)][1])
 
 
 unittest.main()

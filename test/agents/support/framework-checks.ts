@@ -76,7 +76,7 @@ async function checkCrashes(agent: RefundAgent, world: World): Promise<void> {
   const { told } = await agent.run();
 
   expect(agent.payments()).toEqual([`200 ${id}`]);
-  expect(told).toContain('Already done');
+  expect(told).toContain('Already ran');
   expect(told).toContain('An approver changed');
   expect(told).toMatch(receiptOf(200));
 }

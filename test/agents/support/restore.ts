@@ -109,7 +109,7 @@ export async function checkRestore(frameworks: readonly Framework[], fresh: Fres
         await installation.run('reconcile', id, 'happened');
       }
       expect(await replay.ended).toMatchObject({
-        told: expect.stringMatching(/Already done/),
+        told: expect.stringMatching(/Already ran/),
       });
       expect(agent.payments()).toEqual([`250 ${id}`]);
     }

@@ -20,15 +20,22 @@ interface ModelRequest {
 export interface ChatModel extends Model {
   /** The texts of the latest conversation. A tool's result starts with "Tool: ". */
   texts: readonly string[];
+  /** The latest request, with its instructions. */
+  body: string;
   /** Runs before each reply, and can delay it or replace it with an error. */
   intercept: (text: string) => Promise<Refusal | undefined>;
 }
 
 /** Starts a model that acts on "Refund ORDER AMOUNT", and repeats anything else after "I read: ". */
 export async function startChatModel(): Promise<ChatModel> {
-  const script: Pick<ChatModel, 'texts' | 'intercept'> = { texts: [], intercept: () => Promise.resolve(undefined) };
+  const script: Pick<ChatModel, 'texts' | 'body' | 'intercept'> = {
+    texts: [],
+    body: '',
+    intercept: () => Promise.resolve(undefined),
+  };
   const model = await startModel(async (_, body) => {
     const request = JSON.parse(body) as ModelRequest;
+    script.body = body;
     script.texts = listTexts(request);
     const text = script.texts.at(-1) ?? '';
     return (await script.intercept(text)) ?? replyTo(text, JSON.stringify(request.tools).includes('"billing"'));

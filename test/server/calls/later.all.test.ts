@@ -359,7 +359,7 @@ describeOnSharedDatabases('calls of a chat', (useDatabase) => {
 
   describe('reworded repeats', () => {
     it.each([
-      ['happened', 'was executed', /^Already done: /],
+      ['happened', 'was executed', /^Already ran: /],
       ['unknown', 'may have taken effect', /^Outcome unknown: /],
     ] as const)(
       'asks about an allowed call after the outcome %s, and shows the first call',

@@ -6,6 +6,7 @@ from ._actions import Action, Fields, ToolCall, find_changes, format_time, to_js
 from ._messages import (
     NO_OTHER_WAY,
     TELL_FAILURE,
+    TELL_NOT_REPEATED,
     advise_on_rejection,
     explain_retry_delay,
     explain_review,
@@ -112,10 +113,11 @@ def name_action(action: Action, edits: Fields | None) -> Fields:
 def _describe_result(action: Action) -> Fields:
     if action.has_result:
         return {"result": action.result}
-    opening = "Already done: this call was completed earlier, and was not done a second time."
+    opening = "Already ran: this call ran earlier, and was not run a second time."
+    if not action.is_settled:
+        return {"message": f"{opening} Its result was not stored. {TELL_NOT_REPEATED}"}
     confirmed = f"A person ({TESTER}) has confirmed that it took effect."
-    why = confirmed if action.is_settled else "Its result was not stored."
-    return {"message": f"{opening} {why} Tell the user that it has already been done."}
+    return {"message": f"{opening} {confirmed} Tell the user that it has already been done."}
 
 
 def describe_denial(because: str, edits: Fields | None) -> Fields:

@@ -17,6 +17,7 @@ def to_outcome(due: DueCall, status: str, correction: Correction | None) -> Fiel
 
     outcome: Fields = {"id": f"{due.id}/{action.id}/{status}", "status": status, "actionId": action.id}
     outcome.update(session=call.session, tool=call.tool, callId=call.call_id or "", input=call.input)
+    outcome["firstActionId"] = due.first_action_id
     state, advice = _describe_ending(due, status)
     if correction and not due.own_end:
         outcome["requestedChanges"] = correction.guidance

@@ -5,20 +5,22 @@ from __future__ import annotations
 from ._actions import Fields, to_json_text
 
 _PROMISE_NOTHING = "and promise nothing until you are told the result."
+_MAX_LISTED_CALLS = 20
 _SECOND_IS_CHECKED = "a person will check whether a second one was meant."
 _NO_REPEAT = "Do not repeat the call."
 _REPEAT = "Continue with other work, and make exactly the same call again later."
 _REPEAT_IF_MEANT = "Only if a second one was meant, make exactly the same call again later."
 
 NO_OTHER_WAY = "do not try to do the same in another way."
+TELL_NOT_REPEATED = "Tell the user that it was not repeated, and only what you know of its earlier result."
 TELL_FAILURE = "Tell the user that it could not be done."
 
 # By the state of the call that the model may have duplicated.
 _REVIEWS = {
     None: "Pending review. Nothing has been done yet. A person will review this and may decline it. "
     f"Tell the user only that it is under review, {_PROMISE_NOTHING}",
-    "done": "Already done: the same call was completed earlier in this conversation. It was not done a second time; "
-    f"{_SECOND_IS_CHECKED} Tell the user that it has already been done.",
+    "done": "Already ran: the same call ran earlier in this conversation. It was not run a second time; "
+    f"{_SECOND_IS_CHECKED} {TELL_NOT_REPEATED}",
     "running": "In progress: the same call was started earlier in this conversation, and has not finished. "
     f"It was not started a second time; {_SECOND_IS_CHECKED} "
     f"Tell the user only that it is in progress, {_PROMISE_NOTHING}",
@@ -78,7 +80,7 @@ def advise_on_rejection(earlier: str | None) -> str:
     """Says what to tell the user about a rejection. That of a duplicate doesn't undo the first call."""
     if earlier in (None, "rejected"):
         return f"Tell the user that it was declined, and {NO_OTHER_WAY}"
-    first = "The earlier one was completed." if earlier == "done" else "This does not affect the earlier one."
+    first = "The earlier one has run." if earlier == "done" else "This does not affect the earlier one."
     return (
         f"The same call was made earlier in this conversation. {first} "
         f"Tell the user that only the second one was declined, and {NO_OTHER_WAY}"
@@ -104,3 +106,15 @@ def explain_withdrawal(results: dict[str, list[Fields]], still_open: list[Fields
         name = name_call(call["tool"], call.get("input"))
         sentences.append(f"Still open: {name} was not withdrawn, and may still be done.")
     return " ".join([*sentences, advice])
+
+
+def explain_unknown_id(waiting: list[Fields]) -> str:
+    opening = "Nothing was cancelled: this conversation has no call with that ID"
+    if not waiting:
+        return f"{opening}, and no call is waiting. Tell the user that nothing was cancelled."
+    listed = " ".join(
+        f"Still open: {name_call(call['tool'], call.get('input'))} (ID {call['actionId']})."
+        for call in waiting[-_MAX_LISTED_CALLS:]
+    )
+    advice = "If the user means one of these, try again with its ID. Otherwise tell them that nothing was cancelled."
+    return f"{opening}. {listed} {advice}"

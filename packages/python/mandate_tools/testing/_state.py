@@ -24,6 +24,7 @@ class DueCall:
     id: str
     call: ToolCall
     action: Action
+    first_action_id: str
     made: Moment
     own_end: Fields | None = None
     """Set if the call has ended without its action: a refusal, or the status "left" if others still wait for it."""
@@ -89,10 +90,11 @@ class State:
         """Makes a call due, unless its session already waits for the action."""
         known = self.find_due(action, call.session)
         if known is None:
-            due = DueCall(str(uuid.uuid4()), call, action, made)
+            due = DueCall(str(uuid.uuid4()), call, action, action.id, made)
             self.due_calls[due.id] = due
         elif known.own_end:
             known.call = call
+            known.first_action_id = action.id
             known.own_end = None
 
     def list_due(self, session: str | None = None) -> list[DueCall]:

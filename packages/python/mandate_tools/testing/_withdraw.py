@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ._actions import Action, Fields, to_json_text
 from ._answers import TESTER, refuse
-from ._messages import explain_withdrawal
+from ._messages import explain_unknown_id, explain_withdrawal
 from ._state import State
 from ._waiting import CallOfSession, describe_for_session, list_open_calls, list_waiting
 
@@ -39,9 +39,7 @@ def withdraw_waiting(state: State, session: str, action_id: str | None, reason: 
     elif named := _find_named(state, session, action_id):
         calls = [named]
     else:
-        return refuse(
-            "this conversation has no call with that ID. Check the ID, or tell the user that nothing was cancelled."
-        )
+        return refuse(explain_unknown_id(list_waiting(state, session)["calls"]))
     results: dict[str, list[Fields]] = {"withdrawn": [], "tooLate": [], "continuing": []}
     for call in calls:
         stays_open = is_shared(state, call.action, session)
