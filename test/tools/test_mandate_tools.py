@@ -133,7 +133,7 @@ class Govern(Case):
     def test_the_note_on_a_duplicate_defers_to_the_earlier_result(self):
         ping = governed(raises=False)(lambda: {"status": "rejected"})
         ping()
-        self.assertIn("already been done, what that result says.", ping()["note"])
+        self.assertIn("Tell the user what that result says.", ping()["note"])
 
     def test_a_session_function_that_needs_a_missing_context_is_a_setup_error(self):
         for session in [lambda ctx: ctx.state["chat_id"], lambda ctx: ctx["chat_id"]]:

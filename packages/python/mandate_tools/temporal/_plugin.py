@@ -17,9 +17,9 @@ from temporalio.worker.workflow_sandbox import SandboxedWorkflowRunner
 from .._connection import Connection
 from .._errors import AccessError, CallError, to_reason
 from .._options import GovernOptions, read_options
+from .._outage import REMEDY
 from .._reports import flush_reports
 from .._threads import in_thread, start_thread
-from .._outage import REMEDY
 from .._warnings import warn
 from ._activities import GoverningInterceptor, define_helpers
 from ._activity_call import PluginOptions
