@@ -270,7 +270,7 @@ describe('changing', () => {
     });
     expect([text.indexOf('\n'), text.slice(12_000_000)]).toEqual([
       12_000_000,
-      expect.stringContaining('It was not done a second time'),
+      expect.stringContaining('It was not run a second time'),
     ]);
     expect(project.calls()).toEqual(['pay  0', 'cancelled']);
     expect((await session.call('pay', input)).text.length).toBe(12_000_000);
