@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import type { WorkflowHandle } from '@temporalio/client';
-import { build } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { createPhoneAddress, formatPhoneAddress } from '../../src/notifications/phone-address.ts';
@@ -19,44 +17,9 @@ import { PlainRun } from '../support/plain-run.ts';
 import { until } from '../support/until.ts';
 import { createFrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
+import { buildReadmeAgent, listBlocks } from './support/readme-agent.ts';
 
-const README = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
-const listBlocks = (language: string) =>
-  [...README.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, code = '']) => code);
-const [AGENT = '', RUN = ''] = listBlocks('ts');
-
-/** What the README leaves to its reader. Orders that start with A belong to the customer of the chat. */
-const SHOP = `
-import { writeSync } from 'node:fs';
-import { generateText as generate, jsonSchema, tool } from 'ai6';
-import { createOpenAICompatible } from 'ai6-openai-compatible';
-
-const { CHAT: chatId, MODEL_URL, CRASH } = process.env;
-const print = (event) => writeSync(1, JSON.stringify(event) + '\\n');
-const crashAt = (moment) => CRASH === moment && process.kill(process.pid, 'SIGKILL');
-
-const prompt = 'Refund my order.';
-const model = createOpenAICompatible({ name: 'scripted', baseURL: MODEL_URL + '/v1' })('scripted');
-const shop = { findOrder: (id) => ({ customer: id.startsWith('A') ? 'mia' : 'ben' }) };
-const chats = { get: () => ({ customer: 'mia' }) };
-const onOutcome = ({ message }) => print({ news: message });
-const refund = tool({
-  inputSchema: jsonSchema({ type: 'object' }),
-  execute(input) {
-    print({ paid: input });
-    crashAt('payment');
-    return 'The refund is paid.';
-  },
-});
-
-async function generateText(options) {
-  // The timer's process has no chat.
-  if (MODEL_URL === undefined) return;
-  const { response } = await generate(options);
-  crashAt('answer');
-  print({ read: JSON.stringify(response.messages.at(-1)) });
-}
-`;
+const [, RUN = ''] = listBlocks('ts');
 
 interface Refund {
   readonly order: string;
@@ -66,7 +29,7 @@ interface Refund {
 
 interface AgentEvent {
   readonly paid?: Refund;
-  /** What the model has read. */
+  /** What the chat saves as the call's result, and the model reads from then on. */
   readonly read?: string;
   /** What `onOutcome` has told the chat. */
   readonly news?: string;
@@ -107,16 +70,7 @@ describe("the README's agent, in a new process for each turn", () => {
 
   beforeAll(async () => {
     ({ folder } = await createFrameworkProject());
-    writeFileSync(join(folder, 'readme.ts'), SHOP + AGENT);
-    await build({
-      entryPoints: [join(folder, 'readme.ts')],
-      alias: { 'mandate-tools': fileURLToPath(new URL('../../packages/tools/index.ts', import.meta.url)) },
-      packages: 'external',
-      bundle: true,
-      format: 'esm',
-      platform: 'node',
-      outfile: join(folder, 'readme.mjs'),
-    });
+    await buildReadmeAgent(join(folder, 'readme.mjs'));
   });
   beforeEach(() => {
     chatId = randomUUID();
@@ -138,7 +92,9 @@ describe("the README's agent, in a new process for each turn", () => {
 
   /** Lets the model ask for the refund, under a new id each time, and returns what it reads. */
   async function chat(refund: Refund, crash?: 'payment' | 'answer'): Promise<string | undefined> {
-    const model = await startModel(() => ({ id: randomUUID(), tool: 'refund', input: { ...refund } }));
+    const model = await startModel((replies) =>
+      replies === 0 ? { id: randomUUID(), tool: 'refund', input: { ...refund } } : { text: 'Done.' },
+    );
     const { read } = await runAgent({ MODEL_URL: model.url, CRASH: crash }).finally(() => model.close());
     return read;
   }

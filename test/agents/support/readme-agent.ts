@@ -1,0 +1,52 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+
+const README = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+export const listBlocks = (language: string) =>
+  [...README.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, code = '']) => code);
+const [AGENT = ''] = listBlocks('ts');
+
+/** What the README leaves to its reader. Orders that start with A belong to the customer of the chat. */
+const SHOP = `
+import { writeSync } from 'node:fs';
+import { jsonSchema, stepCountIs, streamText, tool } from 'ai6';
+import { createOpenAICompatible } from 'ai6-openai-compatible';
+
+const { CHAT: chatId, MODEL_URL, CRASH } = process.env;
+const print = (event) => writeSync(1, JSON.stringify(event) + '\\n');
+const crashAt = (moment) => CRASH === moment && process.kill(process.pid, 'SIGKILL');
+
+const model = createOpenAICompatible({ name: 'scripted', baseURL: MODEL_URL + '/v1' })('scripted');
+const shop = { findOrder: (id) => ({ customer: id.startsWith('A') ? 'mia' : 'ben' }) };
+const chats = { get: () => ({ customer: 'mia' }) };
+const onOutcome = ({ message }) => print({ news: message });
+const refund = tool({
+  inputSchema: jsonSchema({ type: 'object' }),
+  execute(input) {
+    print({ paid: input });
+    crashAt('payment');
+    return 'The refund is paid.';
+  },
+});
+
+// The timer's process has no chat.
+if (MODEL_URL !== undefined) {
+  const events = await reply(chatId, [{ role: 'user', content: 'Refund my order.' }]).text();
+  crashAt('answer');
+  print({ read: events.split('\\n').find((line) => line.includes('"tool-output-')) });
+}
+`;
+
+/** Writes the README's agent as a program. `alias` selects another version of the AI SDK than 6. */
+export async function buildReadmeAgent(outfile: string, alias: Readonly<Record<string, string>> = {}): Promise<void> {
+  await build({
+    stdin: { contents: SHOP + AGENT, loader: 'ts', resolveDir: '.' },
+    alias: { ...alias, 'mandate-tools': fileURLToPath(new URL('../../../packages/tools/index.ts', import.meta.url)) },
+    packages: 'external',
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    outfile,
+  });
+}
