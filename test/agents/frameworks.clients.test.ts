@@ -123,6 +123,36 @@ describeOnSharedDatabases('frameworks', (useDatabase) => {
       context,
     ));
 
+  it.for([
+    ['warns once about an unregistered supervisor without memory', 'no-memory', 1, [5, 5]],
+    ["warns once about a resource that ends with the agent's ID", 'output-schema', 1, [5]],
+    ["doesn't warn about an unregistered supervisor with memory", 'unregistered', 0, [5]],
+    ["doesn't warn about a registered supervisor", 'delegate', 0, [5]],
+  ] as const)('mastra %s', ([, variant, count, paid], context) =>
+    frameworks.check(
+      'mastra',
+      async (agent) => {
+        const { warnings } = await agent.run({ variant, amounts: [5] });
+
+        expect(warnings.filter((each) => each.includes('Register the supervisor'))).toHaveLength(count);
+        expect(amountsOf(agent)).toEqual(paid);
+      },
+      context,
+    ),
+  );
+
+  it.for(['openai', 'langgraph', 'ai6'] as const)("%s isn't mistaken for an older version", (framework, context) =>
+    frameworks.check(
+      framework,
+      async (agent) => {
+        const options = { variant: 'node', repeatable: true, pause: framework !== 'openai', amounts: [5] } as const;
+
+        expect(await agent.run(options)).toMatchObject({ warnings: [] });
+      },
+      context,
+    ),
+  );
+
   it('python keeps content and artifact apart, also in a repeat and a denial', (context) =>
     frameworks.check(
       'python',

@@ -6,6 +6,7 @@ import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import type { Finished } from '../outcome.ts';
 import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
+import { warnOnce } from '../warnings.ts';
 import { watchAsync } from '../watch.ts';
 import { showMastraResult } from './model-text.ts';
 import { addNote, textPart } from './results.ts';
@@ -106,6 +107,7 @@ function findMastraError(result: unknown): Error | undefined {
 
 const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });
 const DELEGATION = /-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+const NAME_SUFFIX = /-[a-z]\w*$/i;
 // The first of the three ids can be that of the application.
 const NESTED_DELEGATION = /(?:-?[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}){3}$/;
 
@@ -142,7 +144,21 @@ async function findMastraThread(
   // A supervisor that is not registered shows only in the settings that it gives to the memory of its sub-agent.
   const memory = tryTo(() => invoke(requestContext as Fields, 'get', 'MastraMemory'));
   const isDelegated = tryTo(() => JSON.stringify(field(memory, 'memoryConfig'))) === SUB_AGENT_MEMORY;
-  if (thread !== threadId || !isDelegated) return thread;
+  if (thread !== threadId) return thread;
+  if (!isDelegated) {
+    // The resource ends with the supervisor's key for the sub-agent, which needn't be the sub-agent's id.
+    const hasAgentSuffix = resourceId.endsWith(`-${String(agentId)}`);
+    const hasOtherSuffix = !agents.has(agentId) && NAME_SUFFIX.test(resourceId) && !DELEGATION.test(resourceId);
+    if (hasAgentSuffix || hasOtherSuffix) warnAboutSupervisor(String(agentId));
+    return thread;
+  }
   // After nested delegations, the conversation is not known, and a repeated job would run again.
   return NESTED_DELEGATION.test(threadId) ? undefined : threadId.replace(DELEGATION, '');
+}
+
+function warnAboutSupervisor(agent: string): void {
+  warnOnce(
+    `the Mastra agent ${agent} may be the sub-agent of an unregistered supervisor. If so, a job that is delegated ` +
+      'twice runs twice. Register the supervisor in new Mastra({ agents }), or pass session to govern.',
+  );
 }

@@ -33,14 +33,16 @@ const delegating = {
 };
 const supervisor = new Agent(delegating);
 const storage = new LibSQLStore({ id: 'runs', url: 'file:runs.db' });
-const agent =
-  scenario.variant === 'unregistered'
-    ? new Agent({ ...delegating, memory: new MockMemory() })
-    : new Mastra({ agents: { support, supervisor }, logger: false, storage }).getAgent(
-        scenario.variant === 'delegate' ? 'supervisor' : 'support',
-      );
+const agent = chooseAgent();
 // A resource that looks like that of a sub-agent.
 const memory = { thread: scenario.session, resource: 'customer-support' };
+
+function chooseAgent(): Agent {
+  if (scenario.variant === 'unregistered') return new Agent({ ...delegating, memory: new MockMemory() });
+  if (scenario.variant === 'no-memory') return supervisor;
+  const mastra = new Mastra({ agents: { support, supervisor }, logger: false, storage });
+  return mastra.getAgent(scenario.variant === 'delegate' ? 'supervisor' : 'support');
+}
 
 await report(async () => {
   const result = scenario.resume

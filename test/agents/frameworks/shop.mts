@@ -9,7 +9,7 @@ interface Scenario {
   readonly resume?: boolean;
   /** What goes wrong in the tool after its effect. */
   readonly fault?: 'kill' | 'throw';
-  readonly variant?: 'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'command';
+  readonly variant?: 'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'no-memory' | 'command';
   readonly repeatable?: boolean;
   readonly watch?: boolean;
   readonly isShipped?: boolean;

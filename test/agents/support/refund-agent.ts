@@ -17,7 +17,7 @@ export interface RunOptions {
   readonly resume?: boolean;
   readonly fault?: 'kill' | 'throw';
   readonly variant?:
-    'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'command' | 'artifact' | 'tasks';
+    'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'no-memory' | 'command' | 'artifact' | 'tasks';
   readonly repeatable?: boolean;
   readonly watch?: boolean;
   /** A fact of the order, in the context of each call. */
@@ -34,6 +34,8 @@ export interface Ending {
   readonly isKilled: boolean;
   readonly isPaused?: boolean;
   readonly error?: string;
+  /** What the library has logged. */
+  readonly warnings: readonly string[];
   /** What a streaming tool has yielded, or what the commands of a tool have put into the state. */
   readonly parts?: readonly unknown[];
   /** What the model read about its last call. */
@@ -129,7 +131,7 @@ export class RefundAgent {
       model.close();
       const isKilled = child.signalCode === 'SIGKILL';
       const ending = isKilled ? {} : child.exitCode === 0 ? (JSON.parse(printed) as object) : { error: errors };
-      return { ...ending, isKilled, told: model.results().at(-1) };
+      return { ...ending, isKilled, warnings: errors.match(/^Mandate: .*/gm) ?? [], told: model.results().at(-1) };
     });
     const run: Run = {
       ended,
