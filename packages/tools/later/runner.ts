@@ -59,7 +59,9 @@ export async function findTool(given: unknown, session: string, name: string): P
   const [runner, other] = runners.filter(({ tool }) => tool === name);
   if (runner === undefined) {
     const names = runners.map(({ tool }) => tool).join(', ') || 'none';
-    const advice = 'Pass the result of govern. If you have renamed the tool, also pass it under its old name.';
+    const advice =
+      'Pass the result of govern, without tool() around it in OpenAI Agents before 0.14. ' +
+      'If you have renamed the tool, also pass it under its old name.';
     throw new MissingToolError(`tools has no governed tool named ${name}. Its governed tools: ${names}. ${advice}`);
   }
   if (other !== undefined) throw new Error(`tools has several governed tools named ${name}. Pass only one of them.`);
