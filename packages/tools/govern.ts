@@ -19,7 +19,7 @@ export function govern<
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
   Context = { readonly context: unknown },
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
-  Details = { readonly signal?: AbortSignal | undefined },
+  Details = { readonly signal?: AbortSignal | undefined; readonly toolCall?: unknown },
 >(
   tool: Tool & { parameters: Schema; execute: (input: Parsed<Schema>, context?: Context, details?: Details) => Result },
   options?: GovernOptions<Parsed<Schema>, Awaited<Result>>,

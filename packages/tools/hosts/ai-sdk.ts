@@ -1,18 +1,37 @@
 import { isWaiting } from '../ask.ts';
 import type { Call } from '../call.ts';
 import { CallError } from '../errors.ts';
-import { streamOnce } from '../execute.ts';
+import { streamOnce, type Execute } from '../execute.ts';
 import { listContextMembers, type ContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import { notDone } from '../messages.ts';
 import type { GovernOptions } from '../options.ts';
-import { evaluate, field, invoke, isStreaming, takesSecondParameter, typeOf, type Fields } from '../values.ts';
+import {
+  evaluate,
+  field,
+  invoke,
+  isStreaming,
+  isThenable,
+  takesSecondParameter,
+  typeOf,
+  type Fields,
+} from '../values.ts';
 import { warnOnce } from '../warnings.ts';
 import { watchAsync, watchNow, watchStream } from '../watch.ts';
+import { NotesByResult, remember } from './ai-sdk-notes.ts';
+import { isEnvelope } from './ai-sdk-output.ts';
 import { showAiSdkResult } from './model-text.ts';
 import { textPart, wrapWithNote } from './results.ts';
 
-const MAX_CALLS = 1_000;
+const OWN_APPROVAL = {
+  cause: "the application's toolApproval does not call that of Mandate",
+  advice: 'Tell the user to write: async (step) => (await yours(step)) ?? toolApproval(step)',
+};
+const NO_APPROVAL = {
+  cause: 'that needs a run of AI SDK 6 or newer',
+  advice: 'Tell the user to upgrade the AI SDK, or to use the option later instead of pause.',
+};
+
 /** The `toModelOutput` of each governed tool. It finds notes by call id, which some providers reuse. */
 const noteAdders = new WeakSet<object>();
 
@@ -48,19 +67,28 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   }
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
+  const notesByResult = new NotesByResult(name, typeof options.session === 'function');
   const asked = new Map<unknown, true>();
-  const cannotPause = `${name} cannot pause, because the application's toolApproval does not call that of Mandate.`;
   async function* stream(input: unknown, context: Fields = {}): AsyncGenerator<unknown, void> {
     const { toolCallId } = context;
-    const call = { ...toCall(input, context), onNote: (note: string | undefined) => remember(notes, toolCallId, note) };
-    // With the application's own `toolApproval`, version 7 never calls `needsApproval`, and nothing else can pause.
+    let note: string | undefined;
+    const onNote = (given: string | undefined): void => {
+      note = given;
+      remember(notes, toolCallId, note);
+    };
+    const call = { ...toCall(input, context), onNote };
+    const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId });
+    // Only `needsApproval` can pause. Version 5 lacks it, and version 7 skips it for the application's `toolApproval`.
     const isBypassed = Boolean(options.pause) && !asked.has(toolCallId) && !isResumed(context);
+    const { cause, advice } = 'context' in context ? OWN_APPROVAL : NO_APPROVAL;
+    const cannotPause = `${name} cannot pause, because ${cause}.`;
     if (isBypassed && asked.size === 0) warnOnce(cannotPause);
     try {
-      yield* streamOnce(options, call, (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId }));
+      let last: unknown;
+      for await (last of streamOnce(options, call, run)) yield last;
+      notesByResult.add(last, note);
     } catch (error) {
       if (!isBypassed || !(error instanceof CallError) || error.status !== 'waiting') throw error;
-      const advice = 'Tell the user to write: async (step) => (await yours(step)) ?? toolApproval(step)';
       const message = notDone(`the call must wait, but ${cannotPause}`, `${advice} (action ${error.actionId})`);
       throw new CallError('invalid', message, error.actionId);
     }
@@ -81,17 +109,13 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
     [RUNNER]: runner,
     ...(Boolean(options.pause) && { needsApproval }),
     execute: isStreaming(tool['execute']) ? stream : execute,
-    async toModelOutput(this: void, given: Fields): Promise<unknown> {
-      const { output = null, toolCallId } = given;
-      const shown = ((await evaluate(tool['toModelOutput'], given)) ??
-        (typeof output === 'string'
-          ? { type: 'text', value: output }
-          : { type: 'json', value: JSON.parse(JSON.stringify(output)) as unknown })) as Fields;
-      const note = notes.get(toolCallId);
-      if (note === undefined) return shown;
-      const result = shown['value'];
-      const isContent = shown['type'] === 'content' && Array.isArray(result);
-      return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : wrapWithNote(result, note) };
+    // Version 5 doesn't await this, so it only returns a promise if the tool's own function does.
+    toModelOutput(this: void, given: unknown): unknown {
+      const output = isEnvelope(given) ? given['output'] : given;
+      const note = isEnvelope(given) ? notes.get(given['toolCallId']) : notesByResult.read(given);
+      const finish = (shown: unknown): Fields => addOutputNote((shown ?? toDefaultOutput(output)) as Fields, note);
+      const converted = evaluate(tool['toModelOutput'], given);
+      return isThenable(converted) ? converted.then(finish) : finish(converted);
     },
   };
   noteAdders.add(governed.toModelOutput);
@@ -114,9 +138,16 @@ function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner 
   };
 }
 
-function remember<Value>(calls: Map<unknown, Value>, callId: unknown, value: Value): void {
-  calls.set(callId, value);
-  if (calls.size > MAX_CALLS) calls.delete(calls.keys().next().value);
+function toDefaultOutput(output: unknown): Fields {
+  if (typeof output === 'string') return { type: 'text', value: output };
+  return { type: 'json', value: JSON.parse(JSON.stringify(output ?? null)) as unknown };
+}
+
+function addOutputNote(shown: Fields, note: string | undefined): Fields {
+  if (note === undefined) return shown;
+  const result = shown['value'];
+  const isContent = shown['type'] === 'content' && Array.isArray(result);
+  return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : wrapWithNote(result, note) };
 }
 
 function isResumed({ messages = [], toolCallId }: Fields): boolean {

@@ -16,6 +16,7 @@ import {
   type AnyFunction,
   type Fields,
 } from '../values.ts';
+import { warnOnce } from '../warnings.ts';
 import { watchAsync } from '../watch.ts';
 import {
   findErrorMessage,
@@ -24,6 +25,7 @@ import {
   reviveOutput,
   showLangChainResult,
 } from './langchain-results.ts';
+import { adviseUpgrade } from './older-versions.ts';
 import { addNoteToParts } from './results.ts';
 
 export function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unknown {
@@ -59,6 +61,7 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
+      if (toolCall === undefined) checkOlderVersions(name, options, config);
       const runToEnd: Execute = async (edited, actionId) => readEvents(await run(edited, actionId), manager);
       const running = runOnce(options, call, runToEnd).then(({ result, note }) => {
         const artifact = readStoredMessage(result)?.['artifact'];
@@ -82,6 +85,21 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       }
     },
   });
+}
+
+/** Says which protections a call without `toolCall` lacks in older versions. */
+function checkOlderVersions(name: string, options: GovernOptions, { configurable, executionInfo }: Fields): void {
+  if (field(configurable, 'tool_call_id') !== undefined) {
+    const advice = adviseUpgrade('@langchain/core');
+    warnOnce(`${name} can't see the model's call, so the model isn't told about edits or duplicates. ${advice}`);
+  }
+  const isInNode = field(configurable, 'checkpoint_ns') !== undefined;
+  if (isInNode && executionInfo === undefined && options.repeatable === true) {
+    warnOnce(
+      `this version of LangGraph doesn't say when it retries a node, so a retry would run ${name} again. ` +
+        'Upgrade LangGraph, or govern the plain function and pass it a callId.',
+    );
+  }
 }
 
 function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {

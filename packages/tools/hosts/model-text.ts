@@ -1,5 +1,6 @@
 import type { DoneCall } from '../later/runner.ts';
 import { evaluate, field, isObject, type Fields } from '../values.ts';
+import { convertResult } from './ai-sdk-output.ts';
 
 // Turns results into the text that a model reads, for the message of an outcome.
 
@@ -30,9 +31,9 @@ export function showParts(parts: readonly unknown[]): string {
   return texts.filter((text) => typeof text === 'string').join('\n');
 }
 
-export async function showAiSdkResult(tool: Fields, { callId, input, result }: DoneCall): Promise<string | undefined> {
-  const output = await evaluate(tool['toModelOutput'], { toolCallId: callId, input, output: result });
-  return tool['toModelOutput'] === undefined ? showValue(result) : showModelOutput(output);
+export async function showAiSdkResult(tool: Fields, done: DoneCall): Promise<string | undefined> {
+  if (tool['toModelOutput'] === undefined) return showValue(done.result);
+  return showModelOutput(await convertResult(tool['toModelOutput'], done));
 }
 
 /** The tool's `execute` has already applied its `outputSchema`. */

@@ -1,11 +1,15 @@
 import { isWaiting } from '../ask.ts';
+import type { Call } from '../call.ts';
 import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
+import { reparse } from '../later/reparse.ts';
 import { listContextMembers } from '../later/run-context.ts';
 import { RUNNER, type Runner } from '../later/runner.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, takesSecondParameter, type Fields } from '../values.ts';
+import { warnOnce } from '../warnings.ts';
 import { watchAsync } from '../watch.ts';
+import { adviseUpgrade } from './older-versions.ts';
 import { runGuardrails, trackGuardrails } from './openai-guardrails.ts';
 import { isOutputType, showOpenAiResult } from './openai-results.ts';
 import { addNoteToParts, errorText } from './results.ts';
@@ -13,16 +17,26 @@ import { addNoteToParts, errorText } from './results.ts';
 export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions): unknown {
   // The SDK shows the model `delete_account` for `delete-account`.
   const alias = name.replaceAll(/[^a-zA-Z0-9]/g, '_');
-  const needsApproval = async (runtime: unknown, input: unknown, callId: unknown): Promise<boolean> =>
-    (await isWaiting(options, { tool: name, alias, input, callId, runtime })) ||
-    Boolean(await evaluate(tool['needsApproval'], runtime, input, callId));
+  const needsApproval = async (runtime: unknown, given: unknown, callId: unknown): Promise<boolean> => {
+    const input = await parseForApproval(tool['parameters'], given, isRecentSdk);
+    if (await isWaiting(options, { tool: name, alias, input, callId, runtime })) return true;
+    return Boolean(await evaluate(tool['needsApproval'], runtime, given, callId));
+  };
   const runner = makeRunner(tool, name, options);
-  // `tool()` keeps this member as it is, and no provider gets a symbol.
-  const providerData = { ...(tool['providerData'] as Fields), [RUNNER]: runner };
+  // Since 0.14, `tool()` keeps this member as it is, and no provider gets a symbol.
+  let providerData: unknown = { ...(tool['providerData'] as Fields), [RUNNER]: runner };
+  // Older versions never read it, which is the only sign that they don't pass on the run's signal either.
+  let isRecentSdk = false;
   return {
     ...tool,
     [RUNNER]: runner,
-    providerData,
+    get providerData(): unknown {
+      isRecentSdk = true;
+      return providerData;
+    },
+    set providerData(value: unknown) {
+      providerData = value;
+    },
     ...(Array.isArray(tool['inputGuardrails']) && { inputGuardrails: trackGuardrails(tool) }),
     name: tool['name'] ?? name,
     ...(Boolean(options.pause) && options.watch !== true && { needsApproval }),
@@ -43,6 +57,7 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
       };
       const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { ...details, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
+      if (!isRecentSdk) checkOlderSdk(call, options);
       const hasFixedShape = tool['outputSchema'] !== undefined;
       try {
         const finished = await runOnce(options, call, run);
@@ -56,6 +71,43 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
       }
     },
   };
+}
+
+/**
+ * Only the newest versions parse the arguments for `needsApproval`. Without the schema's defaults, the approval would be
+ * for another call than the one that `execute` makes.
+ */
+async function parseForApproval(schema: unknown, input: unknown, mayBeParsed: boolean): Promise<unknown> {
+  const once = await reparse(schema, input);
+  if (once.problem !== undefined) return input;
+  if (!mayBeParsed) return once.value;
+  // A schema that turns euros into cents must not be applied twice.
+  const twice = await reparse(schema, once.value);
+  return twice.digest === once.digest ? once.value : input;
+}
+
+/** Says which protections a call lacks in an older SDK. */
+function checkOlderSdk({ tool, callId, runtime }: Call, options: GovernOptions): void {
+  // The tools of AI SDK 4 have `parameters` too, so they end up in this adapter.
+  if (field(runtime, 'toolCallId') !== undefined) {
+    const advice = adviseUpgrade('AI SDK');
+    warnOnce(
+      `in AI SDK 4, ${tool} can't pause, notice an aborted run or recognize a retried repeatable call. ${advice}`,
+    );
+    return;
+  }
+  const isInRun = field(runtime, 'usage') !== undefined;
+  if (!isInRun) return;
+  if (callId === undefined) {
+    warnOnce(`${tool} got no call ID, so a retried repeatable call runs again. ${adviseUpgrade('@openai/agents')}`);
+  }
+  const waitsInRun = options.later !== true && !options.pause && options.waitSeconds !== 0;
+  if (waitsInRun || options.withdrawOnAbort === true) {
+    warnOnce(
+      `this version of @openai/agents doesn't tell ${tool} when its run is aborted, so a waiting call still runs ` +
+        'once approved. Upgrade to 0.14 or newer, or call withdraw when you abort a run.',
+    );
+  }
 }
 
 function makeRunner(tool: Fields, name: string, options: GovernOptions): Runner {

@@ -24,6 +24,8 @@ interface Situation {
   readonly later?: boolean;
   /** The fact `flight` in the first process, and in the one that calls `runApproved`. */
   readonly flights?: readonly [string, string];
+  /** Without `flights`: the facts of each call. */
+  readonly facts?: object;
   /** The model explains each call with another `reason`. */
   readonly rewords?: boolean;
   /** The tool refuses amounts below this, in a way that a zod schema does not show. */
@@ -49,6 +51,8 @@ interface Given {
   readonly situations: Situation[];
   /** Set in the second process, which only calls `runApproved`. A host then returns its tools. */
   readonly isPoller?: boolean;
+  /** Set if the frameworks have their oldest supported versions. */
+  readonly isOldest?: boolean;
 }
 
 const given = JSON.parse(process.argv[2] ?? '') as Given;
@@ -57,7 +61,9 @@ const Refund = z.object({ amount: z.number(), currency: z.string().default('EUR'
 const Explained = Refund.extend({ reason: z.string() });
 // OpenAI's SDK refuses `transform`, because no JSON schema describes its output.
 const convert = (schema: z.ZodType, change: (value: never) => unknown) =>
-  given.host === 'openai' ? schema.overwrite(change as never) : schema.transform(change as never);
+  given.host === 'openai' && given.isOldest !== true
+    ? schema.overwrite(change as never)
+    : schema.transform(change as never);
 const Transformed = z.object({
   amount: convert(z.number(), (euros: number) => euros * 100),
   day: convert(z.string(), (day: string) => new Date(day)),
@@ -87,7 +93,8 @@ const mcpError = { isError: true, content: [{ type: 'text' as const, text: 'card
 const SECRET = { receipt: 'receipt r-1', password: 'hunter2' };
 const hasSecret = ({ tool }: Run): boolean => tool === 'returns a secret';
 const showReceipt = (output: any) => ({ type: 'text' as const, value: output.receipt as string });
-const hideInAiSdk = (run: Run) => (hasSecret(run) ? { toModelOutput: ({ output }: any) => showReceipt(output) } : {});
+const toModelOutput = given.isOldest === true ? showReceipt : ({ output }: any) => showReceipt(output);
+const hideInAiSdk = (run: Run) => (hasSecret(run) ? { toModelOutput } : {});
 const guardSecret = async ({ output }: any) => ({
   behavior: { type: 'rejectContent' as const, message: output.receipt ?? output },
 });
@@ -125,7 +132,7 @@ function wrapFunction<Input, Result>(execute: (input: Input) => Promise<Result>,
 function wrap<Tool>(tool: Tool, run: Run, more: GovernOptions = {}): Tool {
   const { session, application, pause, later, flights, rewords } = run;
   if (session === undefined || application === 'governs the function') return tool;
-  const context = flights && { flight: flights[given.isPoller === true ? 1 : 0] };
+  const context = flights ? { flight: flights[given.isPoller === true ? 1 : 0] } : run.facts;
   const waitSeconds = rewords === true ? 0 : undefined;
   const nothingHappened = () => run.isTemporary === true && 'temporary';
   const options = { session, retrySeconds: 200, pause, later, context, waitSeconds, nothingHappened, ...more };
@@ -242,8 +249,9 @@ const HOSTS = {
       ...(hasSecret(run) && { outputGuardrails: [{ name: 'secret', run: guardSecret }] }),
       ...(run.application === 'hides errors' && { errorFunction: () => 'Sorry.' }),
     };
-    const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(wrap(refund, run))] });
-    if (given.isPoller === true) return agent.tools;
+    const governed = wrap(refund, run);
+    const agent = new Agent({ name: 'support', model: 'scripted', tools: [tool(governed)] });
+    if (given.isPoller === true) return given.isOldest === true ? [governed] : agent.tools;
     const modelProvider = new OpenAIProvider({ ...provider, useResponses: false });
     const runner = new Runner({ modelProvider, tracingDisabled: true });
     const { interruptions, state } = await runner.run(agent, run.prompt, {
@@ -301,7 +309,7 @@ const HOSTS = {
       await run.paused();
       result = await agent.invoke(new Command({ resume: { decisions: [{ type: 'approve' }] } }), config);
     }
-    const answers = result.messages.filter((each) => ToolMessage.isInstance(each));
+    const answers = result.messages.filter((each) => each instanceof ToolMessage);
     return { status: answers[0]?.status, artifact: answers.at(-1)?.artifact };
   },
 

@@ -81,7 +81,7 @@ async function checkCrashes(agent: RefundAgent, world: World): Promise<void> {
   expect(told).toMatch(receiptOf(200));
 }
 
-async function checkPause(agent: RefundAgent, world: World): Promise<void> {
+export async function checkPause(agent: RefundAgent, world: World): Promise<void> {
   const first = await agent.start({ pause: true });
   expect(await first.ended).toMatchObject({ isPaused: true, told: undefined });
   const id = await first.asked();
@@ -108,7 +108,7 @@ async function checkRejection(agent: RefundAgent, { client }: World): Promise<vo
   expect(agent.payments()).toEqual([]);
 }
 
-async function checkAbort(agent: RefundAgent, world: World): Promise<void> {
+export async function checkAbort(agent: RefundAgent, world: World): Promise<void> {
   const run = await agent.start();
   const id = await run.asked();
   await run.abort();
@@ -159,7 +159,7 @@ async function checkParallel(agent: RefundAgent, world: World): Promise<void> {
   expect({ error, paid: amountsOf(agent) }).toEqual({ paid: [5, 250] });
 }
 
-async function checkNeighbours(agent: RefundAgent, world: World): Promise<void> {
+export async function checkNeighbours(agent: RefundAgent, world: World): Promise<void> {
   const options = { pause: true, repeatable: true, amounts: [5, 5, 250] };
   const first = await agent.start(options);
   await first.asked();
@@ -174,7 +174,7 @@ async function checkNeighbours(agent: RefundAgent, world: World): Promise<void> 
   expect(amountsOf(agent)).toEqual([5, 5, 250]);
 }
 
-async function checkFacts(agent: RefundAgent, world: World): Promise<void> {
+export async function checkFacts(agent: RefundAgent, world: World): Promise<void> {
   expect(await agent.run({ pause: true })).toMatchObject({ isPaused: true });
   await approveAll(agent, world, 1);
   const { told } = await agent.run({ pause: true, resume: true, isShipped: true });

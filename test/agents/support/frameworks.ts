@@ -31,6 +31,18 @@ const PACKAGES = {
   '@types/node': '20.19.43',
   [nodePackage()]: '24.21.0',
 };
+/** The minimums in docs/guides/tools.md. The agents for AI SDK 6 run on version 5 here. */
+const OLDEST_PACKAGES = {
+  ai6: 'npm:ai@5.0.0',
+  'ai6-openai-compatible': 'npm:@ai-sdk/openai-compatible@1.0.0',
+  '@openai/agents': '0.3.0',
+  '@langchain/core': '0.3.58',
+  '@langchain/langgraph': '0.4.0',
+  '@langchain/openai': '0.5.18',
+  zod: '3.25.76',
+  '@types/node': '20.19.43',
+  [nodePackage()]: '24.21.0',
+};
 const OLDER_LANGGRAPH = 'python=3.12 langgraph=1.1.3 langchain-openai=1.1.11';
 
 export const FRAMEWORKS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude', 'python'] as const;
@@ -56,9 +68,12 @@ export function installFrameworks(): Promise<string> {
 }
 
 /** The caller removes the folder. */
-export async function createFrameworkProject({ hasOlderLangGraph = false } = {}): Promise<FrameworkProject> {
+export async function createFrameworkProject({
+  hasOlderLangGraph = false,
+  isOldest = false,
+} = {}): Promise<FrameworkProject> {
   const [modules, python] = await Promise.all([
-    installFrameworks(),
+    isOldest ? installNpmPackages(OLDEST_PACKAGES) : installFrameworks(),
     hasOlderLangGraph ? installOlderLangGraph() : installPythonPackages(PYTHON_FRAMEWORKS),
   ]);
   const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
@@ -69,7 +84,10 @@ export async function createFrameworkProject({ hasOlderLangGraph = false } = {})
     entryPoints: [...FRAMEWORKS.filter((each) => each !== 'python'), 'situations'].map((each) =>
       join(folder, `${each}.mts`),
     ),
-    alias: { 'mandate/tools': join(ROOT, 'src', 'tools.ts') },
+    alias: {
+      'mandate/tools': join(ROOT, 'src', 'tools.ts'),
+      ...(isOldest && { langchain: join(folder, 'oldest', 'langchain.mts') }),
+    },
     packages: 'external',
     bundle: true,
     format: 'esm',
@@ -88,13 +106,13 @@ export async function createFrameworkProject({ hasOlderLangGraph = false } = {})
 }
 
 /** Compiles the agents against the frameworks' types, and returns the errors. */
-export async function compileAgents({ folder }: FrameworkProject): Promise<string> {
+export async function compileAgents({ folder }: FrameworkProject, files = '*.mts'): Promise<string> {
   const paths = { 'mandate/tools': ['./src/index.ts'] };
   const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', skipLibCheck: true, noEmit: true };
   const options = { ...compilerOptions, allowImportingTsExtensions: true, types: ['node'], paths };
   cpSync(join(ROOT, 'packages', 'tools'), join(folder, 'src'), { recursive: true });
   writeFileSync(join(folder, 'src', 'package.json'), '{ "type": "module" }');
-  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: ['*.mts'] }));
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: [files] }));
   const { all, exitCode } = await execa('tsc', ['-p', folder], { preferLocal: true, reject: false, all: true });
   return exitCode === 0 ? '' : `tsc ended with ${exitCode}: ${all}`;
 }
