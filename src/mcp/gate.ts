@@ -17,8 +17,8 @@ export interface RelayGate {
   /** Checks the stops for a request that is no new call of a tool. Rejects with a sentence for the model. */
   admit(request: { readonly client: string | undefined; readonly method: string }): Promise<ReadLease>;
   endRead(read: { readonly lease: ReadLease; readonly outcome: AttemptOutcome }): void;
-  /** Never rejects. */
-  report(report: PermitReport): Promise<void>;
+  /** Never rejects. `left` fires if the client gives up while its answer is held back for the report. */
+  report(report: PermitReport, left?: AbortSignal): Promise<void>;
   /** Returns the tools whose calls are all denied. Never rejects. */
   listDenied(tools: {
     readonly client: string | undefined;
@@ -76,6 +76,9 @@ export interface AskedCall {
   /** Set if the last change of the session was an equal call, and has ended with this error. */
   readonly earlierError?: string | undefined;
 }
+
+/** A call that the relay has asked about without getting an answer, and so has never sent. */
+export type UnsentCall = Pick<AskedCall, 'client' | 'attempt'>;
 
 /** The open call that `check_request` has named. */
 export interface ContinuedCall {

@@ -151,7 +151,7 @@ export class ToolCaller {
     const { name, input, definition } = call;
     const isReading = definition !== undefined && isReadingTool(definition);
     const end = async (outcome: RunOutcome, answer: Packet): Promise<Packet> => {
-      await this.gate.report({ ...outcome, permit, isDelivered: !signal.aborted });
+      await this.gate.report({ ...outcome, permit, isDelivered: !signal.aborted }, signal);
       return answer;
     };
     const fail = (outcome: 'failed' | 'unsent', error: string): Promise<Packet> =>

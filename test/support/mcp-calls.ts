@@ -4,11 +4,14 @@ import type { JsonObject } from '../../src/contract/json.ts';
 import type { RelayStep, RunOutcome } from '../../src/mcp/gate.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { createAllowedCallCounter } from '../../src/server/agent-calls/allowed-calls.ts';
-import { governCall, recordRun } from '../../src/server/mcp/governed.ts';
+import { giveBackClaim, governCall, recordRun } from '../../src/server/mcp/governed.ts';
 import { OpenCalls } from '../../src/server/mcp/open-calls.ts';
+import { OutcomeRecorder } from '../../src/server/mcp/recorder.ts';
 import type { McpSession, McpShared } from '../../src/server/mcp/session.ts';
 import { SubjectLocks } from '../../src/server/mcp/subjects.ts';
 import type { CallWorld } from './call-world.ts';
+
+type AskOptions = Partial<Record<'id' | 'exactInput' | 'key' | 'attempt', string>>;
 
 /** Mandate's side of the MCP server `bank`, without relays. A new one is like a restart of Mandate. */
 export class McpCalls {
@@ -25,6 +28,7 @@ export class McpCalls {
       limits: undefined,
       log: () => undefined,
       openCalls: new OpenCalls({ store, dataFolder }),
+      recorder: new OutcomeRecorder(() => undefined),
       running: new Set(),
       subjects: new SubjectLocks(),
       breakers: new Map(),
@@ -33,20 +37,13 @@ export class McpCalls {
   }
 
   /** With `key`, the model checks on an earlier call. */
-  ask(
-    name: string,
-    input: JsonObject,
-    { id = 'one', exactInput, key }: { id?: string; exactInput?: string; key?: string } = {},
-  ) {
-    const { shared } = this;
-    const folder = shared.dataFolder;
-    const loaded = loadRulesText('rules', this.rules);
-    const target = { id: 'bank', name: 'bank', isLocal: false };
-    const session: McpSession = { shared, id, folder, target, loadRules: async () => loaded };
+  ask(name: string, input: JsonObject, { id = 'one', exactInput, key, attempt = randomUUID() }: AskOptions = {}) {
+    const session = this.createSession(id);
+    const { folder } = session;
     const entrance = createServerToolEntrance(session, { server: 'bank', name, isReading: false, folder }, input);
     return governCall(
       { tool: `bank/${name}`, input, exactInput, entrance, definition: '', hasSchema: false },
-      { session, agent: 'mcp', attempt: randomUUID(), patienceSeconds: 0, signal: new AbortController().signal },
+      { session, agent: 'mcp', attempt, patienceSeconds: 0, signal: new AbortController().signal },
       key === undefined ? undefined : { key, waits: false },
     );
   }
@@ -57,5 +54,16 @@ export class McpCalls {
     await recordRun({ ...outcome, permit: step.permit, isDelivered }, this.shared);
     await this.shared.openCalls.flush();
     return step.permit.id;
+  }
+
+  giveBack(attempt: string): Promise<void> {
+    return giveBackClaim({ session: this.createSession('one'), agent: 'mcp', attempt });
+  }
+
+  private createSession(id: string): McpSession {
+    const { shared } = this;
+    const loaded = loadRulesText('rules', this.rules);
+    const target = { id: 'bank', name: 'bank', isLocal: false };
+    return { shared, id, folder: shared.dataFolder, target, loadRules: async () => loaded };
   }
 }

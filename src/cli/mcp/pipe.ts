@@ -41,4 +41,5 @@ export async function relayStdio(server: McpServer | undefined, options: ReachOp
   process.stdin.destroy();
   gate.stopWaiting();
   await relay.close();
+  gate.close();
 }

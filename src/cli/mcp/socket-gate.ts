@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { findProjectFolder, findRulesFile } from '../../judge/project.ts';
+import { McpBacklog, REPORT_PATIENCE_MS } from '../../mcp/backlog.ts';
 import type {
   AskedCall,
   FetchRequest,
@@ -9,14 +10,18 @@ import type {
   RelayGate,
   RelayStep,
   PermitReport,
+  UnsentCall,
 } from '../../mcp/gate.ts';
 import { onEachLine, RPC_CODES, type Rpc } from '../../mcp/message.ts';
 import { reachMandate, type ReachOptions } from './reach.ts';
 
 // A request that ends Mandate would otherwise do so for ever.
 const MAX_SENDS = 5;
-// A Mandate that hangs must not hold back the answers of a server.
-const PATIENCE_MS = 10_000;
+const RECONNECT_MS = 10_000;
+// People may stop Mandate overnight, and leave their client open.
+const KEEP_MS = 24 * 3_600_000;
+// These questions go on after their client has its answer.
+const REPORTS = ['report', 'giveBack'];
 // Clients kill a pipe soon after they have left.
 const GOODBYE_MS = 1_500;
 const OLDER = 'The running Mandate is older than this command. Restart it with "mandate dev --stop" and "mandate dev".';
@@ -37,6 +42,7 @@ export class SocketGate implements RelayGate {
   private readonly fetches = new Map<unknown, RelayCaller['fetch']>();
   /** Each ends a wait that only a connection can end otherwise. */
   private readonly waits = new Set<() => void>();
+  private readonly backlog = new McpBacklog(KEEP_MS);
   private socket: Socket | undefined;
   private lastId = 0;
   private isConnecting = false;
@@ -59,7 +65,11 @@ export class SocketGate implements RelayGate {
       else if (this.questions.has(id)) this.socket.once('close', () => this.fail(id, 'The client has left.'));
     });
     this.fetches.set(call.attempt, fetch);
-    return this.request<RelayStep>('ask', { ...call, canFetch: true }).finally(() => this.fetches.delete(call.attempt));
+    const step = this.request<RelayStep>('ask', { ...call, canFetch: true });
+    const question = this.questions.get(id);
+    // Mandate may have claimed the call before it went away.
+    step.catch(() => question?.sends !== 0 && this.giveBack(call));
+    return step.finally(() => this.fetches.delete(call.attempt));
   }
 
   admit(request: Parameters<RelayGate['admit']>[0]): Promise<ReadLease> {
@@ -71,8 +81,11 @@ export class SocketGate implements RelayGate {
   }
 
   /** Waits only for a Mandate that is connected. The next one receives the report otherwise. */
-  async report(report: PermitReport): Promise<void> {
-    await this.whileConnected(this.request('report', report));
+  async report(report: PermitReport, left?: AbortSignal): Promise<void> {
+    const params = { ...report };
+    // The connected Mandate learns this from `leave`, and the next one from the report.
+    left?.addEventListener('abort', () => (params.isDelivered = false));
+    await this.whileConnected(this.keepSending('report', params, `the outcome of action ${report.permit.id}`));
   }
 
   async listDenied(tools: Parameters<RelayGate['listDenied']>[0]): Promise<readonly string[]> {
@@ -93,9 +106,35 @@ export class SocketGate implements RelayGate {
   stopWaiting(): void {
     this.isLeaving = true;
     const failAll = (): void => {
-      for (const [id, { method }] of this.questions) if (method !== 'report') this.fail(id, 'The client has left.');
+      for (const [id, { method }] of this.questions)
+        if (!REPORTS.includes(method)) this.fail(id, 'The client has left.');
+      for (const end of this.waits) end();
     };
     setTimeout(failAll, this.socket === undefined ? 0 : GOODBYE_MS);
+  }
+
+  /** Logs the reports that end with this process. */
+  close(): void {
+    this.backlog.dropAll('The client has left.');
+  }
+
+  private giveBack({ client, attempt, name }: AskedCall): void {
+    const unsent: UnsentCall = { client, attempt };
+    void this.keepSending('giveBack', unsent, `that a call to ${JSON.stringify(name)} never started`);
+  }
+
+  /** Resolves once Mandate has answered a report, or the report is dropped. */
+  private async keepSending(method: string, params: object, subject: string): Promise<void> {
+    const answer = this.request(method, params);
+    const id = this.lastId;
+    const remove = this.backlog.add(params, (why) => this.fail(id, why));
+    try {
+      await answer;
+    } catch (error) {
+      process.stderr.write(`Mandate may not have recorded ${subject}. ${(error as Error).message}\n`);
+    } finally {
+      remove();
+    }
   }
 
   private request<Result>(method: string, params: object): Promise<Result> {
@@ -119,7 +158,7 @@ export class SocketGate implements RelayGate {
         this.waits.delete(end);
         resolve(result);
       };
-      const timer = setTimeout(end, this.socket === undefined ? 0 : this.isLeaving ? GOODBYE_MS : PATIENCE_MS);
+      const timer = setTimeout(end, this.socket === undefined ? 0 : this.isLeaving ? GOODBYE_MS : REPORT_PATIENCE_MS);
       this.waits.add(end);
       answer.then(end, () => end());
     });
@@ -165,8 +204,9 @@ export class SocketGate implements RelayGate {
       this.wasConnected = true;
     } catch (error) {
       this.wasConnected = false;
-      for (const [id, { method }] of this.questions) if (method !== 'report') this.fail(id, (error as Error).message);
-      if (this.questions.size > 0) setTimeout(() => void this.connect(), PATIENCE_MS).unref();
+      for (const [id, { method }] of this.questions)
+        if (!REPORTS.includes(method)) this.fail(id, (error as Error).message);
+      if (this.questions.size > 0) setTimeout(() => void this.connect(), RECONNECT_MS).unref();
     } finally {
       this.isConnecting = false;
     }

@@ -3,16 +3,21 @@ import { JsonObject } from '../../contract/json.ts';
 import { CHECK_REQUEST, identifyClient, REQUEST_APPROVAL } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { isToolDenied } from '../../judge/tool-rules.ts';
-import type { AskedCall, RelayGate, RelayStep } from '../../mcp/gate.ts';
+import type { AskedCall, RelayGate, RelayStep, UnsentCall } from '../../mcp/gate.ts';
 import { refuse, refuseUnsent } from '../../mcp/results.ts';
-import { nameCheckTool, recordRun } from './governed.ts';
+import { giveBackClaim, nameCheckTool, recordRun } from './governed.ts';
 import { checkRequest, requestApproval } from './own-tools.ts';
 import { admitReading, NotRead, passBreaker, recordReading } from './reading.ts';
 import { decideServerTool } from './server-tools.ts';
 import type { Exchange, McpSession } from './session.ts';
 
+export interface SessionGate extends RelayGate {
+  /** Never rejects. */
+  giveBack(call: UnsentCall): Promise<void>;
+}
+
 /** Returns Mandate's side of a session, for its relay. */
-export function createRelayGate(session: McpSession): RelayGate {
+export function createRelayGate(session: McpSession): SessionGate {
   const { shared, target } = session;
   const findAgent = (client: string | undefined): string => session.agent ?? identifyClient(client).agent;
   return {
@@ -40,16 +45,9 @@ export function createRelayGate(session: McpSession): RelayGate {
 
     endRead: ({ lease, outcome }) => recordReading(session, lease, outcome),
 
-    // The model needs the result even if it cannot be recorded. The outcome then becomes unknown for operators.
-    report: (report) =>
-      recordRun(report, shared).catch((error: unknown) =>
-        shared.log({
-          level: 'ERROR',
-          message: 'the outcome of an MCP call was not recorded',
-          id: report.permit.id,
-          error: errorMessage(error),
-        }),
-      ),
+    report: (report, left) => recordRun(report, shared, left),
+
+    giveBack: ({ client, attempt }) => giveBackClaim({ session, agent: findAgent(client), attempt }),
 
     async listDenied({ names }) {
       // Calls report an unavailable database.

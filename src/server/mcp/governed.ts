@@ -31,6 +31,8 @@ export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInpu
   readonly facts?: CallFacts;
 }
 
+type Attempt = Pick<Exchange, 'session' | 'agent' | 'attempt'>;
+
 interface Reply {
   readonly result: CallToolResult;
   /** Whether the next equal call is a new one. */
@@ -38,7 +40,7 @@ interface Reply {
   readonly isRejected?: true;
 }
 
-export function getScope({ agent, session }: Exchange): string {
+export function getScope({ agent, session }: Attempt): string {
   return JSON.stringify([agent, session.target?.id ?? session.folder]);
 }
 
@@ -72,6 +74,8 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
   } catch (error) {
     release(open.key, attempt, shared);
     if (error instanceof NotRead) throw error;
+    // The gate may have failed after it saved a claim.
+    void giveBackClaim(exchange);
     const why = errorMessage(error).replace(/[.]$/, '');
     const next =
       'Make exactly the same call again later, which never does it twice. Until then, promise the user nothing.';
@@ -79,22 +83,46 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
   }
 }
 
-/** Records how a permitted call ended. A report may come twice, late, or after a restart. */
-export async function recordRun(report: PermitReport, shared: McpShared): Promise<void> {
-  const { calls, openCalls, running } = shared;
+/**
+ * Records how a permitted call ended, and waits for the database if necessary. A report may come twice, late, or after
+ * a restart. Never rejects.
+ */
+export async function recordRun(report: PermitReport, shared: McpShared, left?: AbortSignal): Promise<void> {
+  const { key, id, attempt } = report.permit;
+  await shared.recorder.record({ id, report, save: () => saveRun(report, shared, left) });
+  shared.running.delete(digestOf(attempt));
+  release(key, attempt, shared);
+}
+
+async function saveRun(report: PermitReport, { calls, openCalls }: McpShared, left?: AbortSignal): Promise<void> {
   const { agent, key, id, attempt } = report.permit;
-  try {
-    const erred = report.outcome === 'unknown' && report.hasEnded ? openCalls.sent.get(key) : undefined;
-    if (erred?.id === id) openCalls.sent.save({ ...erred, hasErred: true });
-    await calls.report(agent, id, { ...toOutcome(report), attempt });
-    if (!report.isDelivered || (report.outcome !== 'happened' && report.outcome !== 'failed')) return;
-    await openCalls.tidy();
-    const sent = openCalls.sent.get(key);
-    if (sent?.id === id) openCalls.markAnswered(sent);
-  } finally {
-    running.delete(digestOf(attempt));
-    release(key, attempt, shared);
-  }
+  const erred = report.outcome === 'unknown' && report.hasEnded ? openCalls.sent.get(key) : undefined;
+  if (erred?.id === id) openCalls.sent.save({ ...erred, hasErred: true });
+  await calls.report(agent, id, { ...toOutcome(report), attempt });
+  if (!report.isDelivered || (report.outcome !== 'happened' && report.outcome !== 'failed')) return;
+  await openCalls.tidy();
+  if (left?.aborted === true) return;
+  const sent = openCalls.sent.get(key);
+  if (sent?.id === id) openCalls.markAnswered(sent);
+}
+
+/** Gives back the claim of an attempt that never got its permit, if it has one. Never rejects. */
+export function giveBackClaim(unsent: Attempt): Promise<void> {
+  const { session, agent, attempt } = unsent;
+  const { store, calls, openCalls, recorder, running } = session.shared;
+  const holder = digestOf(attempt);
+  const save = async (): Promise<void> => {
+    const unanswered = await store.mcpCalls.listUnanswered(getScope(unsent));
+    const claimed = unanswered.find(({ action }) => action?.draft.call.holder === holder);
+    // A pipe that has lost its connection asks again, and may have its permit by now.
+    if (claimed?.action === undefined || running.has(holder)) return;
+    const id = claimed.action.requestId;
+    const sent = openCalls.sent.get(claimed.key);
+    // After a restore of the database, the same action may have run under an earlier claim.
+    if (sent?.id === id && (sent.holder !== holder || sent.wasLost)) return;
+    await calls.report(agent, id, { outcome: 'failed', unstarted: true, attempt });
+  };
+  return recorder.record({ report: { attempt }, save });
 }
 
 function release(key: string, attempt: string, { openCalls, subjects }: McpShared): void {
@@ -139,13 +167,13 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const note = { key, digest, gist, id, holder, sentMs: Date.now() };
   if (open.isLost) {
     const error = 'This call was sent before, but the record of it is lost.';
-    await recordRun({ outcome: 'unknown', error, permit, isDelivered: false }, shared);
+    await saveRun({ outcome: 'unknown', error, permit, isDelivered: false }, shared);
     // Only now, because a crash before the report must leave the call lost.
-    openCalls.sent.save(note);
+    openCalls.sent.save({ ...note, wasLost: true });
     return { result: say(explainUnknown(id, nameCheckTool(exchange), error)), isFinal: false };
   }
   if (open.definition !== call.definition) {
-    await recordRun({ outcome: 'failed', error: CHANGED_TOOL, permit, isDelivered: false }, shared);
+    await saveRun({ outcome: 'failed', error: CHANGED_TOOL, permit, isDelivered: false }, shared);
     return { result: refuse(`Not done: ${CHANGED_TOOL}`), isFinal: true };
   }
   openCalls.sent.save(note);

@@ -16,6 +16,7 @@ import {
 import { parseMarked } from '../../mcp/json.ts';
 import { Relay } from '../../mcp/relay.ts';
 import { createRelayGate } from './decide.ts';
+import { waitBriefly } from './recorder.ts';
 import { refuseRequest } from './refusal.ts';
 import type { McpSession } from './session.ts';
 import { ReplyStream } from './streams.ts';
@@ -119,7 +120,8 @@ export class HttpSession {
         if (step.do === 'run') this.permits.add(step.permit.attempt);
         return step;
       },
-      report: (report) => gate.report(report).finally(() => this.permits.delete(report.permit.attempt)),
+      report: (report, left) =>
+        waitBriefly(gate.report(report, left)).finally(() => this.permits.delete(report.permit.attempt)),
     };
   }
 }

@@ -9,6 +9,7 @@ import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { describeCall } from '../../policy/call/answer.ts';
 import { getArguments, getTool, type CallRequest } from '../../policy/call/call-request.ts';
 import { getScope, governCall, recordRun } from './governed.ts';
+import { waitBriefly } from './recorder.ts';
 import type { Exchange } from './session.ts';
 
 const ApprovalInput = z.strictObject({ action: Text.trim().min(1).max(200), details: Text.max(10_000).optional() });
@@ -30,8 +31,8 @@ export async function requestApproval(
   const { permit } = step;
   const approvers = await describeApprovers(permit.id, exchange).catch(() => 'a person');
   const result = say(`Approved by ${approvers}. You may do exactly this, once.`);
-  const isDelivered = !exchange.signal.aborted;
-  await recordRun({ outcome: 'happened', result: result as Json, permit, isDelivered }, exchange.session.shared);
+  const report = { outcome: 'happened', result: result as Json, permit, isDelivered: true } as const;
+  await waitBriefly(recordRun(report, exchange.session.shared, exchange.signal));
   return { do: 'answer', result };
 }
 

@@ -3,9 +3,10 @@ import { setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { AskedCall, FetchOutcome, FetchRequest, PermitReport, RelayGate, RunPermit } from '../../mcp/gate.ts';
+import type { AskedCall, FetchOutcome, FetchRequest, PermitReport, RunPermit, UnsentCall } from '../../mcp/gate.ts';
 import { OUTDATED } from '../../mcp/results.ts';
 import { onEachLine, parsePacket, RPC_CODES, type Rpc } from '../../mcp/message.ts';
+import type { SessionGate } from './decide.ts';
 
 const LEFT = 'The client has ended during the call.';
 
@@ -13,9 +14,11 @@ const LEFT = 'The client has ended during the call.';
  * Answers the relay of a pipe, in JSON-RPC. Resolves after its socket has closed. Calls without a report are then
  * unknown, unless Mandate is ending: their pipe lives on, and reports to the next Mandate.
  */
-export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () => boolean): Promise<void> {
+export async function servePipe(socket: Socket, gate: SessionGate, isEnding: () => boolean): Promise<void> {
   const waits = new Map<string, AbortController>();
   const permits = new Map<string, RunPermit>();
+  // Unlike a wait, these outlast the socket: a client may get its answer and exit while the database is down.
+  const deliveries = new Map<string, AbortController>();
   const working = new Set<Promise<unknown>>();
   const fetches = new Map<unknown, (answer: Rpc) => void>();
   const write = (message: object): boolean =>
@@ -31,6 +34,14 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
       });
       write({ id, method: 'fetch', params: { ...request, attempt } });
     });
+  const report = async (reported: PermitReport): Promise<void> => {
+    const { attempt } = reported.permit;
+    const delivery = waits.get(attempt) ?? new AbortController();
+    deliveries.set(attempt, delivery);
+    for (const each of [waits, permits]) each.delete(attempt);
+    await gate.report(reported, delivery.signal);
+    deliveries.delete(attempt);
+  };
   const perform = async ({ method, params }: Rpc): Promise<unknown> => {
     // Only the pipes of this user can open the socket.
     const given = params as never;
@@ -48,10 +59,15 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
         return step;
       }
       case 'leave':
-        return waits.get(String(params?.['attempt']))?.abort();
+        for (const each of [waits, deliveries]) each.get(String(params?.['attempt']))?.abort();
+        return undefined;
       case 'report':
-        for (const each of [waits, permits]) each.delete((given as PermitReport).permit.attempt);
-        return gate.report(given);
+        return report(given);
+      case 'giveBack': {
+        const permit = permits.get((given as UnsentCall).attempt);
+        if (permit === undefined) return gate.giveBack(given);
+        return report({ outcome: 'unsent', error: LEFT, permit, isDelivered: false });
+      }
       case 'admit':
         return gate.admit(given);
       case 'endRead':

@@ -17,6 +17,8 @@ export interface SentCall {
   readonly sentMs: number;
   /** Set if the server has answered with an error that leaves the outcome open. */
   readonly hasErred?: true;
+  /** Set if an earlier attempt has sent the call, and the database had lost that. */
+  readonly wasLost?: true;
 }
 
 /** The notes are files, because a database that is restored forgets what was sent after its backup. */

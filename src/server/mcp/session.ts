@@ -8,6 +8,7 @@ import type { Store } from '../../store/open.ts';
 import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';
 import type { PageEvent } from '../log.ts';
 import type { OpenCalls } from './open-calls.ts';
+import type { OutcomeRecorder } from './recorder.ts';
 import type { SubjectLocks } from './subjects.ts';
 
 export interface McpOptions {
@@ -23,6 +24,7 @@ export interface McpOptions {
 /** What all sessions share. */
 export interface McpShared extends McpOptions {
   readonly openCalls: OpenCalls;
+  readonly recorder: OutcomeRecorder;
   /** The attempts whose relays have a permit from this process, and have not reported yet. */
   readonly running: Set<string>;
   readonly subjects: SubjectLocks;

@@ -7,6 +7,7 @@ import { createRelayGate } from './decide.ts';
 import { createHttpSessions, type HttpSessions } from './http.ts';
 import { OpenCalls } from './open-calls.ts';
 import { servePipe } from './pipes.ts';
+import { OutcomeRecorder } from './recorder.ts';
 import type { McpOptions, McpShared } from './session.ts';
 import { SubjectLocks } from './subjects.ts';
 
@@ -22,6 +23,7 @@ export function createMcpSessions(options: McpOptions): McpSessions {
   const shared: McpShared = {
     ...options,
     openCalls: new OpenCalls(options),
+    recorder: new OutcomeRecorder(options.log),
     running: new Set(),
     subjects: new SubjectLocks(),
     breakers: new Map(),
@@ -52,6 +54,8 @@ export function createMcpSessions(options: McpOptions): McpSessions {
     async close() {
       isEnding = true;
       for (const socket of pipes.keys()) socket.end().setTimeout(1_000, () => socket.destroy());
+      // Only now, so that pipes get no answer to their reports, and send them to the next Mandate.
+      shared.recorder.stop();
       await Promise.all([...pipes.values(), http.close()]);
       await shared.openCalls.flush();
       await shared.allowedCalls.save();
