@@ -17,7 +17,7 @@ import {
   type RpcFields,
 } from './message.ts';
 import type { RenewLogin } from './oauth/renewal.ts';
-import { refuseUnsent } from './results.ts';
+import { refuseUndecided } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
 import { ToolCaller, type ClientRequest } from './tool-calls.ts';
 import { Upstream } from './upstream.ts';
@@ -116,7 +116,9 @@ export class Relay {
     };
     const work = this.answer(request)
       .catch(({ message }: Error) =>
-        method === 'tools/call' ? answerWith(packet, { result: refuseUnsent(message) }) : failWith(packet, message),
+        method === 'tools/call'
+          ? answerWith(packet, { result: refuseUndecided(params?.['name'], this.served !== undefined, message) })
+          : failWith(packet, message),
       )
       .then((answer) => {
         this.open.delete(id);

@@ -1,5 +1,6 @@
 import type { CallToolResult } from '@modelcontextprotocol/server';
 import type { JsonObject } from '../contract/json.ts';
+import { CHECK_REQUEST, GATEWAY_CHECK } from '../contract/mcp.ts';
 
 export const CHANGED_TOOL = 'The definition of the tool has changed since the request. You may call it again.';
 
@@ -19,6 +20,13 @@ export function refuse(text: string): CallToolResult {
 /** Refuses a call that never reached its server. `cause` is a whole sentence. */
 export function refuseUnsent(cause: string): CallToolResult {
   return refuse(`Not done: ${cause} ${NOT_SENT}`);
+}
+
+/** Answers a call that Mandate couldn't decide. If it only checks on a request, that request may well have run. */
+export function refuseUndecided(tool: unknown, hasServer: boolean, cause: string): CallToolResult {
+  const checkTool = hasServer ? GATEWAY_CHECK : CHECK_REQUEST;
+  if (tool !== checkTool.name) return refuseUnsent(cause);
+  return refuse(`Status unavailable: ${cause} Check again later. Until then, promise the user nothing.`);
 }
 
 /** `cause` is a whole sentence. */
