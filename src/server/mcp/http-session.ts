@@ -24,6 +24,8 @@ import { ReplyStream } from './streams.ts';
 const SUBSCRIPTION = `${META}subscriptionId`;
 const DRAIN_MS = 20_000;
 const MAX_QUEUED = 100;
+const MAX_CANCELLED = 100;
+const MAX_ID_LENGTH = 200;
 
 /** Connects the HTTP requests of a session to its relay. */
 export class HttpSession {
@@ -34,6 +36,8 @@ export class HttpSession {
   /** Requests of the server that have found no open stream. */
   private readonly queued: Packet[] = [];
   private readonly permits = new Set<string>();
+  /** Cancelled ids that had no open request. When Mandate has hung, a cancellation can overtake its call. */
+  private readonly cancelled = new Set<unknown>();
   /** Set if clients without a session share this one, so that their ids may be equal. */
   private readonly isShared: boolean;
   private readonly isLocal: boolean;
@@ -57,11 +61,13 @@ export class HttpSession {
     if (!isRequest(packet)) {
       // The id in a cancellation could be that of another client.
       if (!(this.isShared && method === CANCELLED)) this.relay.receive(packet);
-      if (!this.isShared && method === CANCELLED) this.streams.get(params?.['requestId'])?.end();
+      if (!this.isShared && method === CANCELLED) this.cancel(params?.['requestId']);
       return new Response(null, { status: 202 });
     }
     const id = this.isShared ? randomUUID() : packet.rpc.id;
     if (this.streams.has(id)) return refuseRequest(400, 'Another open request has this id. Nothing was executed.');
+    if (method === 'tools/call' && this.cancelled.delete(id))
+      return refuseRequest(400, 'The client has cancelled this request. Nothing was executed.');
     const stream = new ReplyStream(packet, signal, (isAnswered) => {
       this.streams.delete(id);
       if (isAnswered) return;
@@ -92,6 +98,15 @@ export class HttpSession {
     for (const endMs = Date.now() + DRAIN_MS; this.permits.size > 0 && Date.now() < endMs;) await sleep(50);
     await this.relay.close();
     for (const stream of [...this.streams.values(), this.listening]) stream?.end();
+  }
+
+  private cancel(id: unknown): void {
+    const stream = this.streams.get(id);
+    if (stream !== undefined) return stream.end();
+    // An id may be as large as a message, and must not stay in memory then.
+    if (JSON.stringify(id ?? null).length > MAX_ID_LENGTH) return;
+    this.cancelled.add(id);
+    if (this.cancelled.size > MAX_CANCELLED) this.cancelled.delete(this.cancelled.values().next().value);
   }
 
   private deliver(packet: Packet, about: unknown): void {
