@@ -52,12 +52,26 @@ export class McpWorld {
     this.page = (JSON.parse(dev.output.stdout) as { page: string }).page;
   }
 
+  /** Starts only the web server, for a world whose settings name a Temporal server. */
+  async serve(): Promise<void> {
+    const server = (this.dev = this.cli.start(['serve', '--listen', '127.0.0.1:0', '--json']));
+    await until('the address', () => server.output.stdout.endsWith('}\n'));
+    this.page = (JSON.parse(server.output.stdout) as { page: string }).page;
+  }
+
   /** Returns what Mandate has logged. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<string> {
     const { dev } = this;
     this.dev = undefined;
     dev?.kill(signal);
     return (await dev?.ended())?.stderr ?? '';
+  }
+
+  /** Makes Mandate hang until the returned function is called. */
+  freeze(): () => void {
+    const { dev } = this;
+    dev?.kill('SIGSTOP');
+    return () => dev?.kill('SIGCONT');
   }
 
   addProject(rules = ''): Project {
@@ -237,6 +251,7 @@ export interface Session {
   readonly client: Client;
   /** Returns what the model reads. */
   call(
+    this: void,
     name: string,
     input?: Record<string, unknown>,
     options?: RequestOptions,

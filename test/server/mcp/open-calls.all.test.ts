@@ -48,6 +48,27 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     saveJson(file, { ...call, message: randomUUID(), changedMs: Date.now(), ...more });
   }
 
+  it('gives back the claim of an attempt whose permit was lost in a restart', async () => {
+    const [input, attempt] = [anInput(), randomUUID()];
+    await start().ask('pay', input, { attempt });
+    await start().giveBack(attempt);
+
+    const mcp = start();
+    const step = await mcp.ask('pay', input);
+    expect(step.do).toBe('run');
+    await mcp.end(step, HAPPENED);
+  });
+
+  it('keeps the claim of a call that was sent before a restore', async () => {
+    const [input, attempt] = [anInput(), randomUUID()];
+    const digest = digestOf(['["mcp","bank"]', 'bank/pay', input]);
+    start().shared.openCalls.sent.save({ key: randomUUID(), digest, id: 'lost', holder: 'old', sentMs: Date.now() });
+    await start().ask('pay', input, { attempt });
+    await start().giveBack(attempt);
+
+    expect(read(await start().ask('pay', input))).toContain('Outcome unknown');
+  });
+
   it('sends a payment that equals one which a person settled a month ago', async () => {
     const [mcp, input] = [start(), anInput()];
     const id = await mcp.end(await mcp.ask('pay', input), TIMED_OUT);
