@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { getGrpcCode, GRPC } from '../temporal/status-codes.ts';
+import { isTemporalOutage } from '../temporal/status-codes.ts';
 
 // Agents give up after 20 seconds.
 const ANSWER_WITHIN_MS = 15_000;
@@ -29,9 +29,7 @@ async function send<Result>(client: Client, request: () => Promise<Result>): Pro
     OUTAGES.delete(client);
     return result;
   } catch (error) {
-    const code = getGrpcCode(error);
-    const isOutage = error instanceof Error && (code === GRPC.UNAVAILABLE || code === GRPC.DEADLINE_EXCEEDED);
-    if (isOutage) OUTAGES.set(client, { error, atMs: performance.now() });
+    if (isTemporalOutage(error)) OUTAGES.set(client, { error, atMs: performance.now() });
     else OUTAGES.delete(client);
     throw error;
   }

@@ -6,7 +6,6 @@ import { MandateError } from './error.ts';
 export function explainMissingServer(error: unknown, advice: string): MandateError | undefined {
   const refusal = explainRefusal(error);
   if (refusal !== undefined) return new MandateError('Unavailable', `${refusal} ${advice}`, { cause: error });
-  const code = getGrpcCode(error);
-  if (code !== GRPC.UNAVAILABLE && code !== GRPC.DEADLINE_EXCEEDED) return undefined;
+  if (!isTemporalOutage(error)) return undefined;
   return new MandateError('Unavailable', `The Temporal server does not answer. ${advice}`, { cause: error });
 }

@@ -23,6 +23,11 @@ export function isTemporalUnavailable(error: unknown): boolean {
   return getGrpcCode(error) === GRPC.UNAVAILABLE;
 }
 
+/** Returns whether the server is down, or hangs. */
+export function isTemporalOutage(error: unknown): error is Error {
+  return isTemporalUnavailable(error) || getGrpcCode(error) === GRPC.DEADLINE_EXCEEDED;
+}
+
 /** Returns whether the server rejected the request itself, so that a retry is useless. */
 export function isTemporalInvalidArgument(error: unknown): error is Error {
   return getGrpcCode(error) === GRPC.INVALID_ARGUMENT;

@@ -187,7 +187,7 @@ describeOnPostgresql('MCP calls during an outage', (fresh) => {
       else await world.stop('SIGKILL').then(() => world.serve());
       await untilStatus('done', ['pipe']);
 
-      expect((await call('note', input)).text).toContain('Already done');
+      expect((await call('note', input)).text).toContain('Already ran');
     },
   );
 
@@ -204,7 +204,7 @@ describeOnPostgresql('MCP calls during an outage', (fresh) => {
     project.write('go', '');
     await untilStatus('done', ['http']);
 
-    expect((await call('note', input)).text).toContain('Already done');
+    expect((await call('note', input)).text).toContain('Already ran');
   });
 
   it('does not run a call that its cancellation has overtaken', async () => {

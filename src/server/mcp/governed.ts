@@ -7,6 +7,7 @@ import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, offerCheck, refuse, say } from '../../mcp/results.ts';
 import { omitId } from '../../policy/call/model-messages.ts';
+import { isTemporalOutage } from '../../temporal/status-codes.ts';
 import type { CallFacts, GateFields } from './call-facts.ts';
 import { warnOfError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';
@@ -76,7 +77,9 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
     if (error instanceof NotRead) throw error;
     // The gate may have failed after it saved a claim.
     void giveBackClaim(exchange);
-    const why = errorMessage(error).replace(/[.]$/, '');
+    const why = isTemporalOutage(error)
+      ? "Mandate can't reach its Temporal server"
+      : errorMessage(error).replace(/[.]$/, '');
     const next =
       'Make exactly the same call again later, which never does it twice. Until then, promise the user nothing.';
     return { do: 'answer', result: refuse(`Not done this time: ${why}. ${next}`) };
@@ -215,7 +218,7 @@ function toReply(
       const note = `Already ran: the same call ran at ${answer.at}. It was not run a second time, and this is its earlier result. Tell the user what that result says.`;
       const result =
         stored?.content === undefined
-          ? say(answer.message ?? 'Done. Its result is not available. Tell the user that it has been done.')
+          ? say(answer.message ?? 'Already ran. Its result is not available. Tell the user that it was not repeated.')
           : addNotes(stored, [note], hasSchema);
       return { result: addNotes(result, describeEdits(answer.edits), hasSchema), isFinal: true };
     }
