@@ -24,6 +24,8 @@ export interface Call {
   readonly isFromProgram?: boolean;
   /** Set if the host makes the call again after it throws, as Temporal does. */
   readonly isRetried?: boolean;
+  /** For a host with a deadline: returns how long a report may take, before it continues in the background. */
+  readonly getReportMs?: () => number | undefined;
   /** Finds an error that a tool returns in a form of its framework. */
   readonly findError?: ((result: unknown) => Error | undefined) | undefined;
   /** With `later`: returns what the application has put into the run's context. */

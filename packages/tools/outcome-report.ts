@@ -51,10 +51,12 @@ async function send({ options, call, attempt }: Asking, action: Action, fields: 
   // Only a server that knows `later` accepts this field.
   const aborted = options.later === true && isAborted(call) ? true : undefined;
   const body = { attempt, ...fields, aborted };
+  const limitMs = call.getReportMs?.();
+  const signal = limitMs === undefined ? undefined : AbortSignal.timeout(limitMs);
   try {
-    return await post(options, path, body);
+    return await post(options, path, body, { signal });
   } catch (error) {
-    if (!isUnanswered(error)) throw error;
+    if (!isUnanswered(error) && error !== signal?.reason) throw error;
     const { outcome } = fields;
     const subject = nameOutcome(action, outcome);
     const texts = { text: toJson(body, MAX_BODY_BYTES), bareText: JSON.stringify({ attempt, outcome }) };

@@ -83,7 +83,9 @@ async function failTemporarily(asking: Asking, action: Action, cause: unknown, i
   // Once Mandate has the report, `runApproved` executes the call.
   if (retry === 'unanswered' && runsLater)
     throw new LaterError(describeUnconfirmedDelay(action.id), action.id, 'unreachable');
-  if (retry !== 'confirmed') throw toFinalFailure(action.id, cause);
+  // The host's next attempt asks Mandate, so it needs no confirmation.
+  const isFinal = retry === 'refused' || (retry === 'unanswered' && call.isRetried !== true);
+  if (isFinal) throw toFinalFailure(action.id, cause);
   if (runsLater) leaveForLater(asking, describeDelay(action.id), action.id);
   throw new TemporaryError(describeTemporaryFailure(error), action.id, cause);
 }

@@ -70,6 +70,10 @@ class Call(ModelCall):
     """Whether a model has written the call, and so may repeat it in other words."""
     is_retried: bool = False
     """Whether the host makes the call again after it raises, as Temporal does."""
+    get_report_seconds: Callable[[], float | None] | None = None
+    """For a host with a deadline: returns how long a report may take, before it continues in the background."""
+    outlasts_cancellation: bool = False
+    """Whether the caller still gets the tool's outcome if it's cancelled during the report."""
     restore: Callable[[Any], Any] | None = None
     """Gives the stored result of an equal call its type."""
     to_hints: Callable[[], Fields] | None = None

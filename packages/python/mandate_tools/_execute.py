@@ -59,11 +59,11 @@ async def run_once_async(options: Options, call: Call, execute: Callable[[Argume
             with running_action(execution.action_id):
                 result = await execute(execution.arguments)
         except BaseException as error:
-            await in_thread(execution.fail, error)
+            await execution.report_async(execution.fail, error)
         else:
             if is_pending(result):
                 return execution.follow(result)
-            await in_thread(execution.end, result)
+            await execution.report_async(execution.end, result)
     if execution.doubt and options.look_up:
         with contextlib.suppress(Exception):
             found = options.look_up(copy_arguments(execution.arguments), execution.action_id)
@@ -224,6 +224,13 @@ class _Execution:
         attempt = self.attempt
         if self.options.withdraw_on_abort and attempt.action_id:
             withdraw_abandoned(self.options, attempt.action_id, attempt.body["session"], "The run was aborted.")
+
+    async def report_async(self, report: Callable[[Any], None], outcome: Any) -> None:
+        reporting = asyncio.wrap_future(start_thread(report, outcome))
+        while self.attempt.call.outlasts_cancellation and not reporting.done():
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.wait([reporting])
+        await reporting
 
     def end(self, result: Any, can_delay: bool = True) -> None:
         find_error = self.attempt.call.find_error

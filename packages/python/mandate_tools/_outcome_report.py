@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import concurrent.futures
+import threading
 from typing import Any, Literal
 
 from ._call import Attempt
@@ -13,6 +15,7 @@ from ._outage import NoAnswerError
 from ._report_queue import Report, describe_loss, describe_resending, is_unanswered
 from ._reports import resend
 from ._stored import to_stored
+from ._threads import start_thread
 from ._warnings import warn, warn_once
 
 _LATER_FIELDS = ("session", "tool", "callId", "input", "hints")
@@ -65,8 +68,8 @@ def _post_outcome(attempt: Attempt, action_id: str, report: Fields) -> Fields | 
     """Returns None, and continues in the background, if Mandate doesn't answer."""
     path, body = to_action_path(action_id, "outcome"), {"attempt": attempt.id, **report}
     try:
-        return attempt.connection.post(path, body)
-    except CallError as error:
+        return _post_in_time(attempt, path, body)
+    except (CallError, NoAnswerError) as error:
         if not is_unanswered(error):
             raise
         subject = _name_outcome(action_id, report)
@@ -74,6 +77,19 @@ def _post_outcome(attempt: Attempt, action_id: str, report: Fields) -> Fields | 
         warn(describe_resending(subject, error))
         resend(Report(attempt.connection, path, encode(body), subject, bare_data))
         return None
+
+
+def _post_in_time(attempt: Attempt, path: str, body: Fields) -> Fields:
+    get_seconds = attempt.call.get_report_seconds
+    seconds = get_seconds() if get_seconds else None
+    if seconds is None:
+        return attempt.connection.post(path, body)
+    expired = threading.Event()
+    sent = start_thread(lambda: attempt.connection.post(path, body, cancelled=expired))
+    if concurrent.futures.wait([sent], seconds).done:
+        return sent.result()
+    expired.set()
+    raise NoAnswerError(f"Mandate hasn't answered within {seconds:.1f} seconds.")
 
 
 def _name_outcome(action_id: str, report: Fields) -> str:

@@ -31,7 +31,8 @@ def report_tool_error(
             unconfirmed = LaterError("unreachable", describe_unconfirmed_delay(action_id), action_id)
             unconfirmed.may_have_arrived = True
             return unconfirmed
-        if retry != "confirmed":
+        # The host's next attempt asks Mandate, so it needs no confirmation.
+        if retry == "refused" or (retry == "unanswered" and not attempt.call.is_retried):
             return CallError("failed", describe_failure(text), action_id, is_tool_error=True)
         if is_delayed:
             # As an error of the tool, a framework could hide this, and the model would report a failure.
