@@ -42,22 +42,35 @@ export class Shop {
   constructor(create: () => Promise<Application>, file = 'worker', settings = {}) {
     [this.file, this.settings] = [file, settings];
     beforeAll(async () => {
-      [this.world, this.application] = await Promise.all([CallWorld.start({ rules: RULES }), create()]);
+      [this.world, this.application] = await Promise.all([this.startWorld(), create()]);
       this.client = new Client({ connection: this.world.mandate.client.connection, namespace: 'default' });
       writeFileSync(join(this.application.folder, 'bank'), '');
       this.startWorker();
     });
     afterAll(async () => {
       this.worker.kill('SIGKILL');
-      await this.world.stop();
+      await this.stopWorld();
       rmSync(this.application.folder, { recursive: true, force: true });
     });
+  }
+
+  /** Where the workers reach Mandate. */
+  protected get url(): string {
+    return this.world.url;
+  }
+
+  protected startWorld(env: Record<string, string> = {}): Promise<CallWorld> {
+    return CallWorld.start({ rules: RULES, env });
+  }
+
+  protected stopWorld(): Promise<void> {
+    return this.world.stop();
   }
 
   startWorker(): void {
     const { folder, program, extension } = this.application;
     const settings = { address: inject('temporalAddress'), namespace: 'default', taskQueue: this.taskQueue };
-    const env = { ...process.env, MANDATE_URL: this.world.url, MANDATE_AGENT_KEY: this.world.key };
+    const env = { ...process.env, MANDATE_URL: this.url, MANDATE_AGENT_KEY: this.world.key };
     const args = [`${this.file}.${extension}`, JSON.stringify({ ...settings, ...this.settings })];
     this.worker = spawn(program, args, { cwd: folder, env, stdio: ['ignore', 'inherit', 'pipe'] });
     this.worker.stderr?.on('data', (part) => {

@@ -14,12 +14,15 @@ import type { OpenRequests } from './open-requests.ts';
 import { DEFAULT_POLL_SECONDS, type PluginOptions } from './options.ts';
 import { findOwnError, rememberOwnError } from './own-error.ts';
 import { FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX, type WaitOrder } from './protocol.ts';
+import { Heartbeats } from './timeouts.ts';
 
 type Activity = (...args: unknown[]) => Promise<unknown>;
 type Options = PluginOptions<never>;
 
 // Mandate may need 15 seconds to open a request.
 const ANSWER_SECONDS = 30;
+const UNCONFIRMED_RETRY =
+  'Not confirmed. Mandate is unavailable, and an earlier attempt of this activity may have taken effect. Do not try it in another way.';
 
 /** Returns the governed activity, and the two with which its workflow waits and withdraws the request. */
 export function governActivity(
@@ -47,21 +50,23 @@ async function executeActivity(
   const { call, callId, options, toArgs } = activityCall;
   requests.delete(callId);
   const context = Context.current();
-  const { startToCloseTimeoutMs, heartbeatTimeoutMs = 0, heartbeatDetails } = context.info;
+  const { startToCloseTimeoutMs } = context.info;
   // A permission that arrives after the timeout is given back, because the workflow has gone on.
   const timeout = startToCloseTimeoutMs > 0 ? [AbortSignal.timeout(Math.min(startToCloseTimeoutMs, 2 ** 31 - 1))] : [];
   const signal = AbortSignal.any([context.cancellationSignal, ...timeout]);
-  const beat = (): void => context.heartbeat(heartbeatDetails);
-  const beating = heartbeatTimeoutMs > 0 ? setInterval(beat, heartbeatTimeoutMs / 3) : undefined;
+  const heartbeats = new Heartbeats(context);
+  heartbeats.beforeActivity();
   const thrown: unknown[] = [];
   const run = async (input: unknown, actionId: string): Promise<unknown> => {
-    clearInterval(beating);
+    heartbeats.stop();
     setActivityActionId(actionId);
     try {
       return await activity(...toArgs(input));
     } catch (error) {
       thrown.push(error);
       throw error;
+    } finally {
+      heartbeats.afterActivity();
     }
   };
   try {
@@ -80,7 +85,7 @@ async function executeActivity(
     if (error.status === 'waiting' && error.actionId !== undefined) requests.add(activityCall, error.actionId);
     return refuseActivity(error, activityCall, given);
   } finally {
-    clearInterval(beating);
+    heartbeats.stop();
   }
 }
 
@@ -90,8 +95,9 @@ function throwOwnError(callId: string, error: unknown): never {
 }
 
 function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given: Options): unknown {
-  const { status, message } = error;
-  const { log } = Context.current();
+  const { status } = error;
+  const { log, info } = Context.current();
+  const message = status === 'unreachable' && info.attempt > 1 ? UNCONFIRMED_RETRY : error.message;
   if (HELD.includes(status)) {
     log[status === 'waiting' ? 'info' : 'warn'](`Mandate: ${message}`);
     const order: WaitOrder = { callId, maxPollSeconds: given.maxPollSeconds ?? DEFAULT_POLL_SECONDS };

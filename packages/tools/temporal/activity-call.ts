@@ -6,6 +6,7 @@ import type { GovernOptions } from '../options.ts';
 import { evaluate, tryTo, typeOf } from '../values.ts';
 import type { PluginOptions } from './options.ts';
 import { CALL_HEADER, type CallHeader } from './protocol.ts';
+import { getReportMs } from './timeouts.ts';
 
 /** The running activity as a call of a tool. */
 export interface PluginCall extends CallHeader {
@@ -50,7 +51,15 @@ export function readActivityCall(tool: string, args: unknown[], given: PluginOpt
     waitSeconds: 0,
   };
   const toArgs = (judged: unknown): unknown[] => (isOneObject ? [judged] : (judged as { args: unknown[] }).args);
-  const call = { tool, input, callId: header.callId, runtime: context, isFromProgram: forModel !== true };
+  const startedAt = Date.now();
+  const call: Call = {
+    tool,
+    input,
+    callId: header.callId,
+    runtime: context,
+    isFromProgram: forModel !== true,
+    getReportMs: () => getReportMs(context.info, startedAt),
+  };
   return { ...header, call, options, toArgs };
 }
 

@@ -14,7 +14,7 @@ from typing import Any
 from temporalio import activity
 from temporalio.client import Client
 from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
-from temporalio.worker import ActivityInboundInterceptor, ExecuteActivityInput, Interceptor
+from temporalio.worker import ActivityInboundInterceptor, ActivityOutboundInterceptor, ExecuteActivityInput, Interceptor
 
 from .._activity import HELD, is_final
 from .._answers import Answer, UnknownAnswer
@@ -31,10 +31,15 @@ from ._activity_call import ActivityCall, PluginOptions
 from ._open_requests import OpenRequest, OpenRequests
 from ._own_error import find_own_error, remember_own_error
 from ._protocol import FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX
+from ._timeouts import Heartbeats
 
 # Mandate may need 15 seconds to open a request.
 _ANSWER_SECONDS = 30
 _BENIGN = ApplicationErrorCategory.BENIGN
+_UNCONFIRMED_RETRY = (
+    "Not confirmed. Mandate is unavailable, and an earlier attempt of this activity may have taken effect. "
+    "Do not try it in another way."
+)
 
 
 def define_helpers(definition: Any) -> list[Callable[..., Any]]:
@@ -70,6 +75,10 @@ class _Inbound(ActivityInboundInterceptor):
         self.options = owner.options
         self.requests = owner.requests
         self.first_client = owner.client
+
+    def init(self, outbound: ActivityOutboundInterceptor) -> None:
+        self.heartbeats = Heartbeats(outbound)
+        super().init(self.heartbeats)
 
     def _get_client(self) -> Client:
         """The worker's client may have been replaced, but the SDK gives the new one only to async activities."""
@@ -109,6 +118,9 @@ class _Inbound(ActivityInboundInterceptor):
             except Exception as error:
                 raised.append(error)
                 raise
+            finally:
+                _release_thread()
+                self.heartbeats.after_activity()
 
         try:
             finished = await run_once_async(call.options, call.call, run)
@@ -117,6 +129,7 @@ class _Inbound(ActivityInboundInterceptor):
             refusal = error
         finally:
             guard.cancel()
+            self.heartbeats.stop()
         # The activity's own error keeps its type, so that retry policies and compensations work as before.
         if raised:
             remember_own_error(call.call_id, raised[0])
@@ -128,6 +141,14 @@ class _Inbound(ActivityInboundInterceptor):
         if refusal.status == "waiting" and refusal.action_id:
             self._add_request(call, refusal.action_id)
         return _refuse(refusal, call, self.options)
+
+
+def _release_thread() -> None:
+    """Older SDKs raise a cancellation in the activity's thread even after it has gone on to another activity."""
+    # Only an activity in a thread has these members.
+    with contextlib.suppress(AttributeError):
+        shield: Any = activity._Context.current().shield_thread_cancel_exception
+        shield.__self__.set_thread_id(None)
 
 
 async def _guard_wait(task: asyncio.Task[Any] | None) -> None:
@@ -147,6 +168,8 @@ async def _guard_wait(task: asyncio.Task[Any] | None) -> None:
 
 def _refuse(error: CallError, call: ActivityCall, options: PluginOptions) -> str | None:
     status, message = error.status, error.message
+    if status == "unreachable" and activity.info().attempt > 1:
+        message = _UNCONFIRMED_RETRY
     if status in HELD:
         (activity.logger.info if status == "waiting" else activity.logger.warning)("Mandate: %s", message)
         order = {"callId": call.call_id, "maxPollSeconds": options.max_poll_seconds}

@@ -5,10 +5,12 @@ from __future__ import annotations
 import contextlib
 import copy
 import dataclasses
+import functools
 import hashlib
 import inspect
 import math
 import re
+import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -23,6 +25,7 @@ from .._hosts.results import find_returned_error
 from .._json import to_json
 from .._options import Options
 from ._protocol import CALL_HEADER
+from ._timeouts import get_report_seconds
 
 _MAX_SESSION_LENGTH = 200
 _MAX_TIMEOUT_SECONDS = 3_600
@@ -78,6 +81,9 @@ class ActivityCall:
             find_error=find_returned_error,
             is_from_model=plugin.for_model,
             is_retried=True,
+            get_report_seconds=functools.partial(get_report_seconds, info, time.time()),
+            # A worker that shuts down cancels its activities, and Temporal still accepts their results.
+            outlasts_cancellation=True,
         )
         self.options = _complete_options(plugin, judged, info)
 

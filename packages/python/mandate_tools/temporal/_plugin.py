@@ -110,7 +110,7 @@ class MandatePlugin(SimplePlugin):
         return _configure_workflows(config)
 
     async def run_worker(self, worker: Worker, next: Callable[[Worker], Awaitable[None]]) -> None:
-        """Warns of a wrong key at the start, and sends the reports of watched activities at the end."""
+        """Warns of a wrong key at the start, and sends the remaining reports at the end."""
         if self._names and not self._options.shared.watch:
             start_thread(_try_access, self._options)
         try:
