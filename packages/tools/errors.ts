@@ -76,11 +76,7 @@ export class AccessError extends CallError {
 }
 
 /** The address is wrong, or a proxy has lost its route to Mandate. */
-export class ForeignAnswerError extends AccessError {
-  constructor(code: number) {
-    super(`the answer (HTTP ${code}) is not Mandate's.`, 'Tell the user to check MANDATE_URL.');
-  }
-}
+export class NoRouteError extends AccessError {}
 
 /** The address or the agent key is missing or malformed. */
 export class SettingError extends CallError {

@@ -3,11 +3,11 @@ import { isAborted } from './call.ts';
 import { post } from './connection.ts';
 import { TooOldError } from './errors.ts';
 import { toJson } from './json.ts';
-import { explain } from './outage.ts';
+import { explain, OutageError } from './outage.ts';
 import { describeLoss, describeResending, isUnanswered } from './report-queue.ts';
 import { resend } from './reports.ts';
 import { MAX_BODY_BYTES } from './request.ts';
-import type { Fields } from './values.ts';
+import { settlesWithin, type Fields } from './values.ts';
 import type { Asking } from './wait.ts';
 import { warn, warnOnce } from './warnings.ts';
 
@@ -46,24 +46,33 @@ export async function requestRetry(
 }
 
 /** Returns undefined, and continues in the background, if Mandate doesn't answer. */
-async function send({ options, call, attempt }: Asking, action: Action, fields: Fields): Promise<Fields | undefined> {
+async function send(asking: Asking, action: Action, fields: Fields): Promise<Fields | undefined> {
+  const { options, call, attempt } = asking;
   const path = `/${encodeURIComponent(action.id)}/outcome`;
   // Only a server that knows `later` accepts this field.
   const aborted = options.later === true && isAborted(call) ? true : undefined;
   const body = { attempt, ...fields, aborted };
-  const limitMs = call.getReportMs?.();
-  const signal = limitMs === undefined ? undefined : AbortSignal.timeout(limitMs);
   try {
-    return await post(options, path, body, { signal });
+    return await postInTime(asking, path, body);
   } catch (error) {
-    if (!isUnanswered(error) && error !== signal?.reason) throw error;
-    const { outcome } = fields;
-    const subject = nameOutcome(action, outcome);
-    const texts = { text: toJson(body, MAX_BODY_BYTES), bareText: JSON.stringify({ attempt, outcome }) };
+    if (!isUnanswered(error)) throw error;
+    const subject = nameOutcome(action, fields['outcome']);
+    const text = toJson(body, MAX_BODY_BYTES);
+    const bareText = fields['result'] === undefined ? undefined : JSON.stringify({ ...body, result: undefined });
     warn(describeResending(subject, error));
-    resend({ access: readAccess(options), path, subject, ...texts });
+    resend({ access: readAccess(options), path, subject, text, bareText });
     return undefined;
   }
+}
+
+async function postInTime({ options, call }: Asking, path: string, body: Fields): Promise<Fields> {
+  const limitMs = call.getReportMs?.();
+  if (limitMs === undefined) return post(options, path, body);
+  const expiry = new AbortController();
+  const sent = post(options, path, body, { signal: expiry.signal });
+  if (await settlesWithin(sent, limitMs)) return sent;
+  expiry.abort();
+  throw new OutageError(readAccess(options).url, new Error(`still silent after ${limitMs} ms`));
 }
 
 /** Includes the outcome, so that an operator can reconcile a lost one from the log. */

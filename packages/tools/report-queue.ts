@@ -1,5 +1,5 @@
 import type { Access } from './access.ts';
-import { ForeignAnswerError } from './errors.ts';
+import { NoRouteError } from './errors.ts';
 import { explain, OutageError } from './outage.ts';
 import { DEFAULT_RETRY_MS, sendOnce } from './request.ts';
 import { settlesWithin, unref } from './values.ts';
@@ -11,7 +11,7 @@ export interface Report {
   /** The JSON to send. That of a watched call waits for its facts, and is missing if the call can't be described. */
   readonly text: string | Promise<string | undefined>;
   /** The same without the tool's result, in case that is refused or doesn't fit. */
-  readonly bareText?: string;
+  readonly bareText?: string | undefined;
   /** Names the report in warnings, such as `the outcome of action 7`. */
   readonly subject: string;
   readonly retrySeconds?: number | undefined;
@@ -41,6 +41,8 @@ export class ReportQueue {
   private delayMs: number | undefined;
   private lastWarning = '';
   private timer: ReturnType<typeof setTimeout> | undefined;
+  private backgroundTry: AbortController | undefined;
+  private flushing: Promise<void> | undefined;
   private sending: Promise<void> | undefined;
 
   constructor({ isOrdered }: { readonly isOrdered: boolean }) {
@@ -50,7 +52,7 @@ export class ReportQueue {
   /** Sends a new report. A program that ends waits for this first try. */
   send(report: Report): void {
     this.add(report);
-    void this.flush();
+    void this.sendWhileAnswered();
   }
 
   /** Takes a report that Mandate hasn't answered. */
@@ -60,17 +62,31 @@ export class ReportQueue {
   }
 
   /** Sends the reports now, and waits for as long as Mandate keeps answering. */
-  async flush(): Promise<void> {
+  flush(): Promise<void> {
+    if (this.delayMs === undefined) return this.startSending();
+    return (this.flushing ??= this.restart().finally(() => (this.flushing = undefined)));
+  }
+
+  dropAll(reason: string): void {
+    for (const entry of this.entries) this.drop(entry, reason);
+  }
+
+  private async restart(): Promise<void> {
+    if (this.backgroundTry !== undefined) {
+      // Its connection may be dead, although Mandate is back.
+      this.backgroundTry.abort();
+      await settlesWithin(this.startSending(), PATIENCE_MS);
+    }
+    await this.sendWhileAnswered();
+  }
+
+  private async sendWhileAnswered(): Promise<void> {
     const sending = this.startSending();
     if (this.delayMs === undefined) return sending;
     for (let answers = -1; answers < this.answers;) {
       answers = this.answers;
       if (await settlesWithin(sending, PATIENCE_MS)) return;
     }
-  }
-
-  dropAll(reason: string): void {
-    for (const entry of this.entries) this.drop(entry, reason);
   }
 
   private add(report: Report): void {
@@ -125,10 +141,16 @@ export class ReportQueue {
     if (text === undefined) return;
     const isBackground = this.delayMs !== undefined;
     const timeoutMs = Math.max(isBackground ? DEFAULT_RETRY_MS : PATIENCE_MS, retrySeconds * 1_000);
-    await sendOnce(access, path, text, { timeoutMs, isBackground }).catch((error: unknown) => {
+    if (isBackground) this.backgroundTry = new AbortController();
+    const sending = { timeoutMs, isBackground, signal: this.backgroundTry?.signal };
+    try {
+      await sendOnce(access, path, text, sending);
+    } catch (error) {
       if (isUnanswered(error) || bareText === undefined) throw error;
-      return sendOnce(access, path, bareText, { timeoutMs, isBackground });
-    });
+      await sendOnce(access, path, bareText, sending);
+    } finally {
+      this.backgroundTry = undefined;
+    }
   }
 
   private keep(failed: Entry, error: unknown): void {
@@ -149,7 +171,8 @@ export class ReportQueue {
 
   private drop(entry: Entry, reason: string): void {
     this.remove(entry);
-    this.warn(describeLoss(entry.subject, reason));
+    // A try may have arrived, although its answer didn't.
+    this.warn(`${entry.subject} may not be recorded: ${reason}`);
   }
 
   /** One line stands for all the watched calls that an outage loses. */
@@ -165,11 +188,11 @@ export class ReportQueue {
 
 /** Some proxies answer 404 while Mandate is down. */
 export function isUnanswered(error: unknown): boolean {
-  return error instanceof OutageError || error instanceof ForeignAnswerError;
+  return error instanceof OutageError || error instanceof NoRouteError;
 }
 
 export function describeResending(subject: string, error: unknown): string {
-  return `${subject} is not recorded yet, and is resent in the background: ${explain(error)}`;
+  return `${subject} is not confirmed yet, and is resent in the background: ${explain(error)}`;
 }
 
 export function describeLoss(subject: string, reason: string): string {

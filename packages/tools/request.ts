@@ -1,6 +1,6 @@
 import type { Access } from './access.ts';
 import { getBackgroundHeaders } from './background.ts';
-import { AccessError, ForeignAnswerError, invalid, TooOldError } from './errors.ts';
+import { AccessError, invalid, NoRouteError, TooOldError } from './errors.ts';
 import { CORRECT_OR_TELL } from './messages.ts';
 import { findMissingFeature, findMissingRoute } from './older-servers.ts';
 import { OutageError } from './outage.ts';
@@ -62,7 +62,9 @@ function readAnswer(code: number, body: unknown, path: string): Fields {
   if (code === 200 && isAnswer(body)) return body;
   const error = field(body, 'error');
   const reason = field(error, 'message');
-  const foreign = new ForeignAnswerError(code);
+  // A proxy that refuses this one request, say for its size, would refuse it again.
+  const Foreign = code >= 400 && code !== 404 ? AccessError : NoRouteError;
+  const foreign = new Foreign(`the answer (HTTP ${code}) is not Mandate's.`, 'Tell the user to check MANDATE_URL.');
   if (typeof reason !== 'string') throw foreign;
   if (code === 401 || code === 403) throw new AccessError(reason);
   const missing = code === 404 ? findMissingRoute(path) : findMissingFeature(error);

@@ -50,7 +50,7 @@ export class Wait {
     const isPending = status === 'pending';
     if (isPending && ruling !== undefined) await this.refreshFacts(requestId, ruling);
     if (isPending && execution === NO_WORKFLOW && this.startedId !== requestId) {
-      // The request is stored, so it's pending even without Temporal. Workers start its workflow when that is back.
+      // The request is stored, so it's pending even without Temporal. Workers retry the start, and log its errors.
       await startWorkflow(deps.client, state).catch(() => (this.openWithinMs = 0));
       this.startedId = requestId;
     }

@@ -101,6 +101,19 @@ describeOnPostgresql('MCP calls during an outage', (fresh) => {
     expect(project.calls()).toHaveLength(4);
   });
 
+  it('keeps a new request with no Temporal, and runs its call once after the approval', async () => {
+    proxies.Temporal.cut();
+    const waiting = callBoth('pay');
+    for (const text of await callBoth('note')) expect(text).toContain("can't reach its Temporal server");
+    proxies.Temporal.mend();
+    await until('Mandate', async () => (await fetch(new URL('/ready', world.page))).ok);
+    await world.decide('pipe');
+    await world.decide('http');
+
+    expect(await waiting).toEqual(['pay pipe 0 done', 'pay http 0 done']);
+    expect(project.calls()).toHaveLength(2);
+  });
+
   it.each(['database', 'Temporal'] as const)('records a result that arrives with no %s', async (part) => {
     const running = callBoth('note', SLOW);
     await untilSent(2);

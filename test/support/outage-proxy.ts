@@ -8,8 +8,8 @@ export interface Passing {
   readonly body: string;
 }
 
-/** Only `block` keeps the request from the server. After the others, the server has handled it. */
-export type Fault = 'block' | 'drop' | 'hang' | '504';
+/** `block`, `404` and `413` keep the request from the server. After the others, the server has handled it. */
+export type Fault = 'block' | '404' | '413' | 'drop' | 'hang' | '504';
 
 /** An HTTP proxy that fails as load balancers and networks do. */
 export class OutageProxy {
@@ -57,6 +57,7 @@ export class OutageProxy {
     this.requests.push(passing);
     const fault = await this.pick(passing);
     if (fault === 'block') return void response.destroy();
+    if (fault === '404' || fault === '413') return void response.writeHead(Number(fault)).end(`<h1>${fault}</h1>`);
 
     const headers = { ...request.headers, host: new URL(this.target).host, connection: 'close' };
     const sent = sendRequest(`${this.target}${passing.path}`, { method: request.method, headers });

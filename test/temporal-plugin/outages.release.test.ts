@@ -112,7 +112,7 @@ function checkEndings(shop: OutageShop): void {
 
     expect(await shop.finish(handle)).toEqual([[5], ['5']]);
     expect(shop.output).toContain(
-      `action ${shop.read(handle.workflowId)} (happened) is not recorded: the process ended`,
+      `action ${shop.read(handle.workflowId)} (happened) may not be recorded: the process ended`,
     );
   });
 

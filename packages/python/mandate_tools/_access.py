@@ -30,7 +30,8 @@ def read_key(options: Options) -> str:
         return key
     if key:
         raise _refuse("MANDATE_AGENT_KEY is not a key.")
-    file = os.environ.get(_KEY_FILE)
+    # An empty option must not fall back to the key of another agent.
+    file = os.environ.get(_KEY_FILE) if options.agent_key is None else None
     if not file:
         raise _refuse("MANDATE_AGENT_KEY isn't set.")
 

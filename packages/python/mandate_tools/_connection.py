@@ -16,7 +16,7 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from ._access import read_key, read_url
-from ._errors import AccessError, CallError, ForeignAnswerError, invalid
+from ._errors import AccessError, CallError, NoRouteError, invalid
 from ._json import encode
 from ._older_servers import find_too_old
 from ._options import Options
@@ -170,7 +170,9 @@ def _read_answer(code: int, data: bytes, path: str) -> Fields:
             raise invalid(reason, AccessError)
         if code != 404:
             raise CallError("invalid", describe_failure(read_reason(reason)))
-    raise invalid(f"the answer (HTTP {code}) is not Mandate's. Check MANDATE_URL.", ForeignAnswerError)
+    # A proxy that refuses this one request, say for its size, would refuse it again.
+    kind = AccessError if code >= 400 and code != 404 else NoRouteError
+    raise invalid(f"the answer (HTTP {code}) is not Mandate's. Check MANDATE_URL.", kind)
 
 
 def _is_answer(body: Fields, path: str) -> bool:

@@ -47,7 +47,7 @@ class AccessError(SetupError):
     """The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call."""
 
 
-class ForeignAnswerError(AccessError):
+class NoRouteError(AccessError):
     """The address is wrong, or a proxy has lost its route to Mandate."""
 
 

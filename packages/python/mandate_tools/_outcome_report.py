@@ -73,7 +73,7 @@ def _post_outcome(attempt: Attempt, action_id: str, report: Fields) -> Fields | 
         if not is_unanswered(error):
             raise
         subject = _name_outcome(action_id, report)
-        bare_data = encode({"attempt": attempt.id, "outcome": report["outcome"]})
+        bare_data = encode({"attempt": attempt.id, "outcome": report["outcome"]}) if "result" in report else None
         warn(describe_resending(subject, error))
         resend(Report(attempt.connection, path, encode(body), subject, bare_data))
         return None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import dataclasses
 import json
 import threading
@@ -10,7 +11,7 @@ import time
 
 from ._connection import DEFAULT_RETRY_SECONDS, Connection
 from ._context import LookUp
-from ._errors import CallError, ForeignAnswerError, to_reason
+from ._errors import CallError, NoRouteError, to_reason
 from ._json import encode
 from ._outage import NoAnswerError
 from ._warnings import warn, warn_once
@@ -74,22 +75,29 @@ class ReportQueue:
     def flush(self) -> None:
         """Sends the reports now, and waits for as long as Mandate keeps answering."""
         with self.changed:
-            failures = self.failures
-            self.is_hurried = True
-            self.changed.notify_all()
-            while self.reports and self.failures == failures:
-                if not self._await_try():
-                    return
+            if self.delay and self.reports:
+                # The sender may hang on a dead connection, although Mandate is back. At exit, no thread can start.
+                with contextlib.suppress(RuntimeError):
+                    self._start_sender()
+            self._wait_while_answered()
 
     def warn_of_unsent(self) -> None:
         with self.changed:
             for report in self.reports:
-                self._warn(describe_loss(report.subject, "the process ended before Mandate answered."))
+                self._warn_of_drop(report, "the process ended before Mandate answered.")
 
     def _keep_alive(self) -> None:
         with self.changed:
-            self.flush()
+            self._wait_while_answered()
             self.keeper = None
+
+    def _wait_while_answered(self) -> None:
+        failures = self.failures
+        self.is_hurried = True
+        self.changed.notify_all()
+        while self.reports and self.failures == failures:
+            if not self._await_try():
+                return
 
     def _await_try(self) -> bool:
         tries = self.answers + self.failures
@@ -98,19 +106,25 @@ class ReportQueue:
 
     def _add(self, report: Report) -> None:
         if len(self.reports) >= _MAX_REPORTS:
-            return self._warn(describe_loss(report.subject, f"{_MAX_REPORTS} reports are already waiting."))
+            return self._warn_of_drop(report, f"{_MAX_REPORTS} reports are already waiting.")
         if self.size + len(report.data) > _MAX_BYTES and report.data != report.bare_data:
             reason = f"the waiting reports would exceed {_MAX_BYTES // 1024**2} MB."
             if report.bare_data is None:
-                return self._warn(describe_loss(report.subject, reason))
+                return self._warn_of_drop(report, reason)
             warn(f"{report.subject} is kept without its result: {reason}")
             report.data = report.bare_data
         if self.sender is None:
-            sender = threading.Thread(target=self._send_all, name="mandate-reports", daemon=True)
-            sender.start()
-            self.sender = sender
+            self._start_sender()
         self.reports.append(report)
         self.size += len(report.data)
+
+    def _start_sender(self) -> None:
+        sender = threading.Thread(target=self._send_all, name="mandate-reports", daemon=True)
+        sender.start()
+        self.sender = sender
+
+    def _is_replaced(self) -> bool:
+        return self.sender is not threading.current_thread()
 
     def _send_all(self) -> None:
         while report := self._find_next():
@@ -122,12 +136,16 @@ class ReportQueue:
                     continue
                 warn_once(describe_loss(report.subject, to_reason(error)))
             with self.changed:
-                self.size -= len(self.reports.popleft().data)
-                self.answers += 1
-                self.changed.notify_all()
+                # A sender that was replaced may still get the first answer.
+                if self.reports and self.reports[0] is report:
+                    self.size -= len(self.reports.popleft().data)
+                    self.answers += 1
+                    self.changed.notify_all()
 
     def _find_next(self) -> Report | None:
         with self.changed:
+            if self._is_replaced():
+                return None
             if self.reports:
                 return self.reports[0]
             self.sender, self.delay = None, 0.0
@@ -164,6 +182,8 @@ class ReportQueue:
     def _keep(self, failed: Report, error: Exception) -> None:
         """Waits until the next try is due."""
         with self.changed:
+            if self._is_replaced():
+                return
             if not self.delay:
                 self._warn(describe_resending(failed.subject, error))
             if not self.is_ordered:
@@ -189,7 +209,11 @@ class ReportQueue:
             if now < report.made_at + max(_KEEP_SECONDS, report.connection.retry_seconds):
                 self._add(report)
             else:
-                self._warn(describe_loss(report.subject, "Mandate hasn't answered for an hour."))
+                self._warn_of_drop(report, "Mandate hasn't answered for an hour.")
+
+    def _warn_of_drop(self, report: Report, reason: str) -> None:
+        # A try may have arrived, although its answer didn't.
+        self._warn(f"{report.subject} may not be recorded: {reason}")
 
     def _warn(self, text: str) -> None:
         """One line stands for all the watched calls that an outage loses."""
@@ -200,13 +224,13 @@ class ReportQueue:
 
 def is_unanswered(error: BaseException) -> bool:
     """Some proxies answer 404 while Mandate is down."""
-    if isinstance(error, (NoAnswerError, ForeignAnswerError)):
+    if isinstance(error, (NoAnswerError, NoRouteError)):
         return True
     return isinstance(error, CallError) and error.status == "unreachable"
 
 
 def describe_resending(subject: str, error: BaseException) -> str:
-    return f"{subject} is not recorded yet, and is resent in the background: {to_reason(error)}"
+    return f"{subject} is not confirmed yet, and is resent in the background: {to_reason(error)}"
 
 
 def describe_loss(subject: str, reason: str) -> str:

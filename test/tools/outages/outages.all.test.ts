@@ -74,7 +74,25 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
 
     expect(await app.call(ALLOWED)).toMatchObject({ status: 'ok' });
     expect(app.listSent()).toEqual(['team']);
-    expect(app.findLog('not recorded')).toEqual([expect.stringContaining('(happened) is not recorded yet')]);
+    expect(app.findLog('the outcome of')).toEqual([expect.stringContaining('(happened) is not confirmed yet')]);
+  });
+
+  it("outlasts a proxy's missing route, and leaves out a result that the proxy finds too large", async (context) => {
+    const app = await start(context);
+    app.proxy.pick = (request) => (isOutcome(request) ? '404' : undefined);
+    await app.call({ to: 'first', resultSize: 5_000 });
+    app.proxy.pick = ({ body }) => (body.length > 5_000 ? '413' : undefined);
+    await app.call({ to: 'second', resultSize: 5_000 });
+    await until('both outcomes', async () => (await app.countSettled()) === 2);
+
+    expect(app.findLog('is resent in the background')).toHaveLength(1);
+  });
+
+  it("doesn't call a stored request not done if a proxy refuses its retry", async (context) => {
+    const app = await start(context);
+    app.proxy.pick = () => (app.proxy.requests.length === 1 ? 'drop' : '404');
+
+    expect(await app.call(NEEDS_APPROVAL, LATER)).toMatchObject({ message: starting('Not confirmed') });
   });
 
   it('resends a temporary failure, and delivers the next attempt with the first ID', async (context) => {
@@ -97,7 +115,7 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     await watch('first');
     await watch('second');
     await app.skip(1_800);
-    await until('the warning', () => app.findLog("a watched call is not recorded: Mandate hasn't answered")[0]);
+    await until('the warning', () => app.findLog("a watched call may not be recorded: Mandate hasn't answered")[0]);
     const passed: unknown[] = [];
     app.proxy.pick = ({ body }) => void passed.push(JSON.parse(body));
     await until('both reports', () => passed.length === 2);
@@ -105,14 +123,16 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     expect(passed).toMatchObject([{ input: { to: 'first' } }, { input: { to: 'second' } }]);
   });
 
-  it('ends while a resent report hangs, and logs the loss', async (context) => {
+  it('flushes on a new connection while a resent report hangs, and then ends and logs the loss', async (context) => {
     const app = await start(context);
     app.proxy.pick = () => (app.proxy.requests.length === 1 ? 'block' : 'hang');
     await app.call(ALLOWED, { ...PATIENT, watch: true });
     await until('the second try', () => app.proxy.requests.length === 2);
+    await app.order({ do: 'flush' });
+    await until('the third try', () => app.proxy.requests.length === 3);
     await app.end();
 
-    expect(app.findLog('is not recorded: the process ended')).toHaveLength(1);
+    expect(app.findLog('may not be recorded: the process ended')).toHaveLength(1);
   });
 
   /** Returns an application that has waited for Mandate in vain. */

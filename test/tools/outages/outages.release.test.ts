@@ -47,7 +47,7 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     await app.order({ do: 'flush' });
     await app.end();
 
-    expect(app.findLog('is not recorded:')).toEqual([]);
+    expect(app.findLog('recorded:')).toEqual([]);
     expect((await readDraft()).state.draft.status).toBe(isReconciled ? 'completed_with_error' : 'completed');
     expect(app.listSent()).toEqual(['team']);
   });
@@ -60,7 +60,7 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     app.proxy.pick = (request) => (isOutcome(request) ? undefined : 'block');
     await until('the outcome', async () => (await app.countSettled()) === 1);
 
-    expect(app.findLog('a watched call is not recorded: 10000 reports')).toHaveLength(1);
+    expect(app.findLog('a watched call may not be recorded: 10000 reports')).toHaveLength(1);
   });
 
   it('keeps an outcome without its result once the results exceed 64 MB', async (context) => {
