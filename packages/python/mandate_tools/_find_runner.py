@@ -9,11 +9,10 @@ from typing import Any
 
 from ._due import RUNNER, Runner
 from ._errors import SetupError, invalid
-from ._hosts.own_handling import find_openai_function
+from ._hosts.openai_handler import find_inner_invoke, find_openai_function
 
 # Where the adapters put their functions, and then where frameworks keep a function that the decorator may govern.
 _PLACES = (
-    "on_invoke_tool._invoke_tool_impl",
     "on_invoke_tool",
     "_run",
     "function_schema.call",
@@ -78,7 +77,8 @@ def _list_tools(tools: Any) -> list[Any]:
 
 def _inspect_tool(tool: Any) -> Match:
     own_name = getattr(tool, "name", None) or getattr(tool, "__name__", None)
-    for function in [tool, *(_read_path(tool, each) for each in _PLACES), find_openai_function(tool)]:
+    members = [_read_path(tool, each) for each in _PLACES]
+    for function in [tool, find_inner_invoke(tool), *members, find_openai_function(tool)]:
         runner = getattr(function, RUNNER, None)
         if isinstance(runner, Runner):
             name = None if runner.is_toolset else runner.options.name or runner.name or own_name

@@ -13,7 +13,7 @@ _OUTPUT_MODULES = {
     **{f"{role}Message": "langchain_core.messages" for role in ("Tool", "AI", "Human", "System", "Remove")},
     **{f"ToolOutput{kind}": "agents" for kind in ("Text", "Image", "FileContent")},
     **{f"{kind}Url": "pydantic_ai" for kind in ("Image", "Audio", "Video", "Document")},
-    "ToolReturn": "pydantic_ai",
+    "ToolReturn": "pydantic_ai.messages",
 }
 
 

@@ -1,4 +1,4 @@
-"""Started by python-hosts.long.test.ts.
+"""Started by python-hosts.long.test.ts and python-minimums.clients.test.ts.
 
 Its Mandate approves each `wire` with the edits in the argument `wanted`, and rejects it if that is `null`.
 """
@@ -9,6 +9,7 @@ import dataclasses
 import datetime
 import decimal
 import enum
+import functools
 import io
 import json
 import socket
@@ -23,6 +24,8 @@ from unittest import mock
 
 import agents
 import claude_agent_sdk
+import langchain_core
+import langgraph.prebuilt
 import pydantic_ai
 import released
 from agents.items import ModelResponse as OpenAiResponse
@@ -30,13 +33,17 @@ from langchain_core.messages import AIMessage, ToolMessage
 from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import BaseTool, InjectedToolArg, ToolException, tool
 from langchain_core.tools import Tool as SimpleTool
+from langchain_core.tools.base import InjectedToolCallId
+from langgraph.checkpoint.memory import MemorySaver
 from langgraph.graph import MessagesState, StateGraph
-from langgraph.prebuilt import ToolNode, ToolRuntime
+from langgraph.prebuilt import ToolNode
 from langgraph.types import Command
 from openai.types.responses import ResponseFunctionToolCall
 from pydantic import AfterValidator, BaseModel, Field, HttpUrl, SecretStr
-from pydantic_ai.messages import ModelResponse, TextPart, ToolCallPart
+from pydantic_ai.messages import ModelResponse, TextPart, ToolCallPart, ToolReturn
 from pydantic_ai.models.function import FunctionModel
+from pydantic_ai.toolsets import AbstractToolset, FunctionToolset
+from typing_extensions import TypeAliasType
 
 from mandate_tools import (
     CallError,
@@ -51,6 +58,18 @@ from mandate_tools import (
 )
 
 PATIENT = {"retry_seconds": 200}
+ToolRuntime = getattr(langgraph.prebuilt, "ToolRuntime", None)
+
+
+def needs(owner, feature):
+    """Skips a test in a version that lacks the feature. The newest versions must skip none."""
+    is_present = hasattr(owner, feature) or feature in getattr(owner, "__dataclass_fields__", ())
+    return unittest.skipUnless(is_present, f"needs {feature}")
+
+
+def checked_int(*checks):
+    """Older versions of OpenAI Agents drop a parameter's `Annotated`, unless it's behind an alias."""
+    return TypeAliasType("CheckedInt", Annotated[(int, *checks)])
 
 
 def new_id():
@@ -60,25 +79,29 @@ def new_id():
 class LangChain:
     """Each host makes a tool of a function, and returns what the model reads after one call of it."""
 
-    Context = ToolRuntime
+    Context = ToolRuntime or RunnableConfig
+    module, package = langchain_core, "langchain-core"
 
     @staticmethod
-    def make(function, name=None):
-        return tool(name or function.__name__, description="A tool.")(function)
+    def make(function, name=None, **options):
+        function.__doc__ = "A tool."
+        return tool(name or function.__name__, **options)(function)
 
     @staticmethod
     async def call(made, arguments, user=None):
         graph = StateGraph(MessagesState).add_node("tools", ToolNode([made])).add_edge("__start__", "tools").compile()
         asking = AIMessage("", tool_calls=[{"name": made.name, "args": arguments, "id": new_id()}])
-        return (await graph.ainvoke({"messages": [asking]}, context=user))["messages"][-1].content
+        run = {"context": user} if ToolRuntime else {"config": user and {"configurable": {"user": user}}}
+        return (await graph.ainvoke({"messages": [asking]}, **run))["messages"][-1].content
 
     @staticmethod
     def get_user(run):
-        return run.context
+        return run.context if ToolRuntime else getattr(run, "config", run)["configurable"]["user"]
 
 
 class OpenAi:
     Context = agents.RunContextWrapper
+    module, package = agents, "openai-agents"
 
     @staticmethod
     def make(function, name=None):
@@ -105,6 +128,7 @@ class OpenAi:
 
 class Pydantic:
     Context = pydantic_ai.RunContext
+    module, package = pydantic_ai, "pydantic-ai"
 
     @staticmethod
     def make(function, name=None):
@@ -117,10 +141,11 @@ class Pydantic:
         async def reply(messages, info):
             if len(messages) == 1:
                 return ModelResponse([ToolCallPart(info.function_tools[0].name, arguments)])
-            told.append(messages[-1].parts[0].content)
+            # Older versions move a file to a part of its own, after the result.
+            told.append(messages[-1].parts[-1].content)
             return ModelResponse([TextPart("Done.")])
 
-        place = "toolsets" if isinstance(made, pydantic_ai.AbstractToolset) else "tools"
+        place = "toolsets" if isinstance(made, AbstractToolset) else "tools"
         await pydantic_ai.Agent(FunctionModel(reply), **{place: [made]}).run("Go.", deps=user)
         return told[0]
 
@@ -206,6 +231,42 @@ class EachHost:
     def make(self, function, name=None, **options):
         return self.govern(self.host.make(function, name), **options)
 
+    def need_run_context(self):
+        if self.host.Context is RunnableConfig:
+            self.skipTest("needs ToolRuntime")
+
+    def test_an_old_version_is_refused_with_the_minimum_and_the_decorator(self):
+        advice = rf"0\.2\.9 is not supported.*Install {self.host.package} [\d.]+ or newer, or .*@govern"
+        with mock.patch.object(self.host.module, "__version__", "0.2.9"):
+            self.assertRaisesRegex(TypeError, advice, self.make, new_id)
+
+    async def test_a_framework_without_package_metadata_is_governed(self):
+        with mock.patch.object(self.host.module, "__version__", "0.0.0"):
+            self.assertIn("it is forbidden", await self.host.call(self.make(new_id, "erase"), {}))
+
+    async def test_rules_read_a_default_that_the_model_left_out(self):
+        def refund(amount: int, is_forced: bool = True):
+            return self.pay()
+
+        self.assertIn("it is forbidden", await self.host.call(self.make(refund), {"amount": 5}))
+
+    async def test_rules_read_a_parameter_under_its_alias(self):
+        def refund(forced: Annotated[bool, Field(alias="is_forced")]):
+            return self.pay()
+
+        await self.host.call(self.make(refund), {"is_forced": True})
+        self.assertEqual(self.runs, [])
+
+    async def test_a_retry_after_an_error_does_not_run(self):
+        def refund():
+            self.pay()
+            raise OSError("socket hang up")
+
+        with contextlib.suppress(OSError):
+            await self.host.call(self.make(refund), {})
+        self.assertIn("Outcome unknown", await self.host.call(self.make(refund), {}))
+        self.assertEqual(len(self.runs), 1)
+
     async def test_the_name_of_the_function_is_restricted_too(self):
         def erase():
             return self.pay()
@@ -251,7 +312,7 @@ class EachHost:
         self.assertEqual(self.runs, [("B",)])
 
     async def test_an_edit_that_the_schema_refuses_or_changes_executes_nothing(self):
-        def wire(amount: Annotated[int, Field(le=100), AfterValidator(lambda euros: euros * 2)], wanted: str):
+        def wire(amount: checked_int(Field(le=100), AfterValidator(lambda euros: euros * 2)), wanted: str):
             return self.pay(amount)
 
         for amount in (101, 20):
@@ -380,7 +441,7 @@ class EachHost:
 
     async def test_a_later_call_runs_with_the_approved_values_or_stays_due(self):
         def build(rate=100, **options):
-            Cents = Annotated[int, AfterValidator(lambda euros: euros * rate)]
+            Cents = checked_int(AfterValidator(lambda euros: euros * rate))
 
             def wire(run: self.host.Context, cents: Cents, day: datetime.date, patch: Patch, wanted: str):
                 return self.pay(self.host.get_user(run), cents, day, patch.model_dump(exclude_unset=True))
@@ -389,7 +450,8 @@ class EachHost:
 
         given = {"cents": 5, "day": "2020-01-02", "patch": {"city": "Ulm"}, "wanted": "{}"}
         self.assertIn("Pending review", await self.host.call(build(), given, "ana"))
-        runtime = {"runtime": lambda _: "ana"}
+        given = {"configurable": {"user": "ana"}} if self.host.Context is RunnableConfig else "ana"
+        runtime = {"runtime": lambda _: given}
         self.assertIn("needs the run's context", await self.next_error(build()))
         self.assertIn("other values for cents", await self.next_error(build(rate=10), **runtime))
         self.assertIn("belongs to the session", await self.next_error(build(session="other"), **runtime))
@@ -400,6 +462,8 @@ class EachHost:
         self.assertEqual(self.runs, [("ana", 500, datetime.date(2020, 1, 2), {"city": "Ulm"})])
 
     async def test_a_later_call_of_a_decorated_function_gets_its_context_and_an_edit(self):
+        self.need_run_context()
+
         @govern(session=self.session, later=True, **PATIENT)
         async def wire(run: self.host.Context, amount: int, wanted: str):
             return self.pay(self.host.get_user(run), amount)
@@ -410,6 +474,8 @@ class EachHost:
         self.assertEqual(self.runs, [("ana", 5)])
 
     async def test_a_reworded_call_of_a_decorated_function_with_a_context_asks(self):
+        self.need_run_context()
+
         @govern(session=self.session, wait_seconds=0, **PATIENT)
         def refund(run: self.host.Context, reason: str):
             return self.pay(reason)
@@ -443,7 +509,7 @@ class EachHost:
 class InLangChain(EachHost, Case):
     host = LangChain
 
-    async def test_a_later_call_that_reads_its_config_waits_for_a_runtime(self):
+    async def run_later_for_tenant(self, runtime):
         def wire(wanted: str, config: RunnableConfig):
             return self.pay(config["configurable"].get("tenant"))
 
@@ -452,10 +518,32 @@ class InLangChain(EachHost, Case):
         await made.ainvoke(call, {"configurable": {"tenant": "acme"}})
         self.assertIn("Pass runtime", await self.next_error(made))
 
-        config = {"configurable": {"tenant": "acme"}}
-        runtime = ToolRuntime(state={}, context=None, config=config, stream_writer=id, tool_call_id=None, store=None)
         await self.next_pass(made, runtime=lambda _: runtime)
         self.assertEqual(self.runs, [("acme",)])
+
+    @needs(langgraph.prebuilt, "ToolRuntime")
+    async def test_a_later_call_that_reads_its_config_waits_for_a_runtime(self):
+        config = {"configurable": {"tenant": "acme"}}
+        runtime = ToolRuntime(state={}, context=None, config=config, stream_writer=id, tool_call_id=None, store=None)
+        await self.run_later_for_tenant(runtime)
+
+    async def test_the_runtime_of_a_later_call_can_be_a_config(self):
+        await self.run_later_for_tenant({"configurable": {"tenant": "acme"}})
+
+    def test_a_paused_call_runs_after_its_approval(self):
+        def wire(wanted: str):
+            return self.pay()
+
+        builder = StateGraph(MessagesState).add_node("tools", ToolNode([self.make(wire, pause=True)]))
+        graph = builder.add_edge("__start__", "tools").compile(MemorySaver())
+        config = {"configurable": {"thread_id": self.session}}
+        asking = AIMessage("", tool_calls=[{"name": "wire", "args": {"wanted": "{}"}, "id": new_id()}])
+        graph.invoke({"messages": [asking]}, config)
+        self.assertEqual(self.runs, [])
+        while graph.get_state(config).tasks:
+            time.sleep(0.05)
+            graph.invoke(Command(resume=True), config)
+        self.assertEqual(len(self.runs), 1)
 
     def tool_call(self, made, arguments):
         return made.invoke({"type": "tool_call", "name": made.name, "args": arguments, "id": new_id()})
@@ -464,14 +552,14 @@ class InLangChain(EachHost, Case):
         def wire(wanted: str):
             return "paid", {"secret": 1}
 
-        pair = tool(description="A tool.", response_format="content_and_artifact")
+        pair = functools.partial(self.host.make, response_format="content_and_artifact")
         self.assertEqual(await self.read_results(self.govern(pair(wire), later=True)), ["paid"] * 2)
         decorated = self.govern(wire, later=True, session=new_id())
         self.assertEqual(await self.read_results(pair(decorated), decorated), ["paid", ""])
 
     async def test_an_outcome_shows_only_the_message_of_a_command(self):
-        def wire(wanted: str, runtime: ToolRuntime):
-            message = ToolMessage("paid", artifact="secret", tool_call_id=runtime.tool_call_id)
+        def wire(wanted: str, call_id: Annotated[str, InjectedToolCallId]):
+            message = ToolMessage("paid", artifact="secret", tool_call_id=call_id)
             return Command(update={"messages": [message], "balance": "secret"})
 
         self.assertEqual(await self.read_results(self.make(wire, later=True)), ["paid"] * 2)
@@ -555,6 +643,7 @@ class InLangChain(EachHost, Case):
                 await self.host.call(made, {name: value})
         self.assertEqual(self.runs, [("a",), ("b",)] * 2)
 
+    @needs(langgraph.prebuilt, "ToolRuntime")
     async def test_a_later_call_can_run_a_graph_with_the_context(self):
         def node(_, runtime):
             self.pay(runtime.context)
@@ -575,12 +664,13 @@ class InLangChain(EachHost, Case):
 
     def test_an_unsupported_version_is_refused(self):
         with mock.patch.object(BaseTool, "_to_args_and_kwargs", property()):
-            self.assertRaisesRegex(TypeError, "not supported.*langchain-core", self.make, new_id)
+            self.assertRaisesRegex(TypeError, "langchain-core .* not supported", self.make, new_id)
 
 
 class InOpenAi(EachHost, Case):
     host = OpenAi
 
+    @needs(agents, "tool_output_guardrail")
     async def test_an_outcome_shows_no_result_of_a_tool_with_output_guardrails(self):
         @agents.tool_output_guardrail
         def hide(_):
@@ -595,6 +685,7 @@ class InOpenAi(EachHost, Case):
         made = guarded(decorated)
         self.assertEqual(await self.read_results(made, decorated), ["", ""])
 
+    @needs(agents, "tool_input_guardrail")
     async def test_an_edit_must_pass_the_input_guardrails(self):
         @agents.tool_input_guardrail
         def limit(data):
@@ -615,6 +706,7 @@ class InOpenAi(EachHost, Case):
         with self.assertRaisesRegex(agents.UserError, "refund"):
             await self.host.call(self.govern(agents.function_tool(refund, failure_error_function=None)), {})
 
+    @needs(agents.FunctionTool, "output_json_schema")
     async def test_a_tool_with_an_output_schema_has_repeats_and_denials(self):
         class Receipt(BaseModel):
             number: int
@@ -627,11 +719,19 @@ class InOpenAi(EachHost, Case):
         self.assertEqual((told[:2], len(self.runs)), (['{"number":1}'] * 2, 1))
         self.assertIn("it is forbidden", told[2])
 
+    @needs(agents, "ToolOutputText")
     async def test_an_outcome_shows_no_image(self):
         def wire(wanted: str):
             return [agents.ToolOutputText(text="paid"), agents.ToolOutputImage(image_url="data:image/png;base64,AAAA")]
 
         self.assertEqual(await self.read_results(self.make(wire, later=True)), ["paid"] * 2)
+
+    @needs(agents.tool, "_FailureHandlingFunctionToolInvoker")
+    async def test_a_tool_whose_handler_the_application_has_wrapped_is_governed(self):
+        made = self.host.make(new_id, "erase")
+        handler = made.on_invoke_tool
+        made.on_invoke_tool = functools.wraps(handler)(lambda ctx, text: handler(ctx, text))
+        self.assertIn("it is forbidden", await self.host.call(self.govern(made), {}))
 
     async def test_a_handmade_tool_is_governed(self):
         async def invoke(_, text):
@@ -642,6 +742,7 @@ class InOpenAi(EachHost, Case):
             await self.host.call(made, {"is_forced": is_forced})
         self.assertEqual(self.runs, [('{"is_forced": false}',)])
 
+    @needs(agents.FunctionTool, "needs_approval")
     async def test_with_pause_only_the_application_pauses_an_allowed_call(self):
         async def is_large(_, arguments, __):
             return arguments["amount"] == 50
@@ -655,6 +756,7 @@ class InOpenAi(EachHost, Case):
         asks = [await made.needs_approval(ctx, {"amount": each, "currency": "EUR"}, new_id()) for each in (6, 50, "50")]
         self.assertEqual((self.runs, asks), ([(5,)], [False, True, True]))
 
+    @needs(agents, "ToolOutputText")
     async def test_the_decorator_leaves_out_the_context_and_keeps_a_structured_output(self):
         @agents.function_tool
         @govern(session=lambda ctx: ctx.context, **PATIENT)
@@ -678,6 +780,7 @@ class InOpenAi(EachHost, Case):
         first, second = [await call(failure_error_function=lambda *_: "Sorry.") for _ in range(2)]
         self.assertEqual((first, "Outcome unknown" in second, "hunter2" in second), ("Sorry.", True, False))
 
+    @needs(agents.FunctionTool, "needs_approval")
     async def test_a_pause_inside_an_agent_that_is_a_tool_asks_under_the_tools_name(self):
         def tidy():
             return self.pay()
@@ -692,15 +795,19 @@ class InOpenAi(EachHost, Case):
             raise ValueError("password hunter2 refused")
 
         # Version 0.10 has no such member.
-        with mock.patch.object(agents.FunctionTool, "__wrapped__", None):
+        with mock.patch.object(agents.FunctionTool, "__wrapped__", None, create=True):
             self.assertEqual(await self.host.call(refund, {}), "Sorry.")
 
     def test_a_missing_session_and_an_unsupported_version_are_refused(self):
         self.assertRaisesRegex(TypeError, "needs the option session", self.make, new_id, session=None)
-        made = self.host.make(new_id)
-        with mock.patch.dict(vars(agents.tool)):
-            del agents.tool._FailureHandlingFunctionToolInvoker
-            self.assertRaisesRegex(TypeError, "not supported.*openai-agents", self.govern, made)
+        unknown = agents.FunctionTool("refund", "A tool.", {}, lambda *_: asyncio.sleep(0))
+        with mock.patch.object(agents, "function_tool", return_value=unknown):
+            self.assertRaisesRegex(TypeError, "not supported.*Upgrade mandate-tools", self.govern, unknown)
+
+    if not hasattr(agents.FunctionTool, "needs_approval"):
+
+        def test_pause_is_refused_in_a_version_without_approvals(self):
+            self.assertRaisesRegex(TypeError, "pause needs openai-agents", self.make, new_id, pause=True)
 
 
 class InPydanticAi(EachHost, Case):
@@ -719,12 +826,15 @@ class InPydanticAi(EachHost, Case):
 
         return pydantic_ai.Tool(wire, args_validator=limit_async if is_async else limit)
 
+    @needs(pydantic_ai.Tool, "args_validator")
     async def test_an_edit_must_pass_the_args_validator(self):
         await self.edit_twice(self.govern(self.make_limited()))
 
+    @needs(pydantic_ai.Tool, "args_validator")
     async def test_an_edit_must_pass_an_async_args_validator_in_a_toolset(self):
-        await self.edit_twice(self.govern(pydantic_ai.FunctionToolset([self.make_limited(is_async=True)])))
+        await self.edit_twice(self.govern(FunctionToolset([self.make_limited(is_async=True)])))
 
+    @needs(pydantic_ai.Tool, "args_validator")
     async def test_an_edit_of_a_later_call_must_pass_the_args_validator(self):
         made = self.govern(self.make_limited(), later=True)
         await self.host.call(made, {"amount": 450, "wanted": '{"amount": 4000}'})
@@ -744,21 +854,21 @@ class InPydanticAi(EachHost, Case):
         def tidy():
             return self.pay()
 
-        renamed = pydantic_ai.FunctionToolset(self.govern([self.host.make(tidy)])).renamed({"erase": "tidy"})
+        renamed = FunctionToolset(self.govern([self.host.make(tidy)])).renamed({"erase": "tidy"})
         self.assertIn("it is forbidden", await self.host.call(renamed, {}))
 
     async def test_later_needs_the_toolset_that_gives_a_tool_its_name(self):
         def send(wanted: str):
             return self.pay()
 
-        inner = pydantic_ai.FunctionToolset([self.make(send, later=True)]).renamed({"wire": "send"})
+        inner = FunctionToolset([self.make(send, later=True)]).renamed({"wire": "send"})
         with contextlib.redirect_stderr(io.StringIO()) as printed:
             await self.host.call(inner, {"wanted": "{}"})
         self.assertIn("Govern the outermost toolset", printed.getvalue())
 
-        outer = self.govern(pydantic_ai.FunctionToolset([send]).renamed({"wire": "send"}), later=True)
+        outer = self.govern(FunctionToolset([send]).renamed({"wire": "send"}), later=True)
         await self.host.call(outer, {"wanted": "{}"})
-        await self.next_pass([self.govern(pydantic_ai.FunctionToolset([])), outer])
+        await self.next_pass([self.govern(FunctionToolset([])), outer])
         self.assertEqual(len(self.runs), 1)
 
     async def test_an_alias_of_a_parameter_can_be_edited(self):
@@ -770,17 +880,17 @@ class InPydanticAi(EachHost, Case):
 
     async def test_an_outcome_of_a_toolset_shows_no_metadata(self):
         def wire(wanted: str):
-            return pydantic_ai.ToolReturn({"paid": 1}, content="Thanks.", metadata={"secret": 1})
+            return ToolReturn({"paid": 1}, content="Thanks.", metadata={"secret": 1})
 
-        toolset = self.govern(pydantic_ai.FunctionToolset([wire]), later=True)
+        toolset = self.govern(FunctionToolset([wire]), later=True)
         self.assertEqual(await self.read_results(toolset), ['{"paid":1}\nThanks.'] * 2)
 
     async def test_a_repeat_keeps_an_image(self):
         def draw():
             return pydantic_ai.ImageUrl("https://example.org/a.png")
 
-        first, second = [await self.host.call(self.make(draw), {}) for _ in range(2)]
-        self.assertEqual((second[1].url, second[1].media_type), (first.url, "image/png"))
+        _, second = [await self.host.call(self.make(draw), {}) for _ in range(2)]
+        self.assertEqual((second[1].url, second[1].media_type), ("https://example.org/a.png", "image/png"))
 
     async def test_a_tool_can_ask_for_the_approval_of_the_application(self):
         def refund(ctx: pydantic_ai.RunContext):
@@ -788,12 +898,27 @@ class InPydanticAi(EachHost, Case):
                 raise pydantic_ai.ApprovalRequired
             return self.pay()
 
+        await self.pause_and_resume(self.make(refund), {})
+
+    async def test_a_paused_call_runs_after_its_approval(self):
+        def wire(wanted: str):
+            return self.pay()
+
+        await self.pause_and_resume(self.make(wire, pause=True), {"wanted": "{}"})
+
+    async def pause_and_resume(self, made, arguments):
+        def reply(messages, _):
+            return ModelResponse([ToolCallPart(made.name, arguments, "a") if len(messages) == 1 else TextPart("Done.")])
+
         agent = pydantic_ai.Agent(
-            "test", tools=[self.make(refund)], output_type=[str, pydantic_ai.DeferredToolRequests]
+            FunctionModel(reply), tools=[made], output_type=[str, pydantic_ai.DeferredToolRequests]
         )
-        paused = await agent.run("Go.")
-        approvals = paused.output.build_results(approve_all=True)
-        await agent.run(message_history=paused.all_messages(), deferred_tool_results=approvals)
+        result = await agent.run("Go.")
+        self.assertEqual(self.runs, [])
+        approvals = pydantic_ai.DeferredToolResults(approvals={"a": True})
+        while result.output != "Done.":
+            await asyncio.sleep(0.05)
+            result = await agent.run(message_history=result.all_messages(), deferred_tool_results=approvals)
         self.assertEqual(len(self.runs), 1)
 
 

@@ -16,13 +16,13 @@ from .._options import Options
 from .._watch import watch_call_async
 from .parsed import find_former_call
 from .results import add_note, explain_refusal, find_own_error, find_returned_error, to_text_part
-from .support import require_members, require_session, require_undecorated
+from .support import CLAUDE_SDK, require_session, require_undecorated
 
 
 def adapt_claude(tool: Any, options: Options) -> Any:
-    require_members(tool, "name handler", "claude-agent-sdk 0.2")
+    CLAUDE_SDK.require_members(tool, "name handler")
     if options.later:
-        require_members(import_module("claude_agent_sdk"), "_build_input_schema", "claude-agent-sdk 0.2")
+        CLAUDE_SDK.require_members(import_module("claude_agent_sdk"), "_build_input_schema")
     require_session(tool.name, options)
     require_undecorated(tool.name, tool.handler)
     if options.pause and not options.watch:

@@ -23,8 +23,8 @@ from .._options import Options
 from .._watch import watch_call, watch_call_async
 from .parsed import Parsed, find_former_call, get_judged, to_host_call
 from .results import add_note, explain_refusal, find_own_error
-from .run_context import build_context, is_run_context
-from .support import require_members, require_undecorated
+from .run_context import build_context, build_graph_config, is_run_context
+from .support import LANGCHAIN, require_undecorated
 
 _INTERNAL_SETTINGS = ("__", "checkpoint_", "thread_id", "ls_")
 
@@ -34,10 +34,14 @@ _tool_call: ContextVar[tuple[Any, str | None]] = ContextVar("mandate_tool_call")
 
 def adapt_langchain(tool: Any, options: Options) -> Any:
     """Returns a copy that asks inside `_run`, so that the tool's validation, callbacks and handlers surround it."""
-    require_members(tool, "tool_call_schema _to_args_and_kwargs _injected_args_keys", "langchain-core 1.9")
+    LANGCHAIN.require_minimum()
+    LANGCHAIN.require_members(tool, "tool_call_schema _to_args_and_kwargs")
+    if LANGCHAIN.is_at_least("1.1.0"):
+        # Older versions only inject the arguments that are in the tool's schema.
+        LANGCHAIN.require_members(tool, "_injected_args_keys")
     require_undecorated(tool.name, _get_function(tool))
     if options.later:
-        require_members(import_module("langchain_core.tools.base"), "_get_runnable_config_param", "langchain-core 1.9")
+        LANGCHAIN.require_members(import_module("langchain_core.tools.base"), "_get_runnable_config_param")
     if options.pause is True and not options.watch:
         options = dataclasses.replace(options, pause=import_module("langgraph.types").interrupt)
     kind: Any = type(tool)
@@ -56,6 +60,11 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
             return await kind.arun(self, tool_input, *args, **kwargs)
         finally:
             _tool_call.reset(token)
+
+    def _to_args_and_kwargs(self: Any, *args: Any, **kwargs: Any) -> tuple[tuple[Any, ...], Arguments]:
+        # Version 0.3 can return the model's own dictionary, and then adds its config to it.
+        positional, named = kind._to_args_and_kwargs(self, *args, **kwargs)
+        return positional, dict(named)
 
     # LangChain reads from the signatures of these two what it must pass.
     @functools.wraps(kind._run)
@@ -91,6 +100,7 @@ def adapt_langchain(tool: Any, options: Options) -> Any:
     # A subclass can define `_run` only to raise, so each call is made again in the way in which it was made first.
     setattr(_run, RUNNER, Runner(tool, options, run_due, run_due_async))
     methods = {"__module__": __name__, "run": run, "arun": arun, "_run": _run, "_arun": _arun}
+    methods["_to_args_and_kwargs"] = _to_args_and_kwargs
     # These two would move the whole call of a plain `def` to a thread, whose wait no cancellation ends.
     if kind.ainvoke in (tools.StructuredTool.ainvoke, tools.Tool.ainvoke):
         methods["ainvoke"] = tools.BaseTool.ainvoke
@@ -104,7 +114,8 @@ def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> G
     """Prepares what `run` and a graph would: the arguments of `method`, and the config that `get_config` returns."""
     runtime_names = due.hints.get("runtimes", [])
     has_runtime = bool(runtime_names) or is_run_context(due.runtime)
-    runtime = build_context("langgraph", due) if has_runtime else SimpleNamespace(config={}, context=due.runtime)
+    without_graph = SimpleNamespace(config=build_graph_config(due), context=due.runtime)
+    runtime = build_context("langgraph", due) if has_runtime else without_graph
     # A program can use the tools of LangChain without LangGraph.
     kind = getattr(sys.modules.get("langgraph.runtime"), "Runtime", SimpleNamespace)
     graph_runtime = kind(context=runtime.context, store=getattr(runtime, "store", None))
@@ -113,7 +124,7 @@ def _enter_due_call(tool: Any, method: Any, due: DueCall, options: Options) -> G
 
     def parse(sent: Arguments) -> tuple[Any, tuple[Any, ...], Arguments]:
         raw = next(iter(sent.values())) if "isText" in due.hints else {**sent, **dict.fromkeys(runtime_names, runtime)}
-        return raw, *tool._to_args_and_kwargs(raw, due.call_id)
+        return raw, *tool._to_args_and_kwargs(copy.copy(raw), due.call_id)
 
     raw, args, kwargs = due.parse(parse)
     if config_name := import_module("langchain_core.tools.base")._get_runnable_config_param(method):
@@ -153,7 +164,20 @@ class _LangChainCall:
             for name, value in self.kwargs.items()
             if name not in shown and (name not in raw or is_run_context(value))
         }
-        return frozenset({*added, *self.tool._injected_args_keys, *(self.fields.keys() - shown.keys())})
+        declared = getattr(self.tool, "_injected_args_keys", ())
+        return frozenset({*added, *declared, *(self.fields.keys() - shown.keys())})
+
+    def _find_defaults(self, kwargs: Arguments) -> Arguments:
+        """Older versions don't pass a schema's defaults, so the function uses its own. Rules must still see them."""
+        missing = self.fields.keys() - kwargs.keys()
+        if not missing or self.tool.args_schema is None:
+            return {}
+        parameters = inspect.signature(_get_function(self.tool) or self.tool._run).parameters
+        return {
+            name: each.default
+            for name, each in parameters.items()
+            if name in missing and each.default is not each.empty
+        }
 
     @functools.cached_property
     def first(self) -> Parsed:
@@ -164,7 +188,8 @@ class _LangChainCall:
         aliases = {name: get_field_alias(name, field) for name, field in self.fields.items() if name not in raw}
         # A tool with a single input gets it without a name.
         values = dict(zip((each for each in raw if each not in self.injected), args))
-        for name, value in kwargs.items():
+        defaults = {} if args else self._find_defaults(kwargs)
+        for name, value in {**kwargs, **defaults}.items():
             shown = aliases.get(name, name)
             if name not in self.injected and (shown in raw or has_fixed_default(self.fields.get(name))):
                 values[shown] = value
@@ -200,7 +225,7 @@ class _LangChainCall:
         for name, value in filled.items():
             is_call_id = isinstance(value, str) and value == self.call_id
             if name not in runtimes and not is_call_id:
-                raise ValueError(f"{name} is injected. Let the tool read it from a ToolRuntime")
+                raise ValueError(f"{name} is injected. Let the tool read it from a ToolRuntime or its RunnableConfig")
         has_own_settings = any(not name.startswith(_INTERNAL_SETTINGS) for name in settings)
         find_config = import_module("langchain_core.tools.base")._get_runnable_config_param
         takes_config = bool(runtimes) or find_config(_get_function(self.tool) or self.tool._run) is not None

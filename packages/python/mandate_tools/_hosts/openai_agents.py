@@ -19,24 +19,22 @@ from .._execute import run_once_async
 from .._options import Options
 from .._own_host import is_waiting_async
 from .._watch import watch_call_async
+from .openai_handler import find_inner_invoke, has_handler, replace_inner_invoke, replace_variable
 from .parsed import Parsed, find_former_call, get_judged, read_fields, to_host_call
 from .results import add_note, explain_refusal, find_own_error
 from .run_context import build_context, to_runtime_hints
-from .support import require_members, require_session, require_undecorated
-
-_OPENAI_AGENTS = "openai-agents 0.28"
+from .support import OPENAI_AGENTS, require_session, require_undecorated
 
 
 def adapt_openai(tool: Any, options: Options) -> Any:
     """Returns a copy that asks inside the SDK's handling of errors, which would hide the outcome from Mandate."""
-    require_members(import_module("agents.tool"), "_FailureHandlingFunctionToolInvoker", _OPENAI_AGENTS)
+    OPENAI_AGENTS.require_minimum()
     require_session(tool.name, options)
     governed = copy.copy(tool)
-    handler = governed.on_invoke_tool
-    has_handler = type(handler).__name__ == "_FailureHandlingFunctionToolInvoker"
-    if has_handler:
-        require_members(handler, "_invoke_tool_impl", _OPENAI_AGENTS)
-    adapter = _OpenAiTool(tool, governed, handler._invoke_tool_impl if has_handler else handler, options)
+    inner_invoke = find_inner_invoke(governed) if has_handler(governed) else None
+    if inner_invoke is None:
+        _require_known_handler()
+    adapter = _OpenAiTool(tool, governed, inner_invoke or governed.on_invoke_tool, options)
 
     # The SDK reads the signature and the attributes of this function.
     @functools.wraps(adapter.invoke)
@@ -44,16 +42,21 @@ def adapt_openai(tool: Any, options: Options) -> Any:
         return await adapter.run(ctx, text)
 
     setattr(invoke, RUNNER, Runner(tool, options, run_async=adapter.run_due))
-    if has_handler:
-        governed.on_invoke_tool = copy.copy(handler)
-        governed.on_invoke_tool._invoke_tool_impl = invoke
-    else:
-        governed.on_invoke_tool = invoke
+    governed.on_invoke_tool = replace_inner_invoke(governed.on_invoke_tool, invoke) if inner_invoke else invoke
     if options.pause and not options.watch:
+        if not hasattr(tool, "needs_approval"):
+            raise TypeError("govern: pause needs openai-agents 0.8.0 or newer. Upgrade it, or use later=True instead.")
         # With this, the SDK pauses without asking for each call that leaves out an argument.
         vars(invoke).pop("__agents_prepare_arguments__", None)
         governed.needs_approval = adapter.needs_approval
     return governed
+
+
+def _require_known_handler() -> None:
+    """Tells a handmade tool, which has no error handler, from a version whose handler would hide errors from us."""
+    sample = import_module("agents").function_tool(lambda: None, name_override="sample")
+    if not has_handler(sample):
+        raise OPENAI_AGENTS.unsupported("it handles a tool's errors in an unknown way")
 
 
 class _OpenAiTool:
@@ -65,7 +68,7 @@ class _OpenAiTool:
         self.closure: Any = inspect.getclosurevars(inspect.unwrap(invoke)).nonlocals if is_from_function else {}
         self.schema, self.function = self.closure.get("schema"), self.closure.get("the_func")
         if is_from_function:
-            require_members(self.schema, "params_pydantic_model to_call_args takes_context", _OPENAI_AGENTS)
+            OPENAI_AGENTS.require_members(self.schema, "params_pydantic_model to_call_args takes_context")
         require_undecorated(tool.name, self.function)
 
     def parse(self, raw: Arguments) -> Parsed:
@@ -92,7 +95,7 @@ class _OpenAiTool:
 
     async def run_guardrails(self, ctx: Any, edited: Parsed) -> None:
         """The SDK has run the tool's input guardrails only on the model's arguments."""
-        for guardrail in self.governed.tool_input_guardrails or ():
+        for guardrail in getattr(self.governed, "tool_input_guardrails", None) or ():
             context = copy.copy(ctx)
             context.tool_arguments = json.dumps(edited.raw)
             if getattr(ctx, "tool_call", None) is not None:
@@ -103,14 +106,23 @@ class _OpenAiTool:
                 raise ValueError(behavior.get("message", f"the guardrail {guardrail.get_name()} refused them"))
 
     def read(self, text: str) -> Parsed:
-        try:
+        # Pydantic's error quotes the arguments, which the SDK keeps out of logs.
+        with contextlib.suppress(ValueError):
             return self.parse(json.loads(text or "{}"))
-        except ValueError:
-            pass
-        # The SDK's own error has the details that the application wants to see.
+        raise import_module("agents").ModelBehaviorError(f"Invalid JSON input for tool {self.tool.name}")
+
+    async def read_or_explain(self, ctx: Any, text: str) -> Parsed:
+        """Prefers the SDK's own error, which has the details that the application wants to see."""
+        try:
+            return self.read(text)
+        except import_module("agents").ModelBehaviorError as error:
+            plain_error = error
         if prepare := self.closure.get("_prepare_arguments"):
             prepare(text, self.tool.name)
-        raise import_module("agents").ModelBehaviorError(f"Invalid JSON input for tool {self.tool.name}")
+        elif self.function is not None:
+            # Older versions parse and call in one step, so this copy has no function that it could run.
+            await replace_variable(inspect.unwrap(self.invoke), "the_func", None)(ctx, text)
+        raise plain_error
 
     async def run(self, ctx: Any, text: str) -> Any:
         name = getattr(ctx, "tool_name", self.governed.name)
@@ -119,7 +131,7 @@ class _OpenAiTool:
             return await watch_call_async(
                 self.options, lambda: self.describe(name, ctx, self.read(text), call_id), lambda: self.invoke(ctx, text)
             )
-        first = self.read(text)
+        first = await self.read_or_explain(ctx, text)
         has_fixed_shape = getattr(self.tool, "output_json_schema", None) is not None
         try:
             finished = await run_once_async(

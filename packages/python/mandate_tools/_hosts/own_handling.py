@@ -7,12 +7,13 @@ another thread, so nothing leads from the function to the tool. A tool that is p
 
 from __future__ import annotations
 
-import contextlib
 import gc
 import inspect
 import sys
 from collections.abc import Callable
 from typing import Any
+
+from .openai_handler import find_openai_function, has_failure_function
 
 
 def has_own_handling(function: Callable[..., Any], error: BaseException | None) -> bool:
@@ -30,7 +31,7 @@ def has_own_handling(function: Callable[..., Any], error: BaseException | None) 
     for each in gc.get_objects():
         # Unlike isinstance, this runs no code of a proxy.
         kinds = type(each).__mro__
-        if openai_tool in kinds and not getattr(each, "_use_default_failure_error_function", True):
+        if openai_tool in kinds and has_failure_function(each):
             owned = [find_openai_function(each)]
         elif langchain_tool in kinds and getattr(each, "handle_tool_error", False):
             owned = [getattr(each, "func", None), getattr(each, "coroutine", None)]
@@ -39,11 +40,3 @@ def has_own_handling(function: Callable[..., Any], error: BaseException | None) 
         if any(callable(found) and inspect.unwrap(found) is inspect.unwrap(function) for found in owned):
             return True
     return False
-
-
-def find_openai_function(tool: object) -> Any:
-    """Returns the function of a tool of OpenAI Agents. Older versions, such as 0.10, keep it only in a closure."""
-    invoke: Any = getattr(getattr(tool, "on_invoke_tool", None), "_invoke_tool_impl", None)
-    with contextlib.suppress(TypeError, ValueError):
-        return getattr(tool, "__wrapped__", None) or inspect.getclosurevars(invoke).nonlocals.get("the_func")
-    return None

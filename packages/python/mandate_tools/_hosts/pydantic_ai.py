@@ -9,9 +9,9 @@ import json
 from collections.abc import Awaitable, Callable
 from importlib import import_module
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, get_type_hints
 
-from .._arguments import Arguments
+from .._arguments import Arguments, get_field_alias
 from .._call import Call, CallResult
 from .._due import RUNNER, DueCall, Runner
 from .._errors import CallError
@@ -21,16 +21,15 @@ from .._watch import watch_call_async
 from .parsed import Parsed, find_former_call, get_judged, read_fields, to_host_call
 from .results import add_note, explain_refusal, find_own_error
 from .run_context import build_context, to_runtime_hints
-from .support import require_members, require_session, require_undecorated
-
-_PYDANTIC_AI = "pydantic-ai 2.82"
+from .support import PYDANTIC_AI, require_session, require_undecorated
 
 
 def adapt_pydantic_tool(tool: Any, options: Options) -> Any:
-    schema, options = tool.function_schema, _prepare_options(tool.name, options)
-    require_members(schema, "call validator json_schema single_arg_name _call_args", _PYDANTIC_AI)
+    options = _prepare_options(tool.name, options)
+    schema = tool.function_schema
+    PYDANTIC_AI.require_members(schema, "call validator json_schema single_arg_name _call_args")
     require_undecorated(tool.name, tool.function)
-    args_validator = tool.args_validator
+    args_validator = getattr(tool, "args_validator", None)
     if args_validator is not None and hasattr(schema, "adapt_args_validator"):
         args_validator = schema.adapt_args_validator(args_validator)
 
@@ -65,8 +64,10 @@ def adapt_pydantic_toolset(toolset: Any, options: Options) -> Any:
     async def run_due(due: DueCall, due_options: Options) -> CallResult | None:
         ctx = _build_pydantic_context(due)
         # These are the steps of a run, in which a toolset connects to its server or builds its tools.
-        async with await toolset.for_run(ctx) as entered:
-            current = await entered.for_run_step(ctx)
+        has_run_steps = hasattr(toolset, "for_run")
+        prepared = await toolset.for_run(ctx) if has_run_steps else toolset
+        async with prepared as entered:
+            current = await entered.for_run_step(ctx) if has_run_steps else entered
             tool = (await current.get_tools(ctx)).get(due.tool)
             if tool is None:
                 return None
@@ -86,7 +87,9 @@ def _to_toolset_call(name: str, args: Arguments, ctx: Any, tool: Any, options: O
     schema = getattr(getattr(source, "call_func", None), "__self__", None)
     require_undecorated(name, getattr(schema, "function", None))
     json_schema = tool.tool_def.parameters_json_schema
-    return _PydanticCall(name, args, ctx, options, schema, tool.args_validator, json_schema, tool.args_validator_func)
+    has_validators = "args_validator" in import_module("pydantic_ai").Tool.__dataclass_fields__
+    args_validator = tool.args_validator_func if has_validators else None
+    return _PydanticCall(name, args, ctx, options, schema, tool.args_validator, json_schema, args_validator)
 
 
 def _build_pydantic_context(due: DueCall) -> Any:
@@ -95,7 +98,8 @@ def _build_pydantic_context(due: DueCall) -> Any:
 
 def _prepare_options(name: str, options: Options) -> Options:
     framework = import_module("pydantic_ai")
-    require_members(framework, "ApprovalRequired ToolFailed ToolReturn", _PYDANTIC_AI)
+    PYDANTIC_AI.require_minimum()
+    PYDANTIC_AI.require_members(framework, "ApprovalRequired")
     require_session(name, options)
 
     def pause(request: dict[str, str]) -> None:
@@ -124,12 +128,18 @@ class _PydanticCall:
     def _to_parsed(self, raw: Arguments, args: Arguments) -> Parsed:
         # The model sees the fields of a function's only parameter as the arguments.
         if single := getattr(self.function_schema, "single_arg_name", None):
-            value = args[single]
+            # In version 1, `args` can be that value itself.
+            positional, named = self._to_call_args(args)
+            value = named[single] if single in named else positional[-1]
             fields = read_fields(value) if hasattr(value, "model_fields_set") else getattr(value, "__dict__", value)
             return Parsed(raw, self._without_made_up(raw, fields), args)
-        aliases = {name: alias for alias, name in getattr(self.function_schema, "parameter_names", {}).items()}
+        aliases = _find_aliases(self.function_schema)
         values = {aliases.get(name, name): value for name, value in args.items()}
         return Parsed(raw, self._without_made_up(raw, values), args, aliases)
+
+    def _to_call_args(self, args: Arguments) -> tuple[list[Any], Arguments]:
+        # Version 1 removes positional arguments from the dictionary that it gets.
+        return self.function_schema._call_args(copy.copy(args), self.ctx)
 
     def _without_made_up(self, raw: Arguments, values: Arguments) -> Arguments:
         """Leaves out defaults such as a new id, which would make each repeat a new action."""
@@ -157,7 +167,7 @@ class _PydanticCall:
     def _to_call(self, name: str, first: Parsed, due: DueCall | None = None) -> Call:
         former = None
         if function := getattr(self.function_schema, "function", None):
-            args, kwargs = self.function_schema._call_args(first.given, self.ctx)
+            args, kwargs = self._to_call_args(first.given)
             former = find_former_call(function, self.options, tuple(args), kwargs)
         alias = getattr(function, "__name__", self.name)
         known = {"call_id": self.ctx.tool_call_id, "runtime": self.ctx, "alias": alias, "former": former, "due": due}
@@ -194,14 +204,33 @@ class _PydanticCall:
             return _add_pydantic_note(finished.result, finished.note)
         except CallError as error:
             refusal = error
-        # Unlike ModelRetry, this does not count towards the retries after which the run fails.
-        raise find_own_error(refusal) or import_module("pydantic_ai").ToolFailed(explain_refusal(refusal))
+        if raised := find_own_error(refusal):
+            raise raised
+        # ModelRetry would count towards the retries after which the run fails, so older versions get a plain result.
+        if tool_failed := getattr(import_module("pydantic_ai"), "ToolFailed", None):
+            raise tool_failed(explain_refusal(refusal))
+        return explain_refusal(refusal)
+
+
+def _find_aliases(schema: Any) -> dict[str, str]:
+    """Returns the model's name of each parameter. Older versions don't record them."""
+    if hasattr(schema, "parameter_names"):
+        return {name: alias for alias, name in schema.parameter_names.items()}
+    if not hasattr(schema, "function"):
+        return {}
+    parameters = inspect.signature(schema.function).parameters
+    if schema.json_schema.get("properties", {}).keys() <= parameters.keys():
+        return {}
+    hints = get_type_hints(getattr(schema.function, "func", schema.function), include_extras=True)
+    to_field = import_module("pydantic.fields").FieldInfo.from_annotated_attribute
+    fields = {name: to_field(hints.get(name, Any), each.default) for name, each in parameters.items()}
+    return {name: get_field_alias(name, field) for name, field in fields.items()}
 
 
 def _add_pydantic_note(result: Any, note: str | None) -> Any:
     if not note:
         return result
-    if isinstance(result, import_module("pydantic_ai").ToolReturn):
+    if isinstance(result, import_module("pydantic_ai.messages").ToolReturn):
         return dataclasses.replace(result, return_value=_add_pydantic_note(result.return_value, note))
     parts = result if isinstance(result, list) else [result]
     has_files = any(type(each).__module__ == "pydantic_ai.messages" for each in parts)

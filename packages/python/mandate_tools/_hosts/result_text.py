@@ -13,7 +13,7 @@ from typing import Any, get_origin
 
 from .._json import to_json
 from .._stored import is_output
-from .own_handling import find_openai_function
+from .openai_handler import find_openai_function
 from .results import is_part
 from .typed_result import read_return_type, restore_result
 
@@ -44,10 +44,15 @@ def _read_openai_result(tool: Any, result: Any) -> str:
         return ""
 
     def serialize(value: Any) -> Any:
+        if not hasattr(import_module("agents"), "ToolOutputText"):
+            # Version 0.3 has no structured outputs.
+            return str(value)
         call = import_module("openai.types.responses").ResponseFunctionToolCall(
             type="function_call", call_id="", name=tool.name, arguments="{}"
         )
-        schema = {"output_json_schema": tool.output_json_schema, "output_type_adapter": tool._output_type_adapter}
+        schema = {}
+        if hasattr(tool, "output_json_schema"):
+            schema = {"output_json_schema": tool.output_json_schema, "output_type_adapter": tool._output_type_adapter}
         output = import_module("agents").ItemHelpers.tool_call_output_item(call, value, **schema)["output"]
         return output if isinstance(output, str) else _join_texts(each.get("text") for each in output)
 
@@ -56,7 +61,7 @@ def _read_openai_result(tool: Any, result: Any) -> str:
 
 def _read_pydantic_result(tool: Any, result: Any) -> str:
     def serialize(value: Any) -> str:
-        return import_module("pydantic_ai.messages").ToolReturnPart("", value).model_response_str()
+        return import_module("pydantic_ai.messages").ToolReturnPart("", value, tool_call_id="").model_response_str()
 
     return _read_content(_restore_type(getattr(tool, "function", None), result), serialize)
 

@@ -53,6 +53,14 @@ def to_runtime_hints(context: object) -> dict[str, Any]:
     return {} if own is None else {"needsRuntime": True}
 
 
+def build_graph_config(due: DueCall) -> dict[str, Any]:
+    """The application can give a `RunnableConfig`, because LangGraph has no `ToolRuntime` before 1.0."""
+    given = due.runtime
+    is_config = isinstance(given, dict) and isinstance(given.get("configurable"), dict)
+    config = given if is_config else {}
+    return {**config, "configurable": {"thread_id": due.session, **config.get("configurable", {})}}
+
+
 def build_context(framework: str | None, due: DueCall) -> Any:
     """Returns the context of a due call. The application has given the framework's object, or its own."""
     given = due.runtime
@@ -60,7 +68,9 @@ def build_context(framework: str | None, due: DueCall) -> Any:
     if framework == "agents":
         own = given.context if is_wrapped else given
         kind = import_module("agents.tool_context").ToolContext
-        return kind(own, tool_name=due.tool, tool_call_id=due.call_id, tool_arguments=json.dumps(due.input))
+        # Version 0.3.0 doesn't have this field.
+        arguments = {"tool_arguments": json.dumps(due.input)} if "tool_arguments" in kind.__dataclass_fields__ else {}
+        return kind(own, tool_name=due.tool, tool_call_id=due.call_id, **arguments)
     if framework == "pydantic_ai":
         pydantic_ai = import_module("pydantic_ai")
         context = given if is_wrapped else pydantic_ai.RunContext(deps=given, model=None, usage=pydantic_ai.RunUsage())
@@ -68,8 +78,7 @@ def build_context(framework: str | None, due: DueCall) -> Any:
     if framework == "langgraph" and is_wrapped:
         return dataclasses.replace(given, tool_call_id=due.call_id)
     if framework == "langgraph":
-        config = {"configurable": {"thread_id": due.session}}
         empty = {"state": {}, "store": None, "stream_writer": lambda _: None}
         kind = import_module("langgraph.prebuilt").ToolRuntime
-        return kind(context=given, config=config, tool_call_id=due.call_id, **empty)
+        return kind(context=given, config=build_graph_config(due), tool_call_id=due.call_id, **empty)
     return given
