@@ -13,6 +13,8 @@ export interface Fault {
     | 'unpermitted'
     | 'unseen'
     | 'withdrawn'
+    | 'misstated'
+    | 'unreported'
     | 'undelivered'
     | 'unexplained'
     | 'skipped'
@@ -21,7 +23,7 @@ export interface Fault {
     | 'budget'
     | 'gap'
     | 'ledger';
-  /** Of a draft, a job, a chat, a run, an agent or a restore. */
+  /** Of a draft, a job, a chat, a session, a run, an agent or a restore. */
   readonly id: string;
   readonly why: string;
 }

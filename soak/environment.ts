@@ -40,6 +40,9 @@ export interface Environment {
   readonly executors: Pool;
   readonly servers: Pool;
   readonly serverUrls: readonly string[];
+  /** A further server, which is the only one that its application knows. Only `runOutages` disturbs it. */
+  readonly soleServer: Pool;
+  readonly soleServerUrl: string;
   /** Whether executors and workers that are started from now on have limits. */
   limited: boolean;
   /** Runs a command of Mandate, and returns its JSON. Throws if it fails. */
@@ -85,7 +88,9 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
     closing.push(() => bank.close());
     const operations = await startReceiver({ file: path.join(folder, 'operations.jsonl'), secret });
     closing.push(() => operations.close());
-    const [deadAddress, ...addresses] = (await findFreePorts(1 + CREW)).map((port) => `127.0.0.1:${port}`);
+    const [deadAddress, soleAddress = '', ...addresses] = (await findFreePorts(2 + CREW)).map(
+      (port) => `127.0.0.1:${port}`,
+    );
     const deadUrl = `http://${deadAddress}`;
 
     let data = await createSoakData(folder, postgres);
@@ -118,7 +123,10 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
         ready: 'Working as',
         env: () => ({ ...env(), ...secrets, MANDATE_CONFIG: environment.limited ? limiting : lax }),
       });
-    const commands = addresses.map((address) => ['serve', '--listen', address, '--json']);
+    const createServers = (listening: readonly string[]): Pool => {
+      const commands = listening.map((address) => ['serve', '--listen', address, '--json']);
+      return createPool({ program, logFile, commands, ready: '"page"', env });
+    };
     const environment: Environment = {
       folder,
       logFile,
@@ -138,8 +146,10 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
         MANDATE_WEBHOOK_URLS: `${receiver.url},${operations.url},${deadUrl}`,
         MANDATE_WEBHOOK_SECRET: secret,
       }),
-      servers: createPool({ program, logFile, commands, ready: '"page"', env }),
+      servers: createServers(addresses),
       serverUrls: addresses.map((address) => `http://${address}`),
+      soleServer: createServers([soleAddress]),
+      soleServerUrl: `http://${soleAddress}`,
       limited: false,
       async run(...args) {
         const { exitCode, stdout, stderr } = await runHosted([...args, '--json'], env(), folder);
@@ -155,7 +165,7 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
       },
       close,
     };
-    const pools = [environment.workers, environment.executors, environment.servers];
+    const pools = [environment.workers, environment.executors, environment.servers, environment.soleServer];
     closing.push(() => Promise.all(pools.map((pool) => pool.stop())));
     for (const pool of pools) pool.start();
     await Promise.all(pools.map((pool) => pool.complete()));

@@ -5,6 +5,7 @@ import { historyToJSON } from '@temporalio/common/proto-utils';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import type { ChatFacts } from './chats/consistency.ts';
 import type { Environment } from './environment.ts';
+import type { OutageFacts } from './outages/facts.ts';
 import type { PaymentFacts } from './payment-consistency.ts';
 import type { RunFacts } from './runs/consistency.ts';
 
@@ -43,7 +44,11 @@ export async function keepEvidence(
 export async function keepPaymentEvidence(
   { store, logFile }: Environment,
   seed: string,
-  facts: PaymentFacts & { readonly chats: ChatFacts; readonly runs: RunFacts },
+  facts: PaymentFacts & {
+    readonly chats: ChatFacts;
+    readonly outages: readonly OutageFacts[];
+    readonly runs: RunFacts;
+  },
 ): Promise<string> {
   const folder = await createFolder(seed);
   const ledger: string[] = [];

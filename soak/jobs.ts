@@ -16,6 +16,7 @@ allow:
     when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT}
     budget: { sum: input.amount, max: ${BUDGET}, per: 7d }
   - { tool: refund, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
+  - { tool: credit, when: input.amount > 0 && input.amount <= ${ALLOWED_AMOUNT} }
 `;
 
 /** A payment that an agent must make once. */

@@ -11,6 +11,7 @@ import { keepEvidence, keepPaymentEvidence } from './evidence.ts';
 import { gatherFacts } from './facts.ts';
 import { createOperator } from './operator.ts';
 import { readOptions, RESTORES, USAGE, type SoakOptions } from './options.ts';
+import { runOutages } from './outages/outages.ts';
 import type { Restore } from './payment-consistency.ts';
 import { clearInbox } from './people.ts';
 import { startPopulation } from './population.ts';
@@ -57,6 +58,7 @@ process.exit(report.ok ? 0 : 1);
 
 async function soak(environment: Environment, runs: Runs, given: SoakOptions): Promise<Report> {
   const { seed, minutes, dispatches } = given;
+  const forMs = minutes * 60_000;
   const random = createRandom(seed);
   const tally = createTally();
   const population = startPopulation(environment, { size: dispatches, seed, random: random.fork('drafts') });
@@ -68,6 +70,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   approver.start();
   const paying = keepBusy(agents, random.fork('jobs'), leaving.signal);
   const chatting = runChats(environment, { random: random.fork('chats'), tally, leaving: leaving.signal });
+  const crediting = runOutages(environment, { forMs, tally, leaving: leaving.signal });
   const running = runs.keepBusy(tally, leaving.signal);
 
   doing = 'disturbing';
@@ -77,7 +80,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     () => say(`${population.ids.length} dispatches, ${population.open.size} open, ${agents.jobs.size} jobs`),
     15_000,
   );
-  await disturb(environment, { forMs: minutes * 60_000, random: random.fork('chaos'), tally, operator });
+  await disturb(environment, { forMs, random: random.fork('chaos'), tally, operator });
 
   doing = 'waiting for rest';
   say('At rest from here on');
@@ -91,11 +94,11 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
   if (!rested) say('Something did not come to rest in time');
   await Promise.all([paying, running]);
   // A restore loses the calls that have begun to wait since its backup, so the chats end before.
-  const chats = await chatting;
+  const [chats, outages] = await Promise.all([chatting, crediting]);
   clearInterval(progress);
 
   doing = 'reading the books';
-  const { workers, executors, servers } = environment;
+  const { workers, executors, servers, soleServer } = environment;
   const seconds = { disturbed: (restsAt - beganAt) / 1_000, rest: (Date.now() - restsAt) / 1_000 };
   // A restore loses claims, so the books of the dispatches are closed before.
   const drafts = await gatherFacts(environment, population.ids);
@@ -124,7 +127,7 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     restores,
   };
   const runFacts = await runs.gather();
-  const pools = [workers, executors, servers, runs.worker];
+  const pools = [workers, executors, servers, soleServer, runs.worker];
   const endedByThemselves = pools.reduce((sum, pool) => sum + pool.endedByThemselves, 0);
   const found = reportOf({
     seed,
@@ -136,13 +139,14 @@ async function soak(environment: Environment, runs: Runs, given: SoakOptions): P
     ledger: await auditDatabase(environment.store),
     payments,
     chats,
+    outages,
     runs: runFacts,
     answers: agents.answers,
     disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
-  if (!found.ok)
-    say(`The evidence is in ${await keepPaymentEvidence(environment, seed, { ...payments, chats, runs: runFacts })}`);
+  const evidence = { ...payments, chats, outages, runs: runFacts };
+  if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, evidence)}`);
   return found;
 }
 

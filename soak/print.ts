@@ -4,7 +4,7 @@ import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, jobs, chats, runs, ledger } = report;
+  const { seconds, unknown, jobs, chats, outages, runs, ledger } = report;
   const rows: [string, string][] = [];
   const row = (name: string, value: string | number): void => {
     rows.push([name, String(value)]);
@@ -38,6 +38,14 @@ export function formatReport(report: Report): string {
   for (const [status, count] of Object.entries(chats.answers)) row(`  calls answered with ${status}`, count);
   for (const [verdict, count] of Object.entries(chats.votes)) row(`  people said ${verdict}`, count);
   for (const [status, count] of Object.entries(chats.delivered)) row(`  pollers delivered ${status}`, count);
+  row('calls with lost answers or an outage', outages.calls);
+  row('  "Not confirmed", and ran after approval', outages.ranUnconfirmed);
+  row('  "Not done", and unused after approval', outages.approvedNotDone);
+  row('  "Not done" while the server was down', outages.refused);
+  row('  "Not done", and ran when made again', outages.ranAsRepeat);
+  row('  claims given back', outages.givenBack);
+  row('  outcomes reported after the outage', outages.reportedLate);
+  row('  watched calls reported after it', outages.watchedReportedLate);
   row('effects of workflow agents', runs.effects);
   for (const [end, count] of Object.entries(runs.ends)) row(`  runs: ${end}`, count);
   for (const [verdict, count] of Object.entries(runs.decisions)) row(`  people said ${verdict}`, count);

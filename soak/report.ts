@@ -1,6 +1,9 @@
 import { checkChats, listRetriedRefunds, type ChatFacts } from './chats/consistency.ts';
 import { checkConsistency, statusOf, type Fault } from './consistency.ts';
 import type { DraftFacts } from './facts.ts';
+import { checkOutages } from './outages/consistency.ts';
+import type { OutageFacts } from './outages/facts.ts';
+import { summarizeOutages, type OutageSummary } from './outages/summary.ts';
 import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
 import type { Received } from './receiver.ts';
 import type { LedgerSummary } from './ledger-summary.ts';
@@ -47,6 +50,8 @@ export interface Report {
     /** Each delivery counts, also a repeated one. */
     readonly delivered: Counts;
   };
+  /** The calls that have met lost answers, or an outage of their web server. */
+  readonly outages: OutageSummary;
   /** The runs of workflow agents. */
   readonly runs: {
     /** By what the runs met and how they ended, such as `kills, completed` or `lost, cancelled`. */
@@ -72,6 +77,7 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   readonly ledger: LedgerSummary['verification'];
   readonly payments: PaymentFacts;
   readonly chats: ChatFacts;
+  readonly outages: readonly OutageFacts[];
   readonly runs: RunFacts;
   readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
@@ -79,11 +85,12 @@ export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
 }
 
 export function reportOf(findings: Findings): Report {
-  const { seed, store, seconds, drafts, received, record, ledger, payments, chats, runs } = findings;
+  const { seed, store, seconds, drafts, received, record, ledger, payments, chats, outages, runs } = findings;
   const faults = [
     ...checkConsistency(drafts, received),
     ...checkPayments(payments),
     ...checkChats(chats),
+    ...checkOutages(outages),
     ...checkRuns(runs),
   ];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
@@ -124,6 +131,7 @@ export function reportOf(findings: Findings): Report {
       withdrawals: countBy(chats.withdrawals.map(({ result }) => result)),
       delivered: countBy(chats.news.map(({ status }) => status)),
     },
+    outages: summarizeOutages(outages),
     runs: {
       ends: countBy(runs.runs.map(({ restore, status }) => `${restore?.temporal ?? 'kills'}, ${status}`)),
       effects: runs.effects.length,

@@ -16,7 +16,7 @@ const RESTORED = [
 
 export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void {
   it(
-    `finds every book balanced after kills, pauses, resets and restores (${store}, ${restores})`,
+    `finds every book balanced after kills, pauses, resets, outages and restores (${store}, ${restores})`,
     { timeout: TIMEOUT_MS },
     async ({ expect, skip }) => {
       // postgres-notice.ts reports a missing server.
@@ -50,6 +50,7 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
           'workers killed',
           'servers killed',
           'servers frozen',
+          'outages of a web server',
           'pollers killed',
           "user's workers killed",
         ]),
@@ -70,6 +71,8 @@ export function checkSoak(store: 'sqlite' | 'postgresql', restores: 1 | 3): void
       // The soak repeats these two sorts of chat after the disturbances, if kills have spoiled them.
       expect(report.chats.paidAfterRefusal).toBeGreaterThan(0);
       expect(report.chats.withdrawals['withdrawn']).toBeGreaterThan(0);
+      // An outage waits until a call of each sort is in place, so none of these depends on timing.
+      for (const [what, count] of Object.entries(report.outages)) expect(count, `outages.${what}`).toBeGreaterThan(0);
       expect(Object.keys(report.runs.ends)).toEqual(expect.arrayContaining(['kills, completed', 'old, completed']));
       // After the restore, the model rewords a step that already ran.
       expect(report.runs.decisions['reject, warned']).toBeGreaterThan(0);
