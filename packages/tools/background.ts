@@ -1,5 +1,3 @@
-import type { Socket } from 'node:net';
-
 // Node stays alive while a `fetch` waits for its answer, and `fetch` has no option against that. But it publishes the
 // socket of each request on a diagnostics channel.
 
@@ -16,7 +14,7 @@ function subscribe(): boolean {
   if (typeof process === 'undefined') return false;
   const channels = (process as Partial<NodeJS.Process>).getBuiltinModule?.('node:diagnostics_channel');
   channels?.subscribe('undici:client:sendHeaders', (message) => {
-    const sent = message as { readonly headers?: string; readonly socket?: Partial<Socket> };
+    const sent = message as { readonly headers?: string; readonly socket?: { unref?(): void } };
     // With HTTP/2, all requests share one socket.
     if (sent.headers?.includes(`\r\n${MARK}:`) && sent.headers.includes(' HTTP/1.1\r\n')) sent.socket?.unref?.();
   });

@@ -37,6 +37,18 @@ export interface Call {
   readonly onNote?: (note: string | undefined) => void;
 }
 
+/** One invocation of a tool, while it asks for permission. */
+export interface Asking {
+  readonly options: GovernOptions;
+  readonly call: Call;
+  /** The call as Mandate gets it. */
+  readonly described: Fields;
+  /** Random. It owns the claim. */
+  readonly attempt: string;
+  /** Set as soon as the call has an action. */
+  actionId?: string;
+}
+
 const MAX_CALL_BYTES = 250_000;
 
 export function isAborted({ signal }: Call): boolean {

@@ -2,7 +2,7 @@ import { readAccess } from './access.ts';
 import type { DoneAnswer, LastAnswer, RunAnswer } from './answer.ts';
 import { applyEdits, copyArguments, toArguments } from './arguments.ts';
 import { withdrawQuietly } from './ask.ts';
-import { describe, findKey, isAborted, type Call } from './call.ts';
+import { describe, findKey, isAborted, type Asking, type Call } from './call.ts';
 import { checkEdits } from './edits.ts';
 import { CallError, NothingHappened } from './errors.ts';
 import { stringify } from './json.ts';
@@ -12,7 +12,7 @@ import { OutageError } from './outage.ts';
 import { report } from './outcome-report.ts';
 import { fail, finish, leaveForLater, lookUp, type FailureOptions, type Finished } from './outcome.ts';
 import { tryTo, type Fields } from './values.ts';
-import { waitForClaim, type Asking } from './wait.ts';
+import { waitForClaim } from './wait.ts';
 import { warn } from './warnings.ts';
 
 /** The permission to execute a call. Exactly one of its functions must be called afterwards. */

@@ -1,9 +1,9 @@
 import { readAccess } from './access.ts';
+import type { Asking } from './call.ts';
 import { stringify } from './json.ts';
 import { isUnanswered, type Report } from './report-queue.ts';
 import { resend } from './reports.ts';
 import { sendOnce } from './request.ts';
-import type { Asking } from './wait.ts';
 
 // An attempt whose answer was lost may hold a claim. Unless Mandate learns that the tool never started, the outcome
 // becomes unknown.

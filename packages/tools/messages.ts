@@ -9,8 +9,9 @@ export const UNREACHABLE =
   'Not done: the service that must permit this call is unavailable. Tell the user to try again later. Do not try it in another way.';
 // The model may be repeating a call that waits for approval.
 export const UNREACHABLE_FOR_LATER = `${UNREACHABLE} If the same was requested earlier, that request may still be carried out.`;
+// Without the cause, a small model asks the user to confirm the request.
 export const UNCONFIRMED =
-  'Not confirmed. The request may have been received, and may still be carried out. Tell the user that, and to ask again in this conversation later. Do not try it in another way.';
+  'Not confirmed, because of a technical problem. This may still be carried out, or it may not. Tell the user only that you do not know yet whether it will go through, and to ask again in this conversation later. Do not try it in another way.';
 export const NOT_CANCELLED =
   'Not cancelled: the service that must cancel the call is unavailable, so the call may still run. Tell the user that it is not cancelled and may still happen, and try to cancel it again later.';
 

@@ -1,5 +1,5 @@
 import { readAccess } from './access.ts';
-import { isAborted } from './call.ts';
+import { isAborted, type Asking } from './call.ts';
 import { post } from './connection.ts';
 import { TooOldError } from './errors.ts';
 import { toJson } from './json.ts';
@@ -8,7 +8,6 @@ import { describeLoss, describeResending, isUnanswered } from './report-queue.ts
 import { resend } from './reports.ts';
 import { MAX_BODY_BYTES } from './request.ts';
 import { settlesWithin, type Fields } from './values.ts';
-import type { Asking } from './wait.ts';
 import { warn, warnOnce } from './warnings.ts';
 
 // Tells Mandate how an attempt has ended. Nothing here throws, because the caller needs the result even in an outage.

@@ -1,7 +1,7 @@
 import { throwForActivity } from './activity.ts';
 import type { RunAnswer } from './answer.ts';
 import { applyEdits } from './arguments.ts';
-import { isAborted } from './call.ts';
+import { isAborted, type Asking } from './call.ts';
 import { CallError, classifyFailure, LaterError, TemporaryError } from './errors.ts';
 import { warnAboutContext } from './later/run-context.ts';
 import {
@@ -16,7 +16,6 @@ import {
 } from './messages.ts';
 import { report, requestRetry } from './outcome-report.ts';
 import { field, toText, type Fields } from './values.ts';
-import type { Asking } from './wait.ts';
 
 // Reports how a claimed call has ended, and tells its caller.
 

@@ -1,7 +1,7 @@
 import { readAccess } from './access.ts';
 import { requireOpenActivity, withActivitySignal } from './activity.ts';
 import type { Answer, LastAnswer, Refusal, RunAnswer, WaitingAnswer } from './answer.ts';
-import type { Call } from './call.ts';
+import type { Asking } from './call.ts';
 import { post, postCall, RETRY_MS } from './connection.ts';
 import { findContext, type Found } from './context.ts';
 import { AccessError, classifyFailure } from './errors.ts';
@@ -21,18 +21,6 @@ import { warn } from './warnings.ts';
 
 // Proxies close connections that stay silent for 30 seconds.
 const POLL_SECONDS = 25;
-
-/** One invocation of a tool, while it asks for permission. */
-export interface Asking {
-  readonly options: GovernOptions;
-  readonly call: Call;
-  /** The call as Mandate gets it. */
-  readonly described: Fields;
-  /** Random. It owns the claim. */
-  readonly attempt: string;
-  /** Set as soon as the call has an action. */
-  actionId?: string;
-}
 
 interface Wait {
   readonly asking: Asking;

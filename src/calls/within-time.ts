@@ -1,5 +1,5 @@
 import type { Client } from '@temporalio/client';
-import { isTemporalOutage } from '../temporal/status-codes.ts';
+import { isTemporalOutage } from '../lib/grpc-status.ts';
 
 // Agents give up after 20 seconds.
 const ANSWER_WITHIN_MS = 15_000;

@@ -1,5 +1,5 @@
 import { explainRefusal } from '../temporal/refusal.ts';
-import { isTemporalOutage } from '../temporal/status-codes.ts';
+import { isTemporalOutage } from '../lib/grpc-status.ts';
 import { MandateError } from './error.ts';
 
 /** Returns `Unavailable` for an error that means that Temporal does not answer or refuses, with the consequence and the next step. */

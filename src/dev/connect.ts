@@ -6,7 +6,7 @@ import {
   type ConnectionOptions,
 } from '@temporalio/client';
 import type { Services } from '../temporal/registration.ts';
-import { GRPC } from '../temporal/status-codes.ts';
+import { GRPC } from '../lib/grpc-status.ts';
 import type { Extensions } from '../temporal/extensions.ts';
 
 export interface TemporalConnection {

@@ -1,6 +1,6 @@
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { quoteInvalidValue } from '../values/plain-text.ts';
-import { GRPC, getGrpcCode } from './status-codes.ts';
+import { GRPC, getGrpcCode } from '../lib/grpc-status.ts';
 
 export function createUnknownNamespaceError(namespace: string, cause: unknown): BadConfiguration {
   // oxlint-disable-next-line no-restricted-properties -- Only the advice depends on it.

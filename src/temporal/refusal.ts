@@ -1,4 +1,4 @@
-import { GRPC, getGrpcCode } from './status-codes.ts';
+import { GRPC, getGrpcCode } from '../lib/grpc-status.ts';
 
 // A worker's connection has the status only in the text of its errors.
 const NATIVE_STATUS = [

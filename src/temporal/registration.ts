@@ -4,7 +4,7 @@ import { BadConfiguration } from '../config/configuration-errors.ts';
 import { REQUIRED_SEARCH_ATTRIBUTES, SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
 import { requireNamespace } from './namespace.ts';
-import { GRPC, getGrpcCode } from './status-codes.ts';
+import { GRPC, getGrpcCode } from '../lib/grpc-status.ts';
 
 // The server's numbers for the types (temporal.api.enums.v1.IndexedValueType).
 const TYPE_NUMBERS = { Text: 1, Keyword: 2, Int: 3, Double: 4, Bool: 5, Datetime: 6, KeywordList: 7 } as const;

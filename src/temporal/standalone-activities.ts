@@ -1,5 +1,5 @@
 import type { Connection } from '@temporalio/client';
-import { GRPC, getGrpcCode, isTemporalUnavailable } from './status-codes.ts';
+import { GRPC, getGrpcCode, isTemporalUnavailable } from '../lib/grpc-status.ts';
 
 /** The setting that a self-hosted server needs for standalone activities. Temporal Cloud needs none. */
 export const STANDALONE_ACTIVITIES_SETTING = 'activity.enableStandalone: true';

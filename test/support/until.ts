@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MandateError } from '../../src/client/error.ts';
-import { getGrpcCode } from '../../src/temporal/status-codes.ts';
+import { getGrpcCode } from '../../src/lib/grpc-status.ts';
 
 const DEADLINE_EXCEEDED = 4;
 // A missing value should fail its test soon. A wait for one of the product's own timeouts passes a longer time.

@@ -10,7 +10,7 @@ import { readConfig } from '../../src/config/config.ts';
 import { findEnvironment } from '../../src/dev/environment.ts';
 import { explainRefusal } from '../../src/temporal/refusal.ts';
 import { readTemporalSettings } from '../../src/temporal/settings.ts';
-import { GRPC } from '../../src/temporal/status-codes.ts';
+import { GRPC } from '../../src/lib/grpc-status.ts';
 import { explainTlsRefusal } from '../../src/temporal/tls-refusal.ts';
 import { installQuietRuntime } from '../../src/testing/runtime.ts';
 import { SELF_SIGNED } from '../support/self-signed.ts';

@@ -17,8 +17,9 @@ UNREACHABLE = (
 # The model may be repeating a call that waits for approval.
 UNREACHABLE_FOR_LATER = f"{UNREACHABLE} If the same was requested earlier, that request may still be carried out."
 UNCONFIRMED = (
-    "Not confirmed. The request may have been received, and may still be carried out. Tell the user that, and to ask "
-    "again in this conversation later. Do not try it in another way."
+    "Not confirmed, because of a technical problem. This may still be carried out, or it may not. Tell the user only "
+    "that you do not know yet whether it will go through, and to ask again in this conversation later. Do not try it "
+    "in another way."
 )
 NOT_CANCELLED = (
     "Not cancelled: the service that must cancel the call is unavailable, so the call may still run. Tell the user "

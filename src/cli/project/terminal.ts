@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Mandate, RunReport } from '../../client.ts';
 import type { Config } from '../../config/config.ts';
 import { followedRuns } from '../../dev/followed-runs.ts';
-import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
+import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import { findLoginName } from '../access/current-user.ts';
 import { createDecider } from '../approval/decider.ts';
 import { viewRequest } from '../approval/request-view.ts';

@@ -4,7 +4,7 @@ import type { Config } from '../../config/config.ts';
 import { NoServer } from '../../dev/environment.ts';
 import { followedRuns } from '../../dev/followed-runs.ts';
 import { toEscapedJson, escapeControls, quoteIdForShell } from '../../values/plain-text.ts';
-import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
+import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import type { Decider } from '../approval/decider.ts';
 import { viewRequest } from '../approval/request-view.ts';
 import { CommandError } from '../errors.ts';

@@ -5,7 +5,7 @@ import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { formatUpToFiveNames } from '../../policy/approval/quorum.ts';
 import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
 import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from '../../values/plain-text.ts';
-import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
+import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import type { Decider } from '../approval/decider.ts';
 import { unacceptedDecisionText } from '../approval/decision-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';

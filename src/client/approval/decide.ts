@@ -13,7 +13,7 @@ import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import { createClosedRequestAnswer, answerLateDecision } from '../../policy/approval/request-state.ts';
 import { findLargeInteger } from '../../contract/large-integer.ts';
-import { GRPC, getGrpcCode } from '../../temporal/status-codes.ts';
+import { GRPC, getGrpcCode } from '../../lib/grpc-status.ts';
 import { approveSignal, decideUpdate, rejectSignal } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
 import { explainMissingServer } from '../unavailable.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { RunEvent } from '../../contract/run/event.ts';
-import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
+import { isTemporalUnavailable } from '../../lib/grpc-status.ts';
 import { MandateError } from '../error.ts';
 import { readRecords } from '../read-from-worker.ts';
 import { waitForRunView } from './read-run.ts';

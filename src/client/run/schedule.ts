@@ -20,7 +20,7 @@ import {
   type ScheduleView,
 } from '../../contract/run/schedule.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
-import { isTemporalInvalidArgument } from '../../temporal/status-codes.ts';
+import { isTemporalInvalidArgument } from '../../lib/grpc-status.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from '../error.ts';
 import { signProof } from '../prove-order.ts';
 import { precheckInput } from '../read-from-worker.ts';

@@ -7,7 +7,7 @@ import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, offerCheck, refuse, say } from '../../mcp/results.ts';
 import { omitId } from '../../policy/call/model-messages.ts';
-import { isTemporalOutage } from '../../temporal/status-codes.ts';
+import { isTemporalOutage } from '../../lib/grpc-status.ts';
 import type { CallFacts, GateFields } from './call-facts.ts';
 import { warnOfError } from './match-call.ts';
 import type { CallMessage, OpenCall } from './open-calls.ts';

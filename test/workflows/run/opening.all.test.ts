@@ -7,7 +7,7 @@ import { createPersonalToken } from '../../../src/activities/approval/decision-p
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { createDataConverter, createMandate, proveOrder } from '../../../src/client.ts';
 import { createApiAccessProof } from '../../../src/client/prove-order.ts';
-import { getGrpcCode } from '../../../src/temporal/status-codes.ts';
+import { getGrpcCode } from '../../../src/lib/grpc-status.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { requirePayloadKeys } from '../../../src/worker/require-keys.ts';
 import { openCli, type Cli } from '../../cli/support/mandate-cli.ts';
