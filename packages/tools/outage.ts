@@ -19,7 +19,8 @@ export class OutageError extends CallError {
     const code = field(reason, 'code');
     // The error for a host with several addresses has only a code.
     const text = toText(reason) || String(code);
-    this.advice = `${new URL(url).origin} does not answer (${text}). To fix it, ${findRemedy(code)}.`;
+    const remedy = field(cause, 'status') === 503 ? 'check Mandate, its database and Temporal' : findRemedy(code);
+    this.advice = `${new URL(url).origin} does not answer (${text}). To fix it, ${remedy}.`;
     this.mayHaveArrived = mayHaveArrived ?? !hasFailedToConnect(reason);
   }
 }

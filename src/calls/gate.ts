@@ -73,6 +73,8 @@ export interface Calls {
   withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because' | 'grounds'>): Promise<void>;
   /** Applies changes of rules and people to the requests of absent agents. Call it at intervals. */
   readonly recheck: () => Promise<void>;
+  /** Finds out whether the database was restored. No call passes until this has succeeded once, and it needs Temporal. */
+  readonly checkRestore: () => Promise<void>;
   /** Returns how an action of the agent stands. Claims nothing. */
   read(agent: string, id: string): Promise<CallAnswer | undefined>;
   /** Returns whether an approval rule or a cooldown names a tool, so that its allowed calls need the gate too. */
@@ -93,6 +95,7 @@ export function createCalls(deps: CallDeps): Calls {
   return {
     loadRules,
     loadAppliedRules,
+    checkRestore,
 
     async govern(agent, given, connection = {}, entrance) {
       const former = toFormerCall(given);

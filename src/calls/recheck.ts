@@ -73,8 +73,7 @@ function createApproverCheck(deps: CallDeps): Check {
     const isSame = inputs === last.inputs;
     // A failure lasts until the next look, so that it is logged once.
     if (isSame && performance.now() < last.atMs + LOOK_EVERY_MS) return last.failures;
-    // A change would hide that a restored request is older than its workflow. This also spares the first call the check,
-    // which would fail if Temporal were down by then.
+    // A change would hide that a restored request is older than its workflow.
     await deps.checkRestore?.();
     const open = (await store.toolCalls.listUnclaimed()).filter(({ state }) => followsRules(state));
     const reader = createRulesReader(deps);

@@ -1,4 +1,5 @@
 export const GRPC = {
+  CANCELLED: 1,
   INVALID_ARGUMENT: 3,
   DEADLINE_EXCEEDED: 4,
   NOT_FOUND: 5,
@@ -15,8 +16,10 @@ export const GRPC = {
 export function getGrpcCode(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   // Checks the properties instead of the class, because loading Temporal's client takes long.
-  if ('metadata' in error && 'code' in error && typeof error.code === 'number') return error.code;
-  return getGrpcCode(error.cause);
+  if (!('metadata' in error && 'code' in error && typeof error.code === 'number')) return getGrpcCode(error.cause);
+  // A worker's native connection, which `mandate dev` also serves from, reports a missed deadline as a cancellation.
+  const isLate = error.code === GRPC.CANCELLED && error.message.includes('Timeout expired');
+  return isLate ? GRPC.DEADLINE_EXCEEDED : error.code;
 }
 
 export function isTemporalUnavailable(error: unknown): boolean {

@@ -96,9 +96,7 @@ class Connection:
         """Sends one request. Raises NoAnswerError if another try may succeed."""
         code, body = self._exchange(path, data, timeout)
         if code >= 500 or code in (408, 429):
-            failure = explain_failure(self.url, http.client.HTTPException(f"HTTP {code}"))
-            failure.http_status = code
-            raise failure
+            raise explain_failure(self.url, http.client.HTTPException(f"HTTP {code}"), code)
         server_outages.end(self.url)
         answer = _read_answer(code, body, path)
         if answer["status"] == "run":

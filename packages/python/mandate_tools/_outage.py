@@ -20,8 +20,8 @@ class NoAnswerError(ConnectionError):
     http_status: int | None = None
 
 
-def explain_failure(url: str, cause: BaseException) -> NoAnswerError:
-    remedy = REMEDY
+def explain_failure(url: str, cause: BaseException, http_status: int | None = None) -> NoAnswerError:
+    remedy = "check Mandate, its database and Temporal" if http_status == 503 else REMEDY
     if isinstance(cause, ssl.SSLCertVerificationError):
         remedy = "check the server's certificate, or set SSL_CERT_FILE to that of its authority"
     elif isinstance(cause, ssl.SSLError):
@@ -30,6 +30,7 @@ def explain_failure(url: str, cause: BaseException) -> NoAnswerError:
     address = re.sub(r"//[^/]*@", "//", url)
     failure = NoAnswerError(f"Mandate does not answer at {address}: {to_text(cause)}. To fix it, {remedy}.")
     failure.__cause__ = cause
+    failure.http_status = http_status
     return failure
 
 

@@ -31,6 +31,8 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack  # pyright: ignore[reportMissingModuleSource]
 
 # Mandate's limit is 1,000, and it counts an emoji twice.
+# "Not done" would be false if the pass has already run a tool.
+_PASS_INTERRUPTED = "Mandate is unavailable. A later pass runs the remaining calls, and delivers the outcomes."
 _MAX_ERROR_LENGTH = 500
 # The event loop keeps only weak references to its tasks.
 _LEFT_TOOLS: set[asyncio.Future[Any]] = set()
@@ -79,7 +81,7 @@ class _Pass:
         self.lease_seconds = options.get("lease_seconds", LEASE_SECONDS)
         access: Fields = {name: each for name, each in options.items() if name in ("url", "agent_key", "retry_seconds")}
         self.access = Options(**access)
-        self.connection = Connection(self.access)
+        self.post = functools.partial(Connection(self.access).post, outage_message=_PASS_INTERRUPTED)
         self.poller = uuid.uuid4().hex
         self.result = PassResult([], [])
 
@@ -95,7 +97,7 @@ class _Pass:
     async def run(self) -> PassResult:
         query: Fields = {}
         while not self._is_stopped():
-            page = await self.block(self.connection.post, "/due", query)
+            page = await self.block(self.post, "/due", query)
             for listed in page["calls"]:
                 if not self._is_stopped():
                     await self._handle(listed)
@@ -212,7 +214,7 @@ class _Pass:
     async def _post(self, call: Fields, operation: str, fields: Fields) -> Fields:
         path = "/due" + to_action_path(call["dueId"], operation)
         try:
-            return await self.block(self.connection.post, path, {"poller": self.poller, **fields})
+            return await self.block(self.post, path, {"poller": self.poller, **fields})
         except CallError as error:
             if error.status == "unreachable" or isinstance(error, AccessError):
                 raise

@@ -20,6 +20,10 @@ interface Pass extends PassResult {
 
 const OPTION_NAMES = ['tools', 'onOutcome', 'runtime', 'leaseSeconds', 'signal', 'url', 'agentKey', 'retrySeconds'];
 const MAX_LEASE_SECONDS = 3_600;
+// "Not done" would be false if the pass has already run a tool.
+const IN_PASS = {
+  outageMessage: 'Mandate is unavailable. A later pass runs the remaining calls, and delivers the outcomes.',
+};
 
 /**
  * Executes the calls with `later` that have been approved, passes the outcomes of those that have ended to `onOutcome`,
@@ -61,7 +65,7 @@ function checkOptions(given: RunApprovedOptions): void {
 async function* listDue(given: RunApprovedOptions): AsyncGenerator<DueCall> {
   let after: unknown;
   do {
-    const page = await post(given, '/due', { after });
+    const page = await post(given, '/due', { after }, IN_PASS);
     yield* page['calls'] as DueCall[];
     after = page['next'];
   } while (after !== undefined && given.signal?.aborted !== true);
@@ -121,7 +125,7 @@ async function send(pass: Pass, due: DueCall, step: 'lease' | 'release', body: F
   const { dueId, session, tool, actionId } = due;
   const path = `/due/${encodeURIComponent(dueId)}/${step}`;
   try {
-    return await post(pass.given, path, { poller: pass.poller, ...body });
+    return await post(pass.given, path, { poller: pass.poller, ...body }, IN_PASS);
   } catch (error) {
     if (error instanceof OutageError || error instanceof AccessError) throw error;
     // Servers up to 0.5.0 refuse this field, and recognize a missing tool by the error's text.

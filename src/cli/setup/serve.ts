@@ -162,6 +162,9 @@ export async function startApproverPage(
         level: 'WARN',
         message: `changes of rules and people have not reached all open requests, and are tried again: ${errorMessage(trouble)}`,
       });
+    // Temporal may be down by the time of the first call. `recheck` retries this, and logs its errors.
+    const checking = runInBackground(calls.checkRestore, () => undefined);
+    cleanUps.push(() => checking.stop());
     const rechecking = runInBackground(recheck, logTrouble, RECHECK_EVERY_MS);
     cleanUps.push(() => rechecking.stop());
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');

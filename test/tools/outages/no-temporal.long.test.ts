@@ -1,6 +1,9 @@
 import { join } from 'node:path';
+import { Client } from '@temporalio/client';
+import { NativeConnection } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it, vi, type TestContext } from 'vitest';
 import { connectToTemporal } from '../../../src/dev/connect.ts';
+import { isTemporalOutage } from '../../../src/lib/grpc-status.ts';
 import { startPageServer } from '../../../src/server/server.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
@@ -64,6 +67,17 @@ describe.concurrent('without Temporal', () => {
       expect(app.listSent()).toEqual(['team']);
     },
   );
+
+  it("a missed deadline counts as an outage on a worker's connection too", async () => {
+    const proxy = await startCutProxy(world.mandate.address);
+    const connection = await NativeConnection.connect({ address: proxy.address });
+    const client = new Client({ connection, namespace: world.mandate.namespace });
+    proxy.hold();
+    const counting = client.withDeadline(Date.now() + 1_000, () => client.workflow.count());
+
+    await expect(counting).rejects.toSatisfy(isTemporalOutage);
+    await Promise.all([connection.close(), proxy.close()]);
+  });
 
   it("a request isn't cancelled for lacking its workflow", async (context) => {
     const idle = await CallWorld.start({ rules: RULES, roles: [] });
