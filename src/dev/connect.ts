@@ -31,8 +31,34 @@ const impatient = makeGrpcRetryInterceptor({
 });
 
 /** Waiting for a result outlasts a restart of the server. */
-const retryCall: typeof patient = (options, next) =>
-  (/\/(?:Poll|GetWorkflowExecutionHistory)/.test(options.method_definition.path) ? patient : impatient)(options, next);
+const retryCall: typeof patient = (options, next) => {
+  const isWait = /\/(?:Poll|GetWorkflowExecutionHistory)/.test(options.method_definition.path);
+  return (isWait ? patient : impatient)(options, guardRetries(next));
+};
+
+type NextCall = Parameters<typeof patient>[1];
+
+/** The SDK retries from a timer. If the connection has been closed by then, its exception would end the process. */
+function guardRetries(next: NextCall): NextCall {
+  let tries = 0;
+  return (options) => {
+    tries += 1;
+    try {
+      return next(options);
+    } catch (error) {
+      if (tries === 1) throw error;
+      return CLOSED_CALL;
+    }
+  };
+}
+
+// A retry only uses these members.
+const CLOSED_CALL = {
+  start: (metadata, listener) =>
+    listener?.onReceiveStatus?.({ code: GRPC.CANCELLED, details: 'The connection was closed', metadata }),
+  sendMessage(_message) {},
+  halfClose() {},
+} as ReturnType<NextCall>;
 
 export async function connectToTemporal(
   options: ConnectionOptions,

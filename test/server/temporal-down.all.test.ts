@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { createRemoteMandate } from '../../src/client/remote.ts';
@@ -12,6 +13,17 @@ beforeAll(async () => {
   mandate = await startMandate({ roles: [] });
 });
 afterAll(() => mandate.stop());
+
+it('fails a request, and not the process, if its connection is closed between two tries', async () => {
+  const proxy = await startCutProxy(inject('temporalAddress'));
+  const temporal = await connectToTemporal({ address: proxy.address }, mandate.namespace);
+  await proxy.close();
+  const counting = temporal.client.workflow.count().catch((error: unknown) => error);
+  await sleep(300);
+  await temporal.close();
+
+  expect(await counting).toMatchObject({ cause: { details: 'The connection was closed' } });
+});
 
 it('names Temporal as the cause when the API cannot reach it', async () => {
   const { store, namespace } = mandate;
