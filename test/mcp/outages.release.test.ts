@@ -170,13 +170,14 @@ describeOnPostgresql('MCP calls during an outage', (fresh) => {
     const claimed = sessions.pipe.call('note', { to: 'pipe' }, { signal: left.signal }).catch(String);
     await untilStatus('running', ['pipe']);
     const thaw = world.freeze();
-    release();
     left.abort();
     await claimed;
     await sessions.pipe.client.close();
     thaw();
 
     await untilStatus('interrupted', ['pipe']);
+    // If Temporal answered first, Mandate could write the permit to the closed pipe, and the outcome would be unknown.
+    release();
     expect(project.calls()).toEqual([]);
   });
 

@@ -40,7 +40,9 @@ describe.concurrent.each(LANGUAGES)('%s', (language) => {
     const id = app.proxy.requests.find(isOutcome)?.path.split('/').at(-2) ?? '';
     const readDraft = async () => (await world.mandate.store.toolCalls.get(id))!;
     await until('the unknown outcome', async () => (await readDraft()).state.draft.status === 'needs_reconciliation');
-    if (isReconciled) await world.client.reconcile(id, { by: 'ana', outcome: 'did_not_happen' });
+    // This is refused until the action's workflow has started.
+    const reconcile = () => world.client.reconcile(id, { by: 'ana', outcome: 'did_not_happen' });
+    if (isReconciled) await until('the reconciliation', async () => (await reconcile()).outcome === 'accepted');
     await app.proxy.mend();
     const tries = app.proxy.requests.length;
     await until('another try', () => app.proxy.requests.length > tries);
