@@ -171,7 +171,7 @@ class ReportQueue:
         facts = look_up.wait(self._is_overdue)
         if look_up.error:
             warn_once(look_up.explain())
-        return encode({**json.loads(report.data), **facts})
+        return encode({**json.loads(report.data), **facts}) if facts else report.data
 
     def _is_overdue(self) -> bool:
         """Returns whether the program has ended more than a second ago."""
