@@ -5,7 +5,7 @@ import { CORRECT_OR_TELL } from './messages.ts';
 import { findMissingFeature, findMissingRoute } from './older-servers.ts';
 import { OutageError } from './outage.ts';
 import { claimOutages, serverOutages } from './recent-outages.ts';
-import { field, isObject, tryTo, type Fields } from './values.ts';
+import { abortAfter, field, isObject, tryTo, type Fields } from './values.ts';
 
 export const MAX_BODY_BYTES = 15 * 1_024 * 1_024;
 export const DEFAULT_RETRY_MS = 20_000;
@@ -42,7 +42,7 @@ async function exchange(
   text: string,
   { timeoutMs, signal, isBackground }: Sending,
 ): Promise<{ readonly code: number; readonly body: unknown }> {
-  const timeout = AbortSignal.timeout(Math.ceil(timeoutMs));
+  const timeout = abortAfter(Math.ceil(timeoutMs));
   const response = await fetch(`${url}/api/calls${path}`, {
     method: 'POST',
     headers: {

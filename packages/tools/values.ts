@@ -85,3 +85,10 @@ export function settlesWithin(work: Promise<unknown>, ms: number): Promise<boole
     work.then(onSettled, onSettled);
   });
 }
+
+/** A timeout for `AbortSignal.any`. Without a listener, Node 20 can collect it as garbage before it fires. */
+export function abortAfter(ms: number): AbortSignal {
+  const timeout = AbortSignal.timeout(ms);
+  timeout.addEventListener('abort', () => undefined, { once: true });
+  return timeout;
+}

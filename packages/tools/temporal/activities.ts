@@ -7,7 +7,7 @@ import { AccessError, CallError, classifyFailure } from '../errors.ts';
 import { addNote } from '../hosts/results.ts';
 import { explain, OutageError } from '../outage.ts';
 import { runCall, type ModelCall } from '../own-host.ts';
-import { evaluate } from '../values.ts';
+import { abortAfter, evaluate } from '../values.ts';
 import { setActivityActionId } from './action-id.ts';
 import { readActivityCall, type PluginCall } from './activity-call.ts';
 import type { OpenRequests } from './open-requests.ts';
@@ -52,7 +52,7 @@ async function executeActivity(
   const context = Context.current();
   const { startToCloseTimeoutMs } = context.info;
   // A permission that arrives after the timeout is given back, because the workflow has gone on.
-  const timeout = startToCloseTimeoutMs > 0 ? [AbortSignal.timeout(Math.min(startToCloseTimeoutMs, 2 ** 31 - 1))] : [];
+  const timeout = startToCloseTimeoutMs > 0 ? [abortAfter(Math.min(startToCloseTimeoutMs, 2 ** 31 - 1))] : [];
   const signal = AbortSignal.any([context.cancellationSignal, ...timeout]);
   const heartbeats = new Heartbeats(context);
   heartbeats.beforeActivity();
