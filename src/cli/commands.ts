@@ -85,6 +85,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     uninstall: async () => (await import('./setup/uninstall.ts')).addUninstallCommand,
   },
   Operate: {
+    start: async () => (await import('./start/start.ts')).addStartCommand,
     serve: async () => (await import('./setup/serve.ts')).addServeCommand,
     worker: async () => (await import('./setup/worker.ts')).addWorkerCommand,
     executor: async () => (await import('./dispatch/executor.ts')).addExecutorCommands,

@@ -86,6 +86,12 @@ export function listStatusCallIds({ requests, undecidable = [], unusedApprovals 
   ];
 }
 
+function describeServer({ server, startsOnDemand, outages }: ShownStatus): string {
+  if (startsOnDemand) return ON_DEMAND;
+  // The outage says how to start this server.
+  return outages.some(({ check }) => check === 'server') ? 'not running' : SERVER[server];
+}
+
 export function statusText(status: ShownStatus, callNames: CallNames = new Map()): string {
   const { server, page, error, clients, team, outages } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
@@ -102,9 +108,8 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
     problems.filter((text) => !own.includes(text)).map((text) => `rules of ${agent}, ${text}`),
   );
   const problems = [...own, ...ofAgents];
-  const state = status.startsOnDemand ? ON_DEMAND : SERVER[server];
   const local: readonly Row[] = [
-    ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : state],
+    ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : describeServer(status)],
     ['web UI', page],
     ['for colleagues', status.shared],
     ...(error === undefined ? listActivityRows(status, callNames) : [['not known', error] as const]),

@@ -8,7 +8,7 @@ import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { SeenNames } from '../contract/rules.ts';
 import { errorMessage } from '../contract/text.ts';
-import { findDevServer } from '../dev/environment.ts';
+import { findDevServer, isServiceStopped } from '../dev/environment.ts';
 import { readSharingState } from '../dev/sharing.ts';
 import { getHomeFolder } from '../files/home.ts';
 import { findProjectFolder } from '../coding-judge/local-context.ts';
@@ -64,7 +64,7 @@ export function addStatusCommand(program: Command): void {
         ...(await readServer(config, activity, running)),
         outages: [
           ...(await listOutages(config, { page: running?.page, globalStop, gap })),
-          ...listLostRules(agents),
+          ...listLostRules(agents, config),
           ...listGone(process.cwd(), config.dataFolder),
         ],
         ...activity,
@@ -90,13 +90,15 @@ async function readServer(
 ): Promise<Pick<ShownStatus, 'server' | 'page' | 'shared' | 'startsOnDemand'>> {
   const shared = running && readSharingState(config.dataFolder, running.pid)?.url;
   const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page, shared });
+  if (await isServiceStopped(config)) return { server: 'stopped' };
   if (!isNoServerConfigured(process.env)) return { server: error === undefined ? 'running' : 'unreachable', ...page };
   if (running !== undefined) return { server: 'running', ...page };
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
   if (findStartingServerPid(hookFolder) !== undefined) return { server: 'starting' };
   if (findRunningHookServer(hookFolder) !== undefined) return { server: 'unreachable' };
   // `mandate run` starts a server without the page.
-  if ((await findDevServer(config)) !== undefined) return { server: 'running' };
+  if ((await findDevServer(config)) !== undefined) return { server: 'running', ...(!config.isLocal && page) };
+  if (!config.isLocal) return { server: 'starting' };
   return { server: 'stopped', ...(mayStartServer(hookFolder) && { startsOnDemand: true }) };
 }
 
@@ -150,8 +152,8 @@ function ignoreOlderServer(error: unknown): Activity['unusedApprovals'] {
 }
 
 /** A team's server need not have an agent's file. On one machine, it has moved, and its edits no longer apply. */
-function listLostRules(agents: RulesInForce['agents']): Outage[] {
-  if (!isNoServerConfigured(process.env)) return [];
+function listLostRules(agents: RulesInForce['agents'], { isLocal }: Config): Outage[] {
+  if (!isLocal) return [];
   return agents
     .filter(({ source }) => source?.kind === 'file' && source.isGone && source.file !== null)
     .map(({ agent }) => ({

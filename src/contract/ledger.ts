@@ -98,6 +98,8 @@ export const LedgerEntryType = z.enum([
   'data.pruned',
   'data.exported',
   'rules.changed',
+  'proofs.required',
+  'proofs.waived',
   'limit.near',
   'limit.eased',
   'pause.lasting',

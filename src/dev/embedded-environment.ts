@@ -1,24 +1,28 @@
 import { rm } from 'node:fs/promises';
-import path from 'node:path';
 import { removePersonalToken, type Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
+import { readServerFile } from '../config/server-file.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import { replaceFile } from '../files/replace-file.ts';
+import { raiseRetention } from '../temporal/retention.ts';
 import { requireChannelSettings, ROLES } from '../worker/required-settings.ts';
 import {
+  claimFolder,
   getDevServerFilePath,
   findEnvironment,
   findPreparedEnvironment,
   getTemporalDatabasePath,
+  NoServer,
   type DevServer,
   type TemporalEnvironment,
 } from './environment.ts';
 import { reserveStablePorts } from './stable-ports.ts';
-import { withFileLock } from './lock.ts';
+import { pollForLock } from './lock.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
 import { restartWhenEnded } from './restart-temporal.ts';
-import { ensureTemporal } from './temporal-binary.ts';
+import { ensureTemporal, type TemporalBinary } from './temporal-binary.ts';
+import { removeUnfinishedDatabase } from './temporal-database.ts';
 import { spawnTemporalServer } from './temporal-server.ts';
 
 interface EnvironmentOptions {
@@ -26,6 +30,10 @@ interface EnvironmentOptions {
   readonly env: NodeJS.ProcessEnv;
   /** Receives one line at a time, for standard error. */
   readonly onProgress: (line: string) => void;
+  /** Receives the lines that explain a long wait. Default: `onProgress`. */
+  readonly onWait?: (line: string) => void;
+  /** Whether MANDATE_TRUST_NAMESPACE=yes also applies to a database that has required proofs so far. */
+  readonly mayWaiveProofs?: boolean;
 }
 
 /**
@@ -34,33 +42,54 @@ interface EnvironmentOptions {
  * @throws NoServer if the configured server cannot be reached.
  */
 export async function openEnvironment(options: EnvironmentOptions): Promise<TemporalEnvironment> {
-  const { config, env, onProgress } = options;
+  const { config, env, onProgress, onWait = onProgress } = options;
   const found = await findPreparedEnvironment(config, env);
   if (found !== undefined) return found;
   requireChannelSettings(ROLES, config);
   await prepareDataFolder(config.dataFolder, onProgress);
-  const reportWaitForServer = (seconds: number): void => {
-    if (seconds > 0) onProgress(`Waiting for another process that is starting the Temporal server: ${seconds} s`);
+  const reportWait = (seconds: number): void => {
+    if (seconds > 0) onWait(`Waiting for another Mandate process that is using ${config.dataFolder}: ${seconds} s`);
   };
-  return withFileLock(
-    path.join(config.dataFolder, 'dev.lock'),
-    { onWait: reportWaitForServer },
-    // Another process may have started a server while this process waited for the lock.
-    async () => (await findEnvironment(config, env)) ?? startEmbedded(options),
-  );
+  return pollForLock(() => findOrStart(options), { onWait: reportWait });
 }
 
-async function startEmbedded({ config: given, env, onProgress }: EnvironmentOptions): Promise<TemporalEnvironment> {
-  // The embedded server accepts connections only from this machine.
-  const config = { ...given, trustNamespace: given.trustNamespace ?? true };
+/** Returns undefined while another process has the folder, but no server that this process can reach. */
+async function findOrStart(options: EnvironmentOptions): Promise<TemporalEnvironment | undefined> {
+  const { config, env, onProgress } = options;
+  const lock = await claimFolder(config);
+  let started: EmbeddedEnvironment | undefined;
+  try {
+    // The server of an earlier release runs without the lock.
+    const found = await findEnvironment(config, env);
+    if (found !== undefined || lock === undefined) return found;
+    if (readServerFile(config.dataFolder) !== undefined)
+      throw new NoServer(`"mandate start" has taken over ${config.dataFolder} in the meantime.`);
+    started = await startEmbedded(options, await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress }));
+    const environment = started;
+    onProgress(describeProofs(config, environment.isTrusted));
+    return { ...environment, close: () => environment.close().finally(() => lock.release()) };
+  } finally {
+    if (started === undefined) lock?.release();
+  }
+}
+
+interface EmbeddedEnvironment extends TemporalEnvironment {
+  readonly isTrusted: boolean;
+}
+
+/** Starts Temporal and the workers. The caller must have claimed the data folder. */
+export async function startEmbedded(options: EnvironmentOptions, binary: TemporalBinary): Promise<EmbeddedEnvironment> {
+  const { config, env, onProgress, mayWaiveProofs = false } = options;
+  const { hasUi, isDurable, retentionDays } = config.mode.embeddedTemporal;
   const serverEnv = { ...env };
   removePersonalToken(serverEnv);
-  const binary = await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress });
   const { temporal: port, pages: uiPort } = await reserveStablePorts(config.dataFolder, ['temporal', 'pages']);
+  removeUnfinishedDatabase(getTemporalDatabasePath(config));
   const server = await spawnTemporalServer({
     binary: binary.path,
     port,
-    uiPort,
+    uiPort: hasUi ? uiPort : null,
+    isDurable,
     dataFile: getTemporalDatabasePath(config),
     searchAttributes: SEARCH_ATTRIBUTES,
     // Temporal refuses to start with values that other programs accept, such as OTEL_TRACES_EXPORTER=console.
@@ -71,20 +100,17 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
   try {
     // Imported here, so that the modules load while the server starts.
     const { startEmbeddedWorkers } = await import('./embedded-workers.ts');
-    const workers = await startEmbeddedWorkers(server, config);
+    const workers = await startEmbeddedWorkers(server, config, mayWaiveProofs);
     closeWorkers = () => workers.close();
+    if (retentionDays !== undefined) await raiseRetention(workers.connection, workers.namespace, retentionDays);
     const { serverVersion } = await workers.connection.workflowService.getSystemInfo({});
     onProgress(
       `Temporal ${serverVersion} (${binary.source}) runs at ${address}, with its data in ${config.dataFolder}`,
     );
-    onProgress(
-      config.trustNamespace
-        ? 'Decisions on this server need no proof of identity, so every program on this machine can decide under any name. To require proofs, set MANDATE_TRUST_NAMESPACE=no.'
-        : 'Decisions on this server need a proof of identity, such as a personal token, because MANDATE_TRUST_NAMESPACE=no is set. Create a token with: mandate tokens create PERSON',
-    );
     const serverInfo = omitUndefined({ address, uiAddress, pid: process.pid });
     saveDevServer(config, {
       ...serverInfo,
+      holdsLock: true,
       variables: Object.keys(serverEnv).filter((name) => serverEnv[name] !== ''),
       searchPath: serverEnv['PATH'] ?? '',
     });
@@ -92,6 +118,7 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
       ...workers,
       ...serverInfo,
       source: 'embedded',
+      hasWorkers: true,
       keepRunning: () => restartWhenEnded(server, { check: () => checkServer(address), onProgress }),
       async close() {
         await rm(getDevServerFilePath(config), { force: true });
@@ -105,6 +132,15 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
     await server.stop();
     throw error;
   }
+}
+
+function describeProofs({ trustNamespace }: Config, isTrusted: boolean): string {
+  if (isTrusted)
+    return 'Decisions on this server need no proof of identity, so every program on this machine can decide under any name. To require proofs, set MANDATE_TRUST_NAMESPACE=no.';
+  const needed = 'Decisions on this server need a proof of identity, such as a personal token';
+  return trustNamespace === false
+    ? `${needed}, because MANDATE_TRUST_NAMESPACE=no is set. Create a token with: mandate tokens create PERSON`
+    : `${needed}, because they did at its last start. To stop requiring proofs, restart it with: MANDATE_TRUST_NAMESPACE=yes mandate dev`;
 }
 
 /** Uses a new connection, because the workers' connection retries a failed call for a long time. */

@@ -5,12 +5,12 @@ import { createReadActivities } from '../activities/read-activities.ts';
 import type { Notification } from '../contract/notification.ts';
 import { isAlreadyPrinted } from './followed-runs.ts';
 import { registerDirectReads } from '../client/read-from-worker.ts';
-import { getStoreLocation, type Config } from '../config/config.ts';
-import { createLog, type LogSettings } from '../config/log.ts';
+import { getStoreLocation, isTrustedNamespace, type Config } from '../config/config.ts';
+import { createLog } from '../config/log.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
 import { openStore, type Store } from '../store/open.ts';
 import { prepareSearchAttributes } from '../temporal/registration.ts';
-import { ROLES } from '../worker/required-settings.ts';
+import { listOwnRoles } from '../worker/required-settings.ts';
 import { createWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
 import { describeHost, type Host } from '../worker/host.ts';
 import { getMetricsOptions, startMonitoring } from '../worker/monitoring.ts';
@@ -22,29 +22,46 @@ import { loadExtensions } from '../temporal/extensions.ts';
 
 const NAMESPACE = 'default';
 
-/** Starts the workers of all roles in this process. Closing the returned connection stops them. */
-export async function startEmbeddedWorkers(server: TemporalServer, config: Config): Promise<TemporalConnection> {
+/** Starts the workers in this process. Closing the returned connection stops them. */
+export async function startEmbeddedWorkers(
+  server: TemporalServer,
+  config: Config,
+  mayWaiveProofs: boolean,
+): Promise<LocalWorkers> {
   Runtime.install({
-    logger: createLoggerQuietByDefault(config.log),
+    logger: createWorkerLogger(config),
     telemetryOptions: { logging: { filter: 'ERROR', forward: {} }, ...(await getMetricsOptions(config)) },
     // The command line decides when to stop, so that running work can finish.
     shutdownSignals: [],
   });
-  return startLocalWorkers(server, config, describeHost(process.env, process.cwd()));
+  try {
+    return await startLocalWorkers(server, config, { host: describeHost(process.env, process.cwd()), mayWaiveProofs });
+  } catch (error) {
+    // The runtime's threads end with its last connection. If it never had one, they would keep this process alive.
+    await Runtime.instance().shutdown();
+    throw error;
+  }
 }
 
 export interface LocalWorkers extends TemporalConnection {
   readonly store: Store;
   /** Answers the reads of a client from the store, without a worker. */
   readonly reads: ReadActivities;
+  /** Whether decisions are accepted without a proof. */
+  readonly isTrusted: boolean;
+}
+
+interface LocalOptions {
+  readonly host: Host;
+  readonly bundle?: WorkflowBundle | undefined;
+  readonly mayWaiveProofs?: boolean;
 }
 
 /** Does the same in the runtime of Temporal that the caller has installed. */
 export async function startLocalWorkers(
   server: TemporalServer,
   config: Config,
-  host: Host,
-  bundle?: WorkflowBundle,
+  { host, bundle, mayWaiveProofs = false }: LocalOptions,
 ): Promise<LocalWorkers> {
   const { address } = server;
   const connection = await server.connectWhenReady(() => NativeConnection.connect({ address }));
@@ -52,20 +69,31 @@ export async function startLocalWorkers(
     getStoreLocation(config),
     config.notifications.approvals.notify,
     config.notifications.routes,
-  );
+  ).catch(async (error: unknown) => {
+    await connection.close();
+    throw error;
+  });
   let monitoring: BackgroundTask | undefined;
   try {
     // Workers save their approval rules during creation.
     await store.migrate();
-    const roles = ROLES.filter((role) => role !== 'mail' || config.mail.imapUrl !== undefined);
-    monitoring = await startMonitoring(config, { roles, store, temporal: { connection, namespace: NAMESPACE } });
+    const isWaived = mayWaiveProofs && config.trustNamespace === true;
+    // Trusted by default, because the embedded server only accepts connections from this machine.
+    const isTrusted = isWaived || isTrustedNamespace(config, {}, await store.accessSettings.get());
+    const roles = listOwnRoles(config);
+    const working = roles.filter((role) => role !== 'mail' || config.mail.imapUrl !== undefined);
+    monitoring = await startMonitoring(config, {
+      roles: working,
+      store,
+      temporal: { connection, namespace: NAMESPACE },
+    });
     const making = createWorkers({
       connection,
       namespace: NAMESPACE,
-      config,
+      config: { ...config, trustNamespace: isTrusted },
       host,
       store,
-      roles: ROLES,
+      roles,
       makeDraftKey: true,
       ...(bundle && { bundle }),
     });
@@ -104,6 +132,7 @@ export async function startLocalWorkers(
       namespace: NAMESPACE,
       store,
       reads,
+      isTrusted,
       async close() {
         isEnding = true;
         for (const worker of workers) worker.shutdown();
@@ -122,12 +151,13 @@ export async function startLocalWorkers(
   }
 }
 
-/** By default, logs only errors and notifications, because the log is the default channel for operators. */
-function createLoggerQuietByDefault({ level, format }: LogSettings): DefaultLogger {
+/** Even a quiet log has errors and notifications, because it's the default channel for operators. */
+function createWorkerLogger({ log: { level, format }, mode }: Config): DefaultLogger {
+  const isQuiet = mode.isQuiet && level === undefined;
   const log = createLog({ level: level ?? 'WARN', format });
   return new DefaultLogger(level ?? 'WARN', (entry) => {
     const notification = entry.meta?.['notification'] as Notification | undefined;
     const isForPeople = entry.level === 'ERROR' || (notification !== undefined && !isAlreadyPrinted(notification));
-    if (level !== undefined || isForPeople) log(entry.level, entry.message, entry.meta);
+    if (!isQuiet || isForPeople) log(entry.level, entry.message, entry.meta);
   });
 }

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { isTemporalConfigured, type Config } from '../config/config.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { TemporalConnection } from './connect.ts';
 import { isProcessAlive } from './is-alive.ts';
+import type { FileLock } from './lock.ts';
 import { loadExtensions, type Extensions } from '../temporal/extensions.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
 
@@ -16,6 +17,8 @@ export interface TemporalEnvironment extends TemporalConnection {
    * process.
    */
   readonly source: 'given' | 'dev' | 'embedded';
+  /** Set if workers run in this process. They have installed Temporal's runtime. */
+  readonly hasWorkers?: true;
   /** Restarts an embedded server whenever it ends, until `close`. Rejects if the server no longer starts. */
   keepRunning?(): Promise<void>;
   /** Closes the connection. If this process started the server, waits for running work and stops the server. */
@@ -32,6 +35,8 @@ export interface DevServer {
   readonly address: string;
   readonly uiAddress?: string;
   readonly pid: number;
+  /** Set if the server holds the folder's lock for as long as it runs. Those of 0.5.0 and earlier don't. */
+  readonly holdsLock?: true;
   /** The names of its environment variables, and its PATH. Older versions record neither. */
   readonly variables?: readonly string[];
   readonly searchPath?: string;
@@ -40,7 +45,7 @@ export interface DevServer {
 /**
  * Returns the running server: the one in `TEMPORAL_ADDRESS` or in a profile of Temporal's configuration, or the
  * embedded server of this data folder. Loads Temporal's client only if a server is found, because loading it is slow.
- * @throws NoServer if the configured server cannot be reached, or refuses the credentials.
+ * @throws NoServer if the configured server or that of `mandate start` cannot be reached, or refuses the credentials.
  */
 export async function findEnvironment(
   config: Config,
@@ -48,7 +53,13 @@ export async function findEnvironment(
 ): Promise<TemporalEnvironment | undefined> {
   if (isTemporalConfigured(env)) return connectToConfiguredServer(env, await loadExtensions(config));
   const server = await findDevServer(config);
-  return server && connectToDevServer(server, await loadExtensions(config));
+  const found = server && (await connectToDevServer(server, await loadExtensions(config)));
+  if (found !== undefined || config.mode.startsOnDemand) return found;
+  throw new NoServer(
+    (await isFolderClaimed(config))
+      ? `The server in ${config.dataFolder} doesn't answer. If it's starting, try again. If it runs in a container, run this command in that container.`
+      : `The server in ${config.dataFolder} isn't running. Start its service, or run: ${config.mode.startCommand}`,
+  );
 }
 
 /** Like {@link findEnvironment}, but also prepares a new namespace for its first run. */
@@ -56,8 +67,12 @@ export async function findPreparedEnvironment(
   config: Config,
   env: NodeJS.ProcessEnv,
 ): Promise<TemporalEnvironment | undefined> {
-  const found = await findEnvironment(config, env);
-  if (found?.source !== 'given') return found;
+  return isTemporalConfigured(env) ? connectPrepared(config, env) : findEnvironment(config, env);
+}
+
+/** Connects to the configured server, and prepares its namespace. */
+export async function connectPrepared(config: Config, env: NodeJS.ProcessEnv): Promise<TemporalEnvironment> {
+  const found = await connectToConfiguredServer(env, await loadExtensions(config));
   try {
     const { prepareSearchAttributes } = await import('../temporal/registration.ts');
     await prepareSearchAttributes(found.connection, found.namespace);
@@ -99,7 +114,7 @@ async function connectToDevServer(
       source: 'dev',
     };
   } catch {
-    // The server's process was killed, and another process has received its ID.
+    // The server runs in another container, or is restarting Temporal.
     return undefined;
   }
 }
@@ -120,9 +135,37 @@ export function getDevServerFilePath(config: Config): string {
 
 /** Returns the embedded server of this data folder, or undefined if its process is not running. */
 export async function findDevServer(config: Config): Promise<DevServer | undefined> {
+  const server = await readDevServer(config);
+  if (server === undefined) return undefined;
+  const isRunning = server.holdsLock ? await isFolderClaimed(config) : isProcessAlive(server.pid);
+  return isRunning ? server : undefined;
+}
+
+/** Makes this process the only one that may run a server on the data folder. Returns undefined if another one is. */
+export async function claimFolder(config: Config): Promise<FileLock | undefined> {
+  const lock = await (await import('./lock.ts')).tryFileLock(getLockPath(config));
+  if (lock === undefined) return undefined;
+  // A killed server leaves its address behind, and would now seem to be running.
+  if ((await readDevServer(config))?.holdsLock) await rm(getDevServerFilePath(config), { force: true });
+  return lock;
+}
+
+export async function isFolderClaimed(config: Config): Promise<boolean> {
+  return (await import('./lock.ts')).isFileLocked(getLockPath(config));
+}
+
+/** Returns whether the data folder's server should always be running, but isn't. */
+export async function isServiceStopped(config: Config): Promise<boolean> {
+  return config.url === undefined && !config.mode.startsOnDemand && !(await isFolderClaimed(config));
+}
+
+function getLockPath({ dataFolder }: Config): string {
+  return path.join(dataFolder, 'dev.lock');
+}
+
+async function readDevServer(config: Config): Promise<DevServer | undefined> {
   try {
-    const server = JSON.parse(await readFile(getDevServerFilePath(config), 'utf8')) as DevServer;
-    return isProcessAlive(server.pid) ? server : undefined;
+    return JSON.parse(await readFile(getDevServerFilePath(config), 'utf8')) as DevServer;
   } catch {
     return undefined;
   }

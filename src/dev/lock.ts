@@ -1,42 +1,72 @@
-import { mkdir, open } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import Database from 'libsql';
 
 const POLL_MS = 200;
-const POLLS_PER_NOTICE = 50;
+const NOTICE_EVERY_SECONDS = 10;
 
 /**
- * Runs `work` while no other process on this machine runs anything under the same lock file. The lock is a transaction
- * on an empty SQLite database, so the operating system releases it even if this process is killed. `onWait` receives
- * the seconds waited so far, at once and then every ten seconds.
+ * A transaction on an empty SQLite database. The operating system releases it even if this process is killed, and
+ * unlike a process ID, it means the same in every container.
  */
-export async function withFileLock<T>(
-  path: string,
-  { onWait }: { readonly onWait?: (seconds: number) => void },
-  work: () => Promise<T>,
-): Promise<T> {
-  await mkdir(dirname(path), { recursive: true });
-  // SQLite would create the file readable for all users.
-  await (await open(path, 'a', 0o600)).close();
-  const database = new Database(path, { timeout: 0 });
+export interface FileLock {
+  release(): void;
+}
+
+interface WaitOptions {
+  /** Receives the seconds waited so far, at once and then every ten seconds. */
+  readonly onWait?: (seconds: number) => void;
+}
+
+/** Runs `work` while no other process on this machine runs anything under the same lock file. */
+export async function withFileLock<T>(path: string, options: WaitOptions, work: () => Promise<T>): Promise<T> {
+  const lock = await pollForLock(() => tryFileLock(path), options);
   try {
-    for (let polls = 0; !tryToLock(database); polls++) {
-      if (polls % POLLS_PER_NOTICE === 0) onWait?.((polls * POLL_MS) / 1000);
-      await sleep(POLL_MS);
-    }
     return await work();
   } finally {
-    database.close();
+    lock.release();
   }
 }
 
-function tryToLock(database: Database.Database): boolean {
+/** Repeats `attempt` until it returns something. */
+export async function pollForLock<T>(attempt: () => Promise<T | undefined>, { onWait }: WaitOptions = {}): Promise<T> {
+  const startedAtMs = performance.now();
+  for (let noticeAt = 0; ; await sleep(POLL_MS)) {
+    const result = await attempt();
+    if (result !== undefined) return result;
+    if (performance.now() - startedAtMs < noticeAt * 1_000) continue;
+    onWait?.(noticeAt);
+    noticeAt += NOTICE_EVERY_SECONDS;
+  }
+}
+
+/** Returns undefined if someone else holds the lock. */
+export async function tryFileLock(path: string): Promise<FileLock | undefined> {
+  await mkdir(dirname(path), { recursive: true });
+  // SQLite would create the file readable for all users. Opening an existing one would release this process's lock.
+  if (!existsSync(path)) await writeFile(path, '', { flag: 'a', mode: 0o600 });
+  const database = openUnlessBusy(path, 'BEGIN EXCLUSIVE');
+  return database && { release: () => void database.close() };
+}
+
+export function isFileLocked(path: string): boolean {
+  if (!existsSync(path)) return false;
+  // Only reads, so that two processes that ask don't take each other for the holder.
+  const database = openUnlessBusy(path, 'SELECT count(*) FROM sqlite_master');
+  database?.close();
+  return database === undefined;
+}
+
+function openUnlessBusy(path: string, statement: string): Database.Database | undefined {
+  const database = new Database(path, { timeout: 0 });
   try {
-    database.exec('BEGIN EXCLUSIVE');
-    return true;
+    database.exec(statement);
+    return database;
   } catch (error) {
-    if ((error as { code?: unknown }).code === 'SQLITE_BUSY') return false;
+    database.close();
+    if ((error as { code?: unknown }).code === 'SQLITE_BUSY') return undefined;
     throw error;
   }
 }

@@ -29,7 +29,7 @@ export interface TemporalBinary {
  * remedy.
  */
 export async function ensureTemporal(
-  options: InstallOptions & { readonly cacheFolder: string },
+  options: InstallOptions & { readonly cacheFolder: string; readonly ignoresPath?: boolean },
 ): Promise<TemporalBinary> {
   const { env, onProgress } = options;
   const explicit = env['TEMPORAL_CLI_PATH'];
@@ -50,7 +50,8 @@ export async function ensureTemporal(
     }
   };
   const upgrade = 'Install a newer `temporal` program (https://docs.temporal.io/cli).';
-  if (await trySource('temporal on the PATH', upgrade, () => requireSupportedServerVersion('temporal', env)))
+  const checkPath = (): Promise<string> => requireSupportedServerVersion('temporal', env);
+  if (!options.ignoresPath && (await trySource('temporal on the PATH', upgrade, checkPath)))
     return { path: 'temporal', source: 'PATH' };
 
   const source = await createFileOnce(cached, onProgress, async (target) => {
@@ -97,7 +98,7 @@ export async function requireTemporalBinary(
 /**
  * Returns the version of the server in a `temporal` program. Distributions may leave out the version of the program.
  */
-async function requireSupportedServerVersion(program: string, env = process.env): Promise<string> {
+export async function requireSupportedServerVersion(program: string, env = process.env): Promise<string> {
   const { stdout } = await promisify(execFile)(program, ['--version'], { env, timeout: 15_000 }).catch(
     (cause: NodeJS.ErrnoException) => {
       const isMissing = cause.code === 'ENOENT';

@@ -18,6 +18,8 @@ export interface TemporalServerOptions {
    * The server's database, created if it is missing. Default: none, so that workflows are lost when the server stops.
    */
   readonly dataFile?: string | undefined;
+  /** Whether each commit to `dataFile` waits for the disk. Default: false. */
+  readonly isDurable?: boolean;
   /** Namespaces in addition to `default`, which always exists. */
   readonly namespaces?: readonly string[] | undefined;
   /** Default: a free port. */
@@ -187,9 +189,10 @@ function createServerArguments(options: TemporalServerOptions, port: number, uiP
   args.push('--dynamic-config-value', 'matching.numTaskqueueWritePartitions=1');
   for (const setting of options.settings ?? []) args.push('--dynamic-config-value', setting);
   if (options.dataFile) {
-    // Doubles the throughput. If the whole machine crashes, the last transactions may be lost.
+    // NORMAL doubles the throughput, but if the whole machine crashes, the last transactions may be lost.
+    const syncing = options.isDurable ? ['synchronous=FULL', 'fullfsync=ON'] : ['synchronous=NORMAL'];
     args.push('--db-filename', options.dataFile);
-    args.push('--sqlite-pragma', 'journal_mode=WAL', '--sqlite-pragma', 'synchronous=NORMAL');
+    for (const pragma of ['journal_mode=WAL', ...syncing]) args.push('--sqlite-pragma', pragma);
   }
   for (const namespace of options.namespaces ?? []) args.push('--namespace', namespace);
   for (const [name, type] of Object.entries(options.searchAttributes ?? {})) {

@@ -105,6 +105,8 @@ function spawnDetached(
 ): ChildProcess {
   const settings = Object.entries(process.env)
     .filter(([name]) => NEEDED_SETTING.test(name))
+    // Only a person who starts `mandate dev` may waive the proofs that a folder requires.
+    .filter(([name, value]) => name !== 'MANDATE_TRUST_NAMESPACE' || value !== 'yes')
     .map(([name, value = '']) => [name, PATH_SETTING.test(name) && /^[^~]/.test(value) ? resolve(value) : value]);
   const { spawn } = process.getBuiltinModule('node:child_process');
   const child = spawn(process.execPath, args, {

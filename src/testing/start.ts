@@ -104,7 +104,7 @@ export async function startWithWorkflows(options: TestMandateOptions, bundle?: W
 
     installQuietRuntime();
     const host = describeHost(folder.markPrograms({ ...privateEnv, ...options.env }), workingFolder);
-    const workers = await kindScopes.run(kindScope, startLocalWorkers, server, config, host, bundle);
+    const workers = await kindScopes.run(kindScope, startLocalWorkers, server, config, { host, bundle });
     cleanups.push(() => workers.close());
     const { address, uiAddress } = server;
     const temporal = await connectToTemporal(

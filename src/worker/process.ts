@@ -26,9 +26,10 @@ import { REQUIRED_SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { requireChannelSettings, ROLES, type WorkerRole } from './required-settings.ts';
-import { createMailWorkers, createWorkers } from './create-workers.ts';
+import { createMailWorkers, createWorkers, type WorkersOptions } from './create-workers.ts';
 import { describeHost } from './host.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
+import { withStopSignal } from './stop-signal.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
 import { warnAboutLimits } from '../config/implicit-limits.ts';
 import { warnAboutTraces } from '../temporal/trace-support.ts';
@@ -54,12 +55,39 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
   for (const name of removePersonalToken(process.env))
     say(`${name}: ignored, because workers use no personal token. Remove ${name} from the environment of this worker.`);
   const config = readConfig(process.env);
+  warnAboutTraces(config, say);
+  warnAboutLimits(config, say);
+  await withWorkers({ config, roles, host, say, makeDraftKey: false }, (workers) =>
+    withStopSignal(say, async (stop) => {
+      if (roles.includes('worker')) say(describeNamespaceTrust(config.trustNamespace ?? false));
+      say(workers.description);
+      await Promise.race([stop.received, workers.ended]);
+      await workers.stop();
+    }),
+  );
+}
+
+interface ProcessOptions extends Pick<WorkersOptions, 'config' | 'roles' | 'host' | 'makeDraftKey'> {
+  readonly say: (line: string) => void;
+}
+
+interface RunningWorkers {
+  readonly description: string;
+  /** Rejects if a worker fails. */
+  readonly ended: Promise<void>;
+  /** Lets running work finish. */
+  stop(): Promise<void>;
+}
+
+/** Runs workers on the configured Temporal server until `use` ends. Removes Mandate's settings from `process.env`. */
+export async function withWorkers(
+  { config, roles, host, say, makeDraftKey }: ProcessOptions,
+  use: (workers: RunningWorkers) => Promise<void>,
+): Promise<void> {
   requireChannelSettings(roles, config);
   const working = resolveRoles(roles, config);
   const { connectionOptions, namespace = 'default' } = readTemporalSettings(process.env);
   const { address = DEFAULT_ADDRESS } = connectionOptions;
-  warnAboutTraces(config, say);
-  warnAboutLimits(config, say);
   const extensions = await loadExtensions(config);
   const store = await openStoreForRoles(roles, config, say);
   try {
@@ -78,20 +106,22 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
       const workers =
         store === undefined
           ? await createMailWorkers(common)
-          : await createWorkers({ ...common, address, host, store, roles, makeDraftKey: false });
-      const signals = exitOnSecondStopSignal((signal) => {
-        say(`${signal}: waiting for running work to finish. Send the signal again to stop immediately.`);
+          : await createWorkers({ ...common, address, host, store, roles, makeDraftKey });
+      const ended = superviseWorkers(workers);
+      isWorking = true;
+      const stop = (): Promise<void> => {
         isWorking = false;
         for (const worker of workers) worker.shutdown();
-      });
+        return ended;
+      };
       try {
-        const running = superviseWorkers(workers);
-        isWorking = true;
-        if (roles.includes('worker')) say(describeNamespaceTrust(config.trustNamespace ?? false));
-        say(`Working as ${working.join(', ')} in namespace ${namespace} of ${address}.`);
-        await running;
+        await use({
+          description: `Working as ${working.join(', ')} in namespace ${namespace} of ${address}.`,
+          ended,
+          stop,
+        });
       } finally {
-        signals.removeSignalListeners();
+        await stop();
       }
     } catch (cause) {
       const refusal = explainRefusal(cause, address);
@@ -104,27 +134,6 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
   } finally {
     await store?.close();
   }
-}
-
-// The exit codes of shells for programs that a signal has ended.
-const SIGNALS = { SIGINT: 130, SIGTERM: 143 } as const;
-type StopSignal = keyof typeof SIGNALS;
-
-/** Calls `onFirstSignal` at the first SIGTERM or SIGINT, and exits the process at the second. */
-function exitOnSecondStopSignal(onFirstSignal: (signal: StopSignal) => void): { removeSignalListeners(): void } {
-  let asked = false;
-  const onSignal = (signal: StopSignal): void => {
-    if (asked) process.exit(SIGNALS[signal]);
-    asked = true;
-    onFirstSignal(signal);
-  };
-  const names = Object.keys(SIGNALS) as StopSignal[];
-  for (const name of names) process.on(name, onSignal);
-  return {
-    removeSignalListeners() {
-      for (const name of names) process.off(name, onSignal);
-    },
-  };
 }
 
 /** Opens the store, except for the role `mail`, which must not have access to it. */
@@ -170,7 +179,7 @@ function installTemporalRuntime({ level = 'WARN', format }: LogSettings, metrics
   Runtime.install({
     logger: new DefaultLogger(level, (entry) => log(entry.level, entry.message, entry.meta)),
     telemetryOptions: { logging: { filter: 'WARN', forward: {} }, ...metrics },
-    // `exitOnSecondStopSignal` handles signals, because a second signal exits immediately.
+    // `withStopSignal` handles signals, because a second signal exits immediately.
     shutdownSignals: [],
   });
 }

@@ -1,7 +1,9 @@
 import type { Config } from '../config/config.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { newId } from '../lib/new-id.ts';
 import type { Ledger } from '../store/ledger.ts';
+import type { Store } from '../store/open.ts';
 
 type Rules = Partial<Pick<Config, 'approvalRules' | 'standingApprovers' | 'operators' | 'auditors'>>;
 
@@ -18,6 +20,18 @@ export async function recordRules(ledger: Ledger, given: Rules): Promise<void> {
   await ledger.append([
     { entryId, run: 'rules', agent: null, type: 'rules.changed', time, body: { ...rules, digest } },
   ]);
+}
+
+/** Records that a starting worker requires proofs and the last one didn't, or the reverse. Call it before saving that. */
+export async function recordProofChange(
+  { accessSettings, ledger }: Pick<Store, 'accessSettings' | 'ledger'>,
+  trustNamespace: boolean,
+): Promise<void> {
+  const before = await accessSettings.get();
+  if (before === undefined || before.trustNamespace === trustNamespace) return;
+  const type = trustNamespace ? 'proofs.waived' : 'proofs.required';
+  const time = new Date().toISOString();
+  await ledger.append([{ entryId: `proofs/${newId()}`, run: 'rules', agent: null, type, time, body: {} }]);
 }
 
 /** Null stands for the default. */

@@ -5,6 +5,12 @@ import { readIncomingMailSettings, readOutgoingMailSettings } from '../config/ma
 
 export const ROLES = ['worker', 'executor', 'agents', 'mail'] as const;
 export type WorkerRole = (typeof ROLES)[number];
+
+/** Returns the roles that share one process with the web server. */
+export function listOwnRoles({ mode }: Config): readonly WorkerRole[] {
+  return ROLES.filter((role) => role !== 'agents' || mode.hostsAgents);
+}
+
 /**
  * Throws {@link BadConfiguration} if the roles cannot work with the mail and channel settings. Needs no server and no
  * database, so it can run before they are started.

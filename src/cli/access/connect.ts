@@ -10,6 +10,7 @@ import { omitUndefined } from '../../values/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
 import { referToTeam } from './team-laptop.ts';
 import { CommandError } from '../errors.ts';
+import { printToStderr } from '../output.ts';
 
 /** A client with its connection: a Temporal server or the API. */
 export interface ConnectedClient {
@@ -26,7 +27,7 @@ export async function connect(config: Config, onProgress: (line: string) => void
   const running = await findPreparedEnvironment(config, process.env);
   if (running !== undefined) return createSession(running, config);
   const { openEnvironment } = await import('../../dev/embedded-environment.ts');
-  return createSession(await openEnvironment({ config, env: process.env, onProgress }), config);
+  return createSession(await openEnvironment({ config, env: process.env, onProgress, onWait: printToStderr }), config);
 }
 
 /** Connects to the running server. Returns undefined if none is running. */

@@ -55,7 +55,7 @@ export async function requireLocalOperator(
 export async function readEffectiveAccessSettings(store: Store): Promise<AccessSettings> {
   const config = readConfig(process.env);
   const { trustNamespace, operators, auditors } = config;
-  const own = { trustNamespace: isTrustedNamespace(config, process.env), operators, auditors };
+  const own = { trustNamespace: isTrustedNamespace(config, process.env, undefined), operators, auditors };
   const rules = (await store.accessSettings.get()) ?? own;
   return { ...rules, trustNamespace: rules.trustNamespace && trustNamespace !== false };
 }

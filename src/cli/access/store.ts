@@ -35,7 +35,7 @@ export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<
     const { findStartingServerPid } = await import('../../hook/start-in-background.ts');
     if (findStartingServerPid(join(config.dataFolder, HOOK_FOLDER)) !== undefined)
       throw new CommandError('NothingHere', 'Mandate is still starting. Repeat the command in a few seconds.');
-    const command = getStoreCreationCommand(process.env);
+    const command = getStoreCreationCommand(config, process.env);
     throw new CommandError('NothingHere', `No database found at ${missing}. Create the database with: ${command}`, {
       hint: 'To use an existing database, set MANDATE_DATA or DATABASE_URL.',
     });
@@ -86,8 +86,8 @@ export function findMissingStorePath(config: Config): string | undefined {
   return 'file' in where && !existsSync(where.file) ? where.file : undefined;
 }
 
-export function getStoreCreationCommand(env: NodeJS.ProcessEnv): string {
-  return isTemporalConfigured(env) ? 'mandate migrate' : 'mandate dev';
+export function getStoreCreationCommand({ mode }: Config, env: NodeJS.ProcessEnv): string {
+  return isTemporalConfigured(env) ? 'mandate migrate' : mode.startCommand;
 }
 
 async function withOpenStore<T>(

@@ -15,6 +15,7 @@ import { escapeControls } from '../../values/plain-text.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
+import { requireOwnFolder } from '../setup/own-folder.ts';
 import { listCoverageGaps } from './check/coverage.ts';
 import { QUIET_FILE } from '../../hook/desktop-notice.ts';
 import { findRunningHookServer, HOOK_FOLDER } from '../../hook/hook-server.ts';
@@ -109,6 +110,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
       print('Mandate is still running in the background. Stop Mandate with: mandate dev --stop');
     return;
   }
+  requireOwnFolder(config, 'mandate init');
   const clients = options.agent === undefined ? listInstalledClients(folders.home) : [options.agent];
   const gaps = listCoverageGaps(folders.home, clients).map(({ detail, todo }) => `${detail}; ${todo}.`);
   if (clients.length === 0) {

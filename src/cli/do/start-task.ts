@@ -4,7 +4,7 @@ import { findBase, listWarnings, nameStart, type FoundBase } from '../../git/bas
 import { rememberAnswers, type GitOptions } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';
-import { isNoServerConfigured, readConfig } from '../../config/config.ts';
+import { readConfig } from '../../config/config.ts';
 import { Branch } from '../../contract/agent/delivery.ts';
 import { KnownId } from '../../contract/approval/principal.ts';
 import { summarizeFaults } from '../../contract/issues.ts';
@@ -73,7 +73,7 @@ export async function startTask(written: string | undefined, given: DoOptions, i
   }
   const who = await resolveRequester(options.as);
   // The workers of another server check their own machine, in PREFLIGHT.
-  const isLocal = isNoServerConfigured(process.env);
+  const { isLocal } = config;
   const runId = newRunId();
   const branch = named ?? prefix + runId.slice(0, SUFFIX_LENGTH);
   const [sandboxFault] = await Promise.all([

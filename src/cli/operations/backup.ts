@@ -1,6 +1,7 @@
 import path from 'node:path';
 import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
+import { readServerFile } from '../../config/server-file.ts';
 import { expandHome } from '../../files/home.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { nameSome } from '../../values/plain-text.ts';
@@ -65,7 +66,8 @@ export function addRestoreCommand(program: Command): void {
     )
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const { restoreBackup } = await import('./restore-backup.ts');
-      const restored = await restoreBackup(readLocalConfig(), resolveFolder(given), currentUser(undefined));
+      const config = readLocalConfig();
+      const restored = await restoreBackup(config, resolveFolder(given), currentUser(undefined));
       const { createdAt, ledger, held, gap, kept } = restored;
       printAnswer(json, restored, () =>
         formatFields([
@@ -83,7 +85,7 @@ export function addRestoreCommand(program: Command): void {
           ['existing files kept', describeKeptFiles(kept)],
         ]),
       );
-      if (!json) for (const line of listNextSteps(restored)) printToStderr(line);
+      if (!json) for (const line of listNextSteps(restored, config)) printToStderr(line);
       process.exitCode = ledger.intact ? EXIT.ok : EXIT.failed;
     });
 }
@@ -108,13 +110,16 @@ function describeKeptFiles(names: readonly string[]): string {
   return names.length === 0 ? 'none' : nameSome(names, MAX_LISTED);
 }
 
-function listNextSteps({ temporal, gap }: Restored): string[] {
+function listNextSteps({ temporal, gap }: Restored, { dataFolder }: Config): string[] {
   const isLocal = !isTemporalConfigured(process.env);
+  const usualStart = isLocal ? 'mandate dev' : 'mandate worker, and mandate serve';
+  // The restore has only just added this file.
+  const start = readServerFile(dataFolder) === undefined ? usualStart : 'mandate start';
   const other = 'Open runs and requests that this Temporal server does not know will be cancelled.';
   return [
     ...(temporal === isLocal ? [] : [`The backup was made with another Temporal server. ${other}`]),
     'Everything is stopped, because the backup lacks what happened after it. Next:',
-    `  1. Start Mandate: ${isLocal ? 'mandate dev' : 'mandate worker, and mandate serve'}`,
+    `  1. Start Mandate: ${start}`,
     '  2. Store the results that Temporal still knows: mandate restored --accept',
     '     It also says from which moment pauses, revocations and applied rules may be missing. Repeat those now.',
     '  3. Resume, in three steps: mandate start-again --reason restored',

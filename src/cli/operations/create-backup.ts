@@ -3,6 +3,7 @@ import { chmod, lstat, mkdir, open, opendir, readdir, realpath, rm, stat } from 
 import path from 'node:path';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, type Config } from '../../config/config.ts';
+import { readServerFile } from '../../config/server-file.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
 import { auditEntries } from '../../server/record/audit.ts';
@@ -22,13 +23,14 @@ import {
   FORMAT,
   MANIFEST,
   TEMPORAL_DATABASE,
+  UPGRADE_BACKUP,
   type BackupFile,
   type Manifest,
 } from './manifest.ts';
 
 // Everything else in the data folder is copied, so that files of later features are never forgotten.
 const NOT_COPIED = new RegExp(
-  String.raw`^(?:workspaces|artifacts/incoming|lost\+found|\.restoring|dev\..*|(?:mandate|temporal)\.db(?:-wal|-shm|-journal)?|${HOOK_FOLDER}/(?:${SERVER_FILE}|${STARTING_FILE}))$`,
+  String.raw`^(?:workspaces|${UPGRADE_BACKUP}|artifacts/incoming|lost\+found|\.restoring|dev\..*|(?:mandate|temporal)\.db(?:-wal|-shm|-journal)?|${HOOK_FOLDER}/(?:${SERVER_FILE}|${STARTING_FILE}))$`,
 );
 
 /** Writes a backup into a new or empty folder, while Mandate may be running. Leaves nothing after an error. */
@@ -63,7 +65,10 @@ export async function checkLedger(snapshot: Database, expectHead?: string): Prom
 
 /** Returns the first folder that it has created. */
 async function prepareFolder(folder: string, dataFolder: string): Promise<string | undefined> {
-  if (`${await resolveLinks(folder)}${path.sep}`.startsWith(`${await resolveLinks(dataFolder)}${path.sep}`))
+  const isInside = `${await resolveLinks(folder)}${path.sep}`.startsWith(
+    `${await resolveLinks(dataFolder)}${path.sep}`,
+  );
+  if (isInside && folder !== path.join(dataFolder, UPGRADE_BACKUP))
     throw usageError(`${folder} is inside the data folder, and would be lost with it. Choose another folder.`);
   const created = await mkdir(folder, { recursive: true, mode: 0o700 }).catch((cause: unknown) => {
     throw backupFailed(folder, getErrorCode(cause) === 'EEXIST' ? new Error('it is a file') : cause);
@@ -89,8 +94,10 @@ function backupFailed(folder: string, cause: unknown): CommandError {
 async function writeBackup(source: Database, dataFolder: string, folder: string): Promise<Manifest> {
   const data = path.join(folder, DATA);
   const createdAt = new Date().toISOString();
+  // A server that has moved to an external Temporal may still have its old file.
+  const hasMoved = readServerFile(dataFolder)?.temporal === 'external';
   // Temporal comes first: workflows continue from a newer database, while an older one would lack their results.
-  const temporal = existsSync(path.join(dataFolder, TEMPORAL_DATABASE));
+  const temporal = !hasMoved && existsSync(path.join(dataFolder, TEMPORAL_DATABASE));
   if (temporal) await copySqlite(path.join(dataFolder, TEMPORAL_DATABASE), path.join(data, TEMPORAL_DATABASE));
   const migrations = await saveSnapshot(source, path.join(data, DATABASE));
   const ledger = await withSnapshot(path.join(data, DATABASE), checkLedger);

@@ -17,6 +17,8 @@ export const FILE_LIST = 'files.jsonl';
 export const DATA = 'data';
 export const DATABASE = 'mandate.db';
 export const TEMPORAL_DATABASE = 'temporal.db';
+/** The folder in the data folder where `mandate start` keeps its backup from before the last upgrade. */
+export const UPGRADE_BACKUP = 'upgrade-backup';
 export const FORMAT = 1;
 
 export const Manifest = z.object({

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { Gap, GlobalStop } from '../../contract/global-stop.ts';
 import { ownValue } from '../../values/own-value.ts';
+import { isServiceStopped } from '../../dev/environment.ts';
 import { isDiskFull } from '../../files/disk-space.ts';
 import { CLOSE_GAP, describeGap } from '../../policy/dispatch/gap.ts';
 import { SET_BACK_BY } from '../../store/recovery.ts';
@@ -39,7 +40,8 @@ const NOT_READY: Readonly<Record<string, Omit<Outage, 'check'>>> = {
 export async function listOutages(config: Config, { page, globalStop, gap }: KnownFacts): Promise<Outage[]> {
   const outages = [
     ...checkOwnMachine(config),
-    ...(await askServer(config.url ?? page ?? config.page?.url)),
+    ...(await checkService(config)),
+    ...(await askServer(config.url ?? page ?? config.mode.localUrl ?? config.page?.url)),
     ...checkGlobalStop(globalStop),
     ...checkGap(gap),
   ];
@@ -54,6 +56,12 @@ function* checkOwnMachine({ dataFolder, url }: Config): Generator<Outage> {
   if (cause === undefined) return;
   const detail = `Mandate could not start in the background: ${cause}`;
   yield { check: 'start', detail, todo: 'correct the cause, then run: mandate dev --detach' };
+}
+
+async function checkService(config: Config): Promise<Outage[]> {
+  if (!(await isServiceStopped(config))) return [];
+  const todo = `start its service, or run: ${config.mode.startCommand}`;
+  return [{ check: 'server', detail: "the server isn't running, so agents' calls fail", todo }];
 }
 
 async function askServer(address: string | undefined): Promise<Outage[]> {

@@ -11,13 +11,13 @@ interface PageMetrics {
   stop(): Promise<void>;
 }
 
-/** Publishes the metrics of the page. Shares the exporter of an embedded server's workers. */
+/** Publishes the metrics of the page. Shares the exporter of the workers in this process. */
 export async function startPageMetrics(
   config: Config,
   temporal: TemporalEnvironment,
   store: Store,
 ): Promise<PageMetrics> {
-  const isShared = temporal.source === 'embedded';
+  const isShared = temporal.hasWorkers === true;
   const runtime = isShared
     ? Runtime.instance()
     : Runtime.install({ telemetryOptions: await getMetricsOptions(config), shutdownSignals: [] });

@@ -4,10 +4,11 @@ import path from 'node:path';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
+import { updateServerFile } from '../../config/server-file.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
-import { findDevServer } from '../../dev/environment.ts';
-import { withFileLock } from '../../dev/lock.ts';
+import { claimFolder, findDevServer, isFolderClaimed } from '../../dev/environment.ts';
+import { pollForLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';
 import { migrate } from '../../store/database/migrate.ts';
 import { readGap } from '../../store/gaps.ts';
@@ -48,16 +49,19 @@ export async function restoreBackup(config: Config, folder: string, by: string):
   const target = databaseUrl === undefined ? undefined : await openDatabase({ url: databaseUrl });
   try {
     await requireUnused(config, target);
+    await requireUnclaimed(config);
     const manifest = await verifyBackup(folder);
     await prepareDataFolder(dataFolder, printToStderr, config.agentUser !== undefined);
     // Hooks of coding agents start a server, which waits for this lock.
-    return await withFileLock(path.join(dataFolder, 'dev.lock'), {}, async () => {
+    const lock = await pollForLock(() => claimFolder(config));
+    try {
       await requireUnused(config, target);
       const staging = path.join(dataFolder, '.restoring');
       await rm(staging, { recursive: true, force: true });
       const created: string[] = [];
       try {
         const restored = await install({ folder, manifest, staging, dataFolder, target, by, created });
+        recordNewPlace(config);
         await stopHooks(config).catch((error: unknown) =>
           printToStderr(
             `The hooks do not know that everything is stopped until Mandate starts: ${errorMessage(error)}`,
@@ -76,7 +80,9 @@ export async function restoreBackup(config: Config, folder: string, by: string):
       } finally {
         await rm(staging, { recursive: true, force: true });
       }
-    });
+    } finally {
+      lock.release();
+    }
   } finally {
     await target?.close();
   }
@@ -94,6 +100,7 @@ export async function holdRestoredDatabase(
   const target = config.databaseUrl === undefined ? undefined : await openDatabase({ url: config.databaseUrl });
   try {
     await requireStopped(config, target && (await findLoadObstacle(target)));
+    await requireUnclaimed(config);
   } finally {
     await target?.close();
   }
@@ -106,6 +113,15 @@ export async function holdRestoredDatabase(
   } finally {
     await database.close();
   }
+}
+
+/** A restore is how the server of `mandate start` moves to another database or Temporal. */
+function recordNewPlace({ dataFolder, databaseUrl }: Config): void {
+  updateServerFile(dataFolder, {
+    database: databaseUrl === undefined ? 'sqlite' : 'postgresql',
+    temporal: isTemporalConfigured(process.env) ? 'external' : 'embedded',
+    isUpgrading: undefined,
+  });
 }
 
 /** The hooks' copy of the stops is that of the backup, or of the lost database. */
@@ -123,10 +139,19 @@ async function requireStopped(config: Config, obstacle: Awaited<ReturnType<typeo
   const server = (await findDevServer(config)) ?? (await findRunningPageServer(dataFolder, { wakes: false }));
   if (server !== undefined || obstacle === 'used') {
     const where = server === undefined ? 'on the database in DATABASE_URL' : `on ${dataFolder} (process ${server.pid})`;
-    throw new CommandError('AlreadyRunning', `Mandate is running ${where}. Nothing was changed.`, {
-      hint: 'Stop all of its processes first; if they run on this machine, with: mandate dev --stop',
-    });
+    throw createRunningError(config, where);
   }
+}
+
+/** Also finds a server that has published no address, because it's starting or uses an external Temporal. */
+async function requireUnclaimed(config: Config): Promise<void> {
+  if (await isFolderClaimed(config)) throw createRunningError(config, `on ${config.dataFolder}`);
+}
+
+function createRunningError({ mode }: Config, where: string): CommandError {
+  return new CommandError('AlreadyRunning', `Mandate is running ${where}. Nothing was changed.`, {
+    hint: mode.stopAdvice,
+  });
 }
 
 async function requireUnused(config: Config, target: Database | undefined): Promise<void> {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import { isNoServerConfigured, type Config } from '../../config/config.ts';
+import { type Config } from '../../config/config.ts';
 import { findClosestName } from '../../values/closest-name.ts';
 import { ALL_AGENTS, type RulesView } from '../../contract/rules.ts';
 import type { LoadedRules } from '../../judge/loaded-rules.ts';
@@ -80,8 +80,8 @@ function loadSource(source: SourceChange & Partial<LoadedSource>): LoadedSource 
   return { by: null, isGone: false, ...source, loaded: loaded ?? { rules: DEFAULT_RULES, ...without } };
 }
 
-async function isServerStopped({ dataFolder }: Config): Promise<boolean> {
-  return isNoServerConfigured(process.env) && (await findRunningPageServer(dataFolder, { wakes: false })) === undefined;
+async function isServerStopped({ dataFolder, isLocal }: Config): Promise<boolean> {
+  return isLocal && (await findRunningPageServer(dataFolder, { wakes: false })) === undefined;
 }
 
 /** Replaces what the last server has recorded about itself. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isNoServerConfigured, type Config } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
 import type { SeenNames } from '../../contract/rules.ts';
 import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import { lintRules } from '../../rules/lint/lint.ts';
@@ -21,13 +21,13 @@ const NO_NAMES: SeenNames = { tools: [], people: [], groups: [] };
 export async function readKnownNames(config: Config): Promise<SeenNames> {
   const { env } = process;
   // Before the first start, no database exists, and no person either.
-  const none = isNoServerConfigured(env) && !env['MANDATE_URL'] ? { ...NO_NAMES, accounts: [] } : NO_NAMES;
+  const none = config.isLocal && !env['MANDATE_URL'] ? { ...NO_NAMES, accounts: [] } : NO_NAMES;
   const { accounts, ...names } = (await readNames(config).catch(() => NO_NAMES)) ?? none;
   if (accounts === undefined) return names;
   if (config.url !== undefined) return { ...names, accounts };
   // The people of a team are in its server's database.
   if (findTeamServer(join(config.dataFolder, HOOK_FOLDER)) !== undefined) return names;
-  if (!isNoServerConfigured(env)) return hasAccessToWorkersStore(config) ? { ...names, accounts } : names;
+  if (!config.isLocal) return hasAccessToWorkersStore(config) ? { ...names, accounts } : names;
   // Mandate adds the user of this machine when it starts.
   const id = findLoginName();
   const isKnown = id === undefined || accounts.some((each) => each.id === id);

@@ -60,7 +60,7 @@ export class FollowedRun {
       runId,
       decider: this.decider,
       isBrief,
-      startCommand: this.session.environment.source === 'given' ? 'mandate worker' : 'mandate dev --detach',
+      startCommand: this.session.environment.source === 'given' ? 'mandate worker' : this.config.mode.backgroundCommand,
       viewRequest: (item) => viewRequest(item, this.config),
       linkTo: (requestId) => findRequestLink(requestId, this.config),
       screen: this.screen,

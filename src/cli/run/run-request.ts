@@ -110,7 +110,7 @@ async function readPipelineYaml(file: string): Promise<ParsedYaml> {
 function readEmbeddedConfig(): Config | undefined {
   if (!isNoServerConfigured(process.env)) return undefined;
   const config = readConfig(process.env);
-  return existsSync(getDevServerFilePath(config)) ? undefined : config;
+  return config.isLocal && !existsSync(getDevServerFilePath(config)) ? config : undefined;
 }
 
 async function findUnknownKinds(pipeline: Pipeline): Promise<Fault[]> {
@@ -201,7 +201,8 @@ function findMissingSettings(pipeline: Pipeline): Fault[] {
 
 /** Returns problems of stages that need variables which the running Mandate of this data folder does not have. */
 async function findServerLacks(pipeline: Pipeline): Promise<Fault[]> {
-  const server = isNoServerConfigured(process.env) ? await findDevServer(readConfig(process.env)) : undefined;
+  const config = readConfig(process.env);
+  const server = config.isLocal ? await findDevServer(config) : undefined;
   if (server === undefined) return [];
   return listAllStages(pipeline, 1).flatMap(({ path: place, stage }) => {
     if (stage.kind !== 'agent') return [];

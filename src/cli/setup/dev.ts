@@ -22,6 +22,7 @@ import { enterProject, PROJECT_CLI, PROJECT_DATA } from '../project/settings.ts'
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
+import { requireOwnFolder } from './own-folder.ts';
 import { createPageLink } from './page-link.ts';
 import { startApproverPage, type RunningPage } from './serve.ts';
 import { chooseSharing, DEFAULT_LISTEN, requireSharing, TLS_ADVICE } from './share.ts';
@@ -82,6 +83,7 @@ export function addDevCommand(program: Command): void {
 
 async function stopDevServer({ json = false }: DevOptions): Promise<void> {
   const config = readConfig(process.env);
+  requireOwnFolder(config, 'mandate dev --stop', config.mode.stopAdvice);
   const stopped = await stopRunningServer(config.dataFolder);
   printAnswer(json, { stopped }, () =>
     stopped
@@ -94,6 +96,7 @@ async function runDevServer(options: DevOptions): Promise<void> {
   const { idleTimeout, detach = false, listen, worker, client } = options;
   const projectEnv = options.project === true ? enterProject(process.env, process.cwd()) : undefined;
   const config = readConfig(process.env);
+  requireOwnFolder(config, 'mandate dev');
   const idleMs = idleTimeout === undefined ? undefined : parseIdleTimeoutMs(idleTimeout);
   if (isTemporalConfigured(process.env)) {
     throw usageError(
@@ -105,7 +108,12 @@ async function runDevServer(options: DevOptions): Promise<void> {
   warnAboutTraces(config, printToStderr);
   warnAboutLimits(config, printToStderr);
   if (detach) return detachServer(config, options);
-  const environment = await openEnvironment({ config, env: process.env, onProgress: printToStderr });
+  const environment = await openEnvironment({
+    config,
+    env: process.env,
+    onProgress: printToStderr,
+    mayWaiveProofs: true,
+  });
   try {
     if (environment.source !== 'embedded') {
       // Another process has started it in the meantime.
@@ -123,7 +131,7 @@ async function runDevServer(options: DevOptions): Promise<void> {
     const signals = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
     const { page: port } = await reserveStablePorts(config.dataFolder, ['page']);
     const usage = createUsageWatch(config);
-    const page = await startApproverPage(environment, config, `127.0.0.1:${port}`, usage.onServed);
+    const page = await startApproverPage(environment, config, { host: '127.0.0.1', port }, usage.onServed);
     try {
       await printAddresses({ ...environment, pid: process.pid }, page.shown, config, options);
       const { createMandate } = await import('../../client.ts');

@@ -9,7 +9,12 @@ import { findImplicitLimits } from '../../config/implicit-limits.ts';
 import { checkDataFolderIsPrivate } from '../../config/data-folder.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { isSecureUrl } from '../../config/page.ts';
-import { findEnvironment, hasTemporalDatabase, type TemporalEnvironment } from '../../dev/environment.ts';
+import {
+  findEnvironment,
+  hasTemporalDatabase,
+  isServiceStopped,
+  type TemporalEnvironment,
+} from '../../dev/environment.ts';
 import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
 import { requireNamespace } from '../../temporal/namespace.ts';
 import { areAttributesUsable, findMissingSearchAttributes } from '../../temporal/registration.ts';
@@ -21,6 +26,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
 import { checkProject } from '../agent/check-hooks.ts';
+import { UPGRADE_BACKUP } from '../operations/manifest.ts';
 import { listOutages } from '../operations/outages.ts';
 import { checkRules } from '../rules/doctor-rules.ts';
 import { findRunningPageServer } from './running-server.ts';
@@ -54,7 +60,8 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
     return [{ check: 'settings', status: 'fail', detail: errorMessage(error) }];
   }
   requireDirectDatabaseAccess(config);
-  const server = await checkTemporalServer(config, env);
+  // The outages report a stopped server.
+  const server = (await isServiceStopped(config)) ? [] : await checkTemporalServer(config, env);
   const isReached = !server.some(({ check, status }) => ['server', 'namespace'].includes(check) && status === 'fail');
   return [
     { check: 'settings', ...passedCheck(`data folder ${config.dataFolder}`) },
@@ -118,7 +125,9 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
     return [
       await runCheck('server', async () => {
         const { serverVersion } = await connection.workflowService.getSystemInfo({});
-        return passedCheck(`Temporal ${serverVersion} at ${address} (${source})`);
+        return passedCheck(
+          `Temporal ${serverVersion} at ${address} (${source === 'given' || config.isLocal ? source : 'embedded'})`,
+        );
       }),
       await runCheck('namespace', async () => {
         await requireNamespace(namespace, connection.workflowService.describeNamespace({ namespace }));
@@ -140,7 +149,7 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
           : warningWithFix('without MandateStatus, Temporal cannot filter runs by outcome', 'run: mandate migrate');
       }),
       ...(await Promise.all(
-        WORKING_ROLES.map((role) => runCheck(`role ${role}`, () => checkRoleIsRunning(environment, role, source))),
+        WORKING_ROLES.map((role) => runCheck(`role ${role}`, () => checkRoleIsRunning(environment, role, config))),
       )),
     ];
   } finally {
@@ -166,13 +175,16 @@ function checkTraces(config: Config): CheckOutcome {
 
 /** Checks that a process with this role is running. */
 async function checkRoleIsRunning(
-  { connection, namespace }: TemporalEnvironment,
+  { connection, namespace, source }: TemporalEnvironment,
   role: (typeof WORKING_ROLES)[number],
-  source: TemporalEnvironment['source'],
+  { mode }: Config,
 ): Promise<CheckOutcome> {
   const count = await countPollers(connection, namespace, role);
   if (count > 0) return passedCheck(`${count} running`);
-  const todo = source === 'given' ? `run: mandate worker --roles ${role}` : 'restart Mandate with: mandate dev';
+  if (role === 'agents' && !mode.hostsAgents)
+    return unusedFeature("this server doesn't start agents' programs or checks");
+  const todo =
+    source === 'given' ? `run: mandate worker --roles ${role}` : `restart Mandate with: ${mode.startCommand}`;
   return warningWithFix(`no process has the role ${role}: ${WAITING[role]}`, todo);
 }
 
@@ -187,13 +199,22 @@ async function checkDatabase(config: Config): Promise<CheckOutcome> {
         `the database ${findMissingStorePath(config)} is missing, but the data of the Temporal server exists`,
         'restore the database from a backup',
       )
-    : warningWithFix('no database, because the first start was interrupted', 'restart Mandate with: mandate dev');
+    : warningWithFix(
+        'no database, because the first start was interrupted',
+        `restart Mandate with: ${config.mode.startCommand}`,
+      );
 }
 
 async function checkRetention(config: Config): Promise<CheckOutcome> {
   // The check of the database reports why it cannot be read.
   const earlier = await withOptionalStore(config, (store) => describeEarlierData(store, config)).catch(() => undefined);
   if (earlier !== undefined) return warningWithFix(earlier.detail, earlier.todo);
+  const backup = path.join(config.dataFolder, UPGRADE_BACKUP);
+  if (existsSync(backup))
+    return warningWithFix(
+      `retention doesn't apply to the backup in ${backup}`,
+      'delete it once the upgrade has proven to work',
+    );
   return passedCheck('workers prune each hour; show what is due with: mandate prune --dry-run');
 }
 
@@ -203,6 +224,7 @@ async function checkExecutorAvailability(config: Config, env: NodeJS.ProcessEnv)
   const { alive, pause } = status;
   if (pause !== null) return warningWithFix(`paused by ${pause.by}: ${pause.reason}`, `resume with: ${pause.resume}`);
   if (alive.length > 0) return passedCheck(`${alive.length} alive`);
+  if (!config.mode.startsOnDemand) return unusedFeature('no executor is running; it starts with the server');
   if (!isTemporalConfigured(env))
     return passedCheck('no executor is running; "mandate run" and "mandate dev" start an executor');
   return warningWithFix('no executor is running, so approved actions wait', 'run: mandate worker --roles executor');
@@ -217,7 +239,8 @@ async function checkDraftSigningKey(
     const { current, byId } = parseDraftKeys(config.draftKeys);
     return passedCheck(`MANDATE_DRAFT_KEYS: ${current} signs, ${Object.keys(byId).length} verify`);
   }
-  if (isTemporalConfigured(env)) {
+  // Unlike `mandate worker`, `mandate start` uses the key in its folder.
+  if (isTemporalConfigured(env) && config.mode.startsOnDemand) {
     const status = await withOptionalStore(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
     // Only the executor has the keys, and it may be another process.
     if (status !== undefined && status.alive.length > 0)

@@ -1,4 +1,5 @@
-import { isTemporalConfigured, type Config } from '../../config/config.ts';
+import { isTemporalConfigured, isTrustedNamespace, type Config } from '../../config/config.ts';
+import { readSharing } from '../../dev/sharing.ts';
 import type { Store } from '../../store/open.ts';
 import { findConfiguredToken, getTokenState } from '../approval/owned-token.ts';
 import { getStoreCreationCommand, withOptionalStore, findMissingStorePath } from '../access/store.ts';
@@ -10,11 +11,18 @@ export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promi
   const holders = (await withOptionalStore(config, countTokenHolders)) ?? { people: 0, withToken: 0 };
   const people = `${holders.withToken} of ${holders.people} people have a valid token`;
   // The worker's setting counts, and its environment may differ from this one.
-  if (isTemporalConfigured(env))
+  if (isTemporalConfigured(env) && config.mode.startsOnDemand)
     return passedCheck(
       `MANDATE_TRUST_NAMESPACE of the worker decides whether decisions need a proof of identity, such as a personal token; ${people}`,
     );
-  if (trustNamespace !== false) {
+  const ofWorkers = await withOptionalStore(config, (store) => store.accessSettings.get());
+  if (ofWorkers?.trustNamespace !== false && readSharing(config.dataFolder) !== undefined) {
+    return warningWithFix(
+      'this server is shared with colleagues, but any user or program on this machine can approve under any name',
+      'for a team, use "mandate start" on a machine of its own',
+    );
+  }
+  if (isTrustedNamespace(config, env, ofWorkers)) {
     const why =
       trustNamespace === undefined ? 'an embedded server trusts all its users' : 'MANDATE_TRUST_NAMESPACE=yes';
     return passedCheck(`decisions need no proof of identity (${why}); ${people}`);
@@ -25,7 +33,7 @@ export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promi
     'decisions need a proof of identity, but no person has a valid token',
     findMissingStorePath(config) === undefined
       ? add
-      : `create the database with "${getStoreCreationCommand(env)}", then ${add}`,
+      : `create the database with "${getStoreCreationCommand(config, env)}", then ${add}`,
   );
 }
 

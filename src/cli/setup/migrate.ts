@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { readConfig, getStoreLocation } from '../../config/config.ts';
+import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { findEnvironment } from '../../dev/environment.ts';
+import { findEnvironment, isServiceStopped } from '../../dev/environment.ts';
 import { openStore } from '../../store/open.ts';
 import { prepareSearchAttributes } from '../../temporal/registration.ts';
 import { printAnswer, printToStderr } from '../output.ts';
@@ -39,7 +39,9 @@ async function migrateStore(): Promise<readonly string[]> {
 }
 
 async function prepareNamespace(): Promise<string | undefined> {
-  const environment = await findEnvironment(readConfig(process.env), process.env);
+  const config = readConfig(process.env);
+  if (!isTemporalConfigured(process.env) && (await isServiceStopped(config))) return undefined;
+  const environment = await findEnvironment(config, process.env);
   if (environment === undefined) return undefined;
   const { connection, namespace } = environment;
   try {

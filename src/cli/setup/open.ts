@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { isNoServerConfigured, readConfig, type Config } from '../../config/config.ts';
+import { readConfig, type Config } from '../../config/config.ts';
 import { withStore } from '../access/store.ts';
 import { HOOK_FOLDER } from '../../hook/hook-server.ts';
 import { findTeamServer } from '../../hook/team/server.ts';
@@ -39,14 +39,19 @@ async function findPage(config: Config): Promise<PageLink> {
   if (config.url !== undefined) return { page: config.url };
   const running = await findRunningPageServer(dataFolder);
   if (running !== undefined) return withStore((store) => createPageLink(running.page, config, store));
-  const remote = isNoServerConfigured(process.env) ? findTeamServer(join(dataFolder, HOOK_FOLDER)) : config.page;
+  const remote = config.isLocal ? findTeamServer(join(dataFolder, HOOK_FOLDER)) : config.page;
   if (remote?.url !== undefined) return { page: remote.url };
-  if (!isNoServerConfigured(process.env)) {
+  if (!config.isLocal) {
     throw new CommandError('NoServer', 'The address of the page is not known.', {
       hint: 'Set MANDATE_URL to it, or start the page with: mandate serve',
     });
   }
   printToStderr('Starting Mandate in the background. Stop it with: mandate dev --stop');
-  await startDetached(config, { ...process.env, MANDATE_STARTED_IN: process.cwd() });
+  // The server inherits `no` anyway. Only `mandate dev` may pass on `yes`.
+  await startDetached(config, {
+    ...process.env,
+    MANDATE_TRUST_NAMESPACE: undefined,
+    MANDATE_STARTED_IN: process.cwd(),
+  });
   return findPage(config);
 }

@@ -10,7 +10,8 @@ export interface PageLink {
 
 /** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */
 export async function createPageLink(page: string, config: Config, store: Store): Promise<PageLink> {
-  const user = isTrustedNamespace(config, process.env) ? await ensureCurrentUser(store) : undefined;
+  const isTrusted = isTrustedNamespace(config, process.env, await store.accessSettings.get());
+  const user = isTrusted ? await ensureCurrentUser(store) : undefined;
   if (user === undefined) return { page };
   const { createOneTimeSignInToken } = await import('../../server/sign-in/session.ts');
   return { page, signIn: `${page}/sign-in#${await createOneTimeSignInToken(user, store)}` };

@@ -4,7 +4,7 @@ import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { isTrustedNamespace, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
-import { parseAddress } from '../../config/address.ts';
+import { parseAddress, type Address } from '../../config/address.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { INVITATION } from '../../contract/approval/principal.ts';
@@ -51,6 +51,7 @@ export function addServeCommand(program: Command): void {
 
 async function servePage({ listen, json = false }: ServeOptions): Promise<void> {
   const config = readConfig(process.env);
+  const address = parseListenOption(listen);
   replaceConfiguredKindNames(config);
   warnAboutTraces(config, printToStderr);
   warnAboutLimits(config, printToStderr);
@@ -60,7 +61,7 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
       hint: 'Set TEMPORAL_ADDRESS, or start a Temporal server together with the page: mandate dev',
     });
   }
-  const page = await startApproverPage(environment, config, listen);
+  const page = await startApproverPage(environment, config, address);
   try {
     printAnswer(json, page.shown, () => formatFields(Object.entries(page.shown)));
     exitWhenNpmEnds();
@@ -71,8 +72,16 @@ async function servePage({ listen, json = false }: ServeOptions): Promise<void> 
   }
 }
 
+export function parseListenOption(listen: string): Address {
+  const address = parseAddress(listen);
+  if (address !== undefined) return address;
+  throw usageError(`--listen ${listen} is invalid: use HOST:PORT, such as 127.0.0.1:8320.`, { field: 'listen' });
+}
+
 export interface RunningPage {
   readonly shown: PageLink;
+  /** The URL for programs on this machine. */
+  readonly localUrl: string;
   close(): Promise<void>;
 }
 
@@ -80,7 +89,7 @@ export interface RunningPage {
 export async function startApproverPage(
   environment: TemporalEnvironment,
   config: Config,
-  listen: string,
+  { host, port }: Address,
   onServed?: (request: ServedRequest) => void,
 ): Promise<RunningPage> {
   const { client, source } = environment;
@@ -92,9 +101,6 @@ export async function startApproverPage(
   const { openStore } = await import('../../store/open.ts');
   const { createHttpUrl, startPageServer } = await import('../../server/server.ts');
   const { createPageLog } = await import('../../server/log.ts');
-  const { host, port = 0 } = parseAddress(listen) ?? {};
-  if (host === undefined)
-    throw usageError(`--listen ${listen} is invalid: use HOST:PORT, such as 127.0.0.1:8320.`, { field: 'listen' });
   const store = await openStore(
     getStoreLocation(config),
     config.notifications.approvals.notify,
@@ -117,8 +123,8 @@ export async function startApproverPage(
     const cancelStandingApproval = (id: string): ReturnType<typeof cancelStandingRequest> =>
       cancelStandingRequest(client, id);
     const { AGENT_CALLS_PATH } = await import('../../server/agent-calls.ts');
-    const isTrusted = isTrustedNamespace(config, process.env);
-    const sharedSecret = await prepareLocalHooks(config);
+    const isTrusted = isTrustedNamespace(config, process.env, await store.accessSettings.get());
+    const sharedSecret = config.mode.hostsAgents ? await prepareLocalHooks(config) : undefined;
     // The hooks of other machines come with a key.
     const hookSecret = sharedSecret ?? randomUUID();
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
@@ -200,7 +206,7 @@ export async function startApproverPage(
     };
     const server = await startPageServer(options, host, port).catch((cause: NodeJS.ErrnoException) => {
       if (cause.code !== 'EADDRINUSE') throw cause;
-      const hint = 'End that process, or choose another address with: mandate serve --listen HOST:PORT';
+      const hint = 'End that process, or choose another address with --listen HOST:PORT.';
       const message = `The page cannot listen on ${host}:${port}: another process uses the port.`;
       throw new CommandError('Failed', message, { hint, cause });
     });
@@ -208,7 +214,8 @@ export async function startApproverPage(
       () => server.close(),
       () => mcp.close(),
     );
-    if (source === 'embedded') cleanUps.push(await followSharing(config.dataFolder, server));
+    if (source === 'embedded' && config.mode.startsOnDemand)
+      cleanUps.push(await followSharing(config.dataFolder, server));
     await rules.announce();
     const page = createHttpUrl(host, server.port);
     // If another server of this data folder is running, it already answers the hooks.
@@ -222,7 +229,7 @@ export async function startApproverPage(
       cleanUps.push(await followLocalCalls(config.dataFolder, store.agentSessions));
       cleanUps.push(announceServerToHooks(config.dataFolder, url, hookSecret));
     }
-    return { shown: await createPageLink(page, config, store), close };
+    return { shown: await createPageLink(page, config, store), localUrl: server.localUrl, close };
   } catch (error) {
     await close();
     throw error;

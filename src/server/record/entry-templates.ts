@@ -92,6 +92,8 @@ export const ENTRY_SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly 
   'data.pruned': ['Old data was removed'],
   'data.exported': ['{by} exported data'],
   'rules.changed': ['The rules were changed'],
+  'proofs.required': ['Decisions now need a proof of identity'],
+  'proofs.waived': ['Decisions no longer need a proof of identity', 'unknown'],
   'rules.stored': ['The rules in {file} were stored'],
   'rules.removed': ['The rules in {file} no longer apply'],
   'limit.near': ['A limit is nearly reached', 'unknown'],

@@ -120,7 +120,11 @@ async function collectAnswers(rows: AsyncIterable<RequestRow>, findLine: FindLin
 
 async function listChanges({ sort, id, source }: ShownRules, store: Store): Promise<LedgerEntry[]> {
   if (sort === 'built-in') return [];
-  const entries = await store.searchLedger({ run: 'rules', except: ['rules.changed'], limit: SEARCHED_CHANGES });
+  const entries = await store.searchLedger({
+    run: 'rules',
+    except: ['rules.changed', 'proofs.required', 'proofs.waived'],
+    limit: SEARCHED_CHANGES,
+  });
   return entries.filter(({ agent, body }) => {
     if (sort === 'project' || body['source'] === 'project') return body['source'] === sort && body['file'] === id;
     return agent === id || (agent === null && source?.owner === ALL_AGENTS && body['source'] === source.kind);

@@ -98,8 +98,7 @@ export async function signInOwnerOfToken(
 ): Promise<SignedIn | undefined> {
   const owner = await findTokenOwner(token.trim(), store);
   if (owner === undefined || (await store.sessions.get(owner.tokenId)) !== undefined) return undefined;
-  const isLink = [LINK_LABEL, INVITATION_LABEL].includes(owner.label);
-  if (isLink) {
+  if (isLinkLabel(owner.label)) {
     const revoked = await store.tokens.revokeWithSessions(owner.tokenId, {
       by: owner.id,
       time: new Date().toISOString(),
@@ -122,6 +121,11 @@ export async function signInOwnerOfToken(
   const openedWith = { tokenId: issued.id, expiresAt: issued.expiresAt };
   await replaceLoginSession(context, person, store, { openedWith, rememberedSeconds });
   return { person, issued };
+}
+
+/** Returns whether a token with this label is a link that signs in once. */
+export function isLinkLabel(label: string): boolean {
+  return [LINK_LABEL, INVITATION_LABEL].includes(label);
 }
 
 interface SessionTerms {

@@ -155,6 +155,8 @@ function openDatabase(path: string): SqliteDatabase {
     // FULL writes each commit to the disk. NORMAL would save a fraction of a millisecond, but could lose a claim in a
     // power failure, and an effect could run twice.
     database.exec('pragma synchronous = full');
+    // On macOS, an ordinary sync only reaches the drive's cache.
+    database.exec('pragma fullfsync = on');
     // Free pages would keep what retention has erased.
     database.exec('pragma secure_delete = on');
     return database;

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { getStoreLocation, isTrustedNamespace, type Config } from '../../../config/config.ts';
+import type { AccessSettings } from '../../../store/approval/access-settings.ts';
 import { findMissingStorePath } from '../../access/store.ts';
 import { HOOK_FOLDER } from '../../../hook/hook-server.ts';
 import { mayReplaceSettings, saveServerSettings } from './save-settings.ts';
@@ -9,12 +10,17 @@ import { fetchTeamCopy } from './team.ts';
 export async function informHooks(config: Config): Promise<void> {
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
   await fetchTeamCopy(hookFolder);
+  const access = await refreshStops(config);
   // A server may have run with another configuration than this shell has.
   if (mayReplaceSettings(hookFolder, config))
-    saveServerSettings(hookFolder, config, isTrustedNamespace(config, process.env));
+    saveServerSettings(hookFolder, config, isTrustedNamespace(config, process.env, access));
+}
+
+/** Returns the settings of the last workers, if there were any. */
+async function refreshStops(config: Config): Promise<AccessSettings | undefined> {
   // In a project's shell, DATABASE_URL often names the database of that project.
   const local = { ...config, databaseUrl: undefined };
-  if (findMissingStorePath(local) !== undefined) return;
+  if (findMissingStorePath(local) !== undefined) return undefined;
   const { openStore } = await import('../../../store/open.ts');
   const store = await openStore(getStoreLocation(local));
   try {
@@ -23,6 +29,7 @@ export async function informHooks(config: Config): Promise<void> {
       await store.migrate();
       await store.hookCopy.refresh();
     });
+    return await store.accessSettings.get();
   } finally {
     await store.close();
   }

@@ -1,0 +1,118 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { getDraftKeyPath } from '../../activities/dispatch/draft-key-file.ts';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
+import { parseAddress, type Address } from '../../config/address.ts';
+import { readConfig, type Config } from '../../config/config.ts';
+import { BadConfiguration } from '../../config/configuration-errors.ts';
+import { findDataFolder } from '../../config/data-folder.ts';
+import { PageSettings } from '../../config/page.ts';
+import { findServerConfig, getServerConfigPath, readServerFile, type ServerFile } from '../../config/server-file.ts';
+import { KnownId } from '../../contract/approval/principal.ts';
+import { findDevServer } from '../../dev/environment.ts';
+import { expandHome } from '../../files/home.ts';
+import { quoteInvalidValue } from '../../values/plain-text.ts';
+import { listOwnRoles, requireChannelSettings } from '../../worker/required-settings.ts';
+import { parseOptionValue } from '../approval/people.ts';
+import { CommandError, usageError } from '../errors.ts';
+import { DATABASE, TEMPORAL_DATABASE } from '../operations/manifest.ts';
+import { findRunningPageServer } from '../setup/running-server.ts';
+import { parseListenOption } from '../setup/serve.ts';
+
+export interface StartOptions {
+  readonly url?: string;
+  readonly operator?: string;
+  readonly listen?: string;
+  readonly adopt?: boolean;
+  readonly backup: boolean;
+  readonly json?: boolean;
+}
+
+export interface StartPlan {
+  readonly options: StartOptions;
+  readonly config: Config;
+  /** What the folder has remembered, with the changes of this start. */
+  readonly server: ServerFile;
+  readonly address: Address;
+}
+
+const EXAMPLE_URL = 'https://mandate.example.org';
+const SIGNS_OF_USE = [DATABASE, TEMPORAL_DATABASE, path.join(HOOK_FOLDER, 'hook.cjs')];
+
+/** Checks the options, the settings and the data folder, without changing anything. */
+export async function planStart(options: StartOptions, env: NodeJS.ProcessEnv): Promise<StartPlan> {
+  const address = chooseAddress(options.listen, env['PORT']);
+  const givenUrl = options.url === undefined ? undefined : parseUrl(options.url);
+  if (options.operator !== undefined) parseOptionValue(KnownId, '--operator', options.operator);
+
+  const dataFolder = findDataFolder(env);
+  const saved = readServerFile(dataFolder);
+  const configFile = chooseConfigFile(dataFolder, env['MANDATE_CONFIG'] || saved?.configFile);
+  const defaultUrl =
+    givenUrl ??
+    saved?.url ??
+    readConfig({ ...env, MANDATE_CONFIG: findServerConfig(dataFolder, { configFile }) }).page.url;
+  if (defaultUrl === undefined) {
+    throw usageError('The first start needs the URL at which your team will reach the server.', {
+      field: 'url',
+      hint: `For example: mandate start --url ${EXAMPLE_URL} --operator ada. For a server of your own, run: mandate dev`,
+    });
+  }
+  const config = readConfig(env, undefined, { ...saved, url: defaultUrl, configFile });
+  const { url = defaultUrl } = config.page;
+  if (givenUrl !== undefined && givenUrl !== url)
+    throw usageError(`--url is ${givenUrl}, but page.url in ${config.configFile} is ${url}. Remove one of them.`);
+
+  requireChannelSettings(listOwnRoles(config), config);
+  requireLastingKey(config);
+  if (saved === undefined) await requireAdoptable(config, options);
+  return { options, config, address, server: { ...saved, url, configFile } };
+}
+
+function chooseAddress(listen: string | undefined, port: string | undefined): Address {
+  if (listen !== undefined || !port) return parseListenOption(listen ?? '127.0.0.1:8320');
+  const address = parseAddress(`0.0.0.0:${port}`);
+  if (address !== undefined) return address;
+  throw new BadConfiguration(`PORT ${quoteInvalidValue(port)} is invalid: use a port number, such as 8320.`);
+}
+
+function parseUrl(given: string): string {
+  const url = PageSettings.safeParse({ url: URL.canParse(given) ? new URL(given).href : given }).data?.url;
+  if (url !== undefined) return url;
+  const message = `--url ${quoteInvalidValue(given)} is invalid: use a URL without a path, such as ${EXAMPLE_URL}.`;
+  throw usageError(message, { field: 'url', given });
+}
+
+/** Returns undefined for the file in the data folder. Throws if a file there would silently be ignored. */
+function chooseConfigFile(dataFolder: string, named: string | undefined): string | undefined {
+  const own = getServerConfigPath(dataFolder);
+  const chosen = named === undefined ? own : path.resolve(expandHome(named));
+  const ignored = [own, own.replace(/yaml$/, 'yml')].find((file) => file !== chosen && existsSync(file));
+  if (ignored !== undefined) {
+    throw new BadConfiguration(
+      `${ignored} would be ignored, because this server reads ${chosen}. Move the settings there, or set MANDATE_CONFIG to the file that you mean.`,
+    );
+  }
+  return named === undefined || (chosen === own && existsSync(own)) ? undefined : chosen;
+}
+
+/** In a container without a volume, a generated key would be lost at each start, along with the actions it signed. */
+function requireLastingKey({ databaseUrl, draftKeys, dataFolder }: Config): void {
+  if (databaseUrl === undefined || draftKeys !== undefined || existsSync(getDraftKeyPath(dataFolder))) return;
+  throw new BadConfiguration(
+    'With DATABASE_URL, the server needs MANDATE_DRAFT_KEYS, which signs approved actions and must last as long as the database. Create a value with: echo first:$(openssl rand -hex 32)',
+  );
+}
+
+async function requireAdoptable(config: Config, { adopt = false }: StartOptions): Promise<void> {
+  const { dataFolder } = config;
+  if (!adopt && SIGNS_OF_USE.some((name) => existsSync(path.join(dataFolder, name)))) {
+    throw usageError(`${dataFolder} has data from another Mandate installation, so nothing was started.`, {
+      hint: 'Set MANDATE_DATA to a new folder, or add --adopt to turn this one into a team server. Its operators would keep their rights, and local hooks, tasks and "mandate dev" could no longer use it.',
+    });
+  }
+  if (((await findDevServer(config)) ?? (await findRunningPageServer(dataFolder))) === undefined) return;
+  throw new CommandError('AlreadyRunning', `A local server is running in ${dataFolder}, so nothing was started.`, {
+    hint: 'Stop it with: mandate dev --stop',
+  });
+}

@@ -1,0 +1,82 @@
+import { BadConfiguration } from './configuration-errors.ts';
+import type { ServerFile } from './server-file.ts';
+
+/** Everything that differs between a data folder of `mandate start` and any other. */
+export interface Mode {
+  readonly startCommand: string;
+  /** For a person who wants to keep using their terminal. */
+  readonly backgroundCommand: string;
+  readonly stopAdvice: string;
+  /** Whether a command may start Mandate when it needs it. Otherwise, a stopped server is an outage. */
+  readonly startsOnDemand: boolean;
+  /** Whether agents may run on this machine, where they could read the database: as its workers' programs, or with hooks. */
+  readonly hostsAgents: boolean;
+  /** False if no worker could ever run an agent, because other machines can't reach Temporal. */
+  readonly acceptsAgentStages: boolean;
+  /** Whether embedded workers only log errors and notifications, because a person reads their terminal. */
+  readonly isQuiet: boolean;
+  readonly embeddedTemporal: {
+    readonly hasUi: boolean;
+    /** Whether each commit waits for the disk. */
+    readonly isDurable: boolean;
+    /** Default: Temporal's own, which is one day. */
+    readonly retentionDays?: number;
+  };
+  /** Where the server last listened. Other servers announce that to the hooks. */
+  readonly localUrl?: string | undefined;
+}
+
+/** What the environment of this process says. */
+interface GivenSettings {
+  readonly hasDatabaseUrl: boolean;
+  readonly hasTemporal: boolean;
+  readonly usesApi: boolean;
+  readonly trustsNamespace: boolean;
+}
+
+const DEFAULT_MODE: Mode = {
+  startCommand: 'mandate dev',
+  backgroundCommand: 'mandate dev --detach',
+  stopAdvice: 'Stop all of its processes first; if they run on this machine, with: mandate dev --stop',
+  startsOnDemand: true,
+  hostsAgents: true,
+  acceptsAgentStages: true,
+  isQuiet: true,
+  embeddedTemporal: { hasUi: true, isDurable: false },
+};
+
+/** Throws {@link BadConfiguration} if the environment contradicts the server that the folder belongs to. */
+export function decideMode(dataFolder: string, server: ServerFile | undefined, given: GivenSettings): Mode {
+  if (server === undefined) return DEFAULT_MODE;
+  requireServerSettings(dataFolder, server, given);
+  return {
+    startCommand: 'mandate start',
+    backgroundCommand: 'mandate start',
+    stopAdvice: 'Stop the server where you started it: with Ctrl-C, "systemctl stop" or "docker stop".',
+    startsOnDemand: false,
+    hostsAgents: false,
+    acceptsAgentStages: given.hasTemporal,
+    isQuiet: false,
+    // A restore needs Temporal's records since the backup, and one day would barely cover a nightly one.
+    embeddedTemporal: { hasUi: false, isDurable: true, retentionDays: 3 },
+    localUrl: server.localUrl,
+  };
+}
+
+function requireServerSettings(dataFolder: string, server: ServerFile, given: GivenSettings): void {
+  if (given.trustsNamespace) {
+    throw new BadConfiguration(
+      'MANDATE_TRUST_NAMESPACE=yes doesn\'t work with "mandate start", which always requires a proof of identity. Unset the variable.',
+    );
+  }
+  if (given.usesApi) return;
+  // After a move, the folder still has the old databases, which lack every action since.
+  const missing = [
+    ...(server.database === 'postgresql' && !given.hasDatabaseUrl ? ['DATABASE_URL'] : []),
+    ...(server.temporal === 'external' && !given.hasTemporal ? ['TEMPORAL_ADDRESS'] : []),
+  ];
+  if (missing.length === 0) return;
+  throw new BadConfiguration(
+    `The server in ${dataFolder} uses ${missing.join(' and ')}, which this environment lacks. Set the same variables as for the server's last start.`,
+  );
+}

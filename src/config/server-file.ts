@@ -1,0 +1,58 @@
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { z } from 'zod';
+import { tryParseJson } from '../contract/json.ts';
+import { replaceFile } from '../files/replace-file.ts';
+import { BadConfiguration } from './configuration-errors.ts';
+
+/** What `mandate start` remembers in its data folder, so that every other command there agrees with the server. */
+const ServerFile = z.object({
+  url: z.url(),
+  /** Default: `mandate.yaml` in the data folder. */
+  configFile: z.string().optional(),
+  /** Missing until the database has been created. */
+  database: z.enum(['sqlite', 'postgresql']).optional(),
+  /** Missing until the workers have started once. */
+  temporal: z.enum(['embedded', 'external']).optional(),
+  /** The version that last ran on `temporal.db`. */
+  temporalVersion: z.string().optional(),
+  /** Where programs on this machine reach the server. */
+  localUrl: z.url().optional(),
+  /** Set from the backup before an upgrade until the server is ready. */
+  isUpgrading: z.boolean().optional(),
+});
+export type ServerFile = Readonly<z.infer<typeof ServerFile>>;
+
+const FILE_NAME = 'server.json';
+
+/** Returns undefined if the folder doesn't belong to `mandate start`. */
+export function readServerFile(dataFolder: string): ServerFile | undefined {
+  const file = path.join(dataFolder, FILE_NAME);
+  if (!existsSync(file)) return undefined;
+  const { data } = ServerFile.safeParse(tryParseJson(readFileSync(file, 'utf8').trim()));
+  if (data !== undefined) return data;
+  throw new BadConfiguration(
+    `${file} is damaged. Copy it from a backup, or delete it and run: mandate start --adopt --url URL`,
+  );
+}
+
+export function saveServerFile(dataFolder: string, server: ServerFile): void {
+  replaceFile(path.join(dataFolder, FILE_NAME), `${JSON.stringify(server, undefined, 2)}\n`, { flush: true });
+}
+
+/** Does nothing if the folder doesn't belong to `mandate start`. */
+export function updateServerFile(dataFolder: string, changes: Omit<ServerFile, 'url'>): void {
+  const server = readServerFile(dataFolder);
+  if (server !== undefined) saveServerFile(dataFolder, { ...server, ...changes });
+}
+
+export function getServerConfigPath(dataFolder: string): string {
+  return path.join(dataFolder, 'mandate.yaml');
+}
+
+export function findServerConfig(
+  dataFolder: string,
+  { configFile }: Pick<ServerFile, 'configFile'>,
+): string | undefined {
+  return configFile ?? [getServerConfigPath(dataFolder)].find((file) => existsSync(file));
+}
