@@ -7,8 +7,10 @@ import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { roleOf } from '../../policy/roles.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
+import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { readEffectiveAccessSettings, requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
+import { referToTeam } from '../access/team-laptop.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
@@ -58,7 +60,9 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
     email: email === undefined ? null : parseOptionValue(EmailAddress, '--email', email),
   };
   const expiresAt = new Date(Date.now() + parseTokenLifetimeMs(options.expires)).toISOString();
-  const page = await requireOuterPage(readConfig(process.env));
+  const config = readConfig(process.env);
+  requireDirectDatabaseAccess(config);
+  const page = await requireOuterPage(config);
   const { createInvitation } = await import('../../server/sign-in/session.ts');
   const { person, access, token } = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'people invite', store);
@@ -82,11 +86,13 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
 }
 
 /** Returns the address at which a colleague reaches the page. */
-async function requireOuterPage({ page, dataFolder }: Config): Promise<string> {
+async function requireOuterPage(config: Config): Promise<string> {
+  const { page, dataFolder } = config;
   if (page.url !== undefined) return page.url;
   const running = await findRunningPageServer(dataFolder);
   const url = running && readSharingState(dataFolder, running.pid)?.url;
   if (url !== undefined) return url;
+  if (running === undefined) referToTeam(config);
   const cause = running === undefined ? 'Mandate is not running' : 'Other machines cannot reach the page';
   throw new CommandError('NoServer', `${cause}, so nobody was invited.`, {
     hint: 'On a server, set page.url. On your own machine, first run: mandate dev --detach --listen',

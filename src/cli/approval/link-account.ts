@@ -3,6 +3,7 @@ import { readConfig } from '../../config/config.ts';
 import { GITHUB_ISSUER, GithubLogin } from '../../contract/github-login.ts';
 import { quoteInvalidValue } from '../../values/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
+import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -42,6 +43,8 @@ export function addLinkAccountCommand(people: Command): void {
 
 async function linkAccount(id: string, given: string, options: Options): Promise<void> {
   const { remove = false, json = false } = options;
+  // A laptop lacks the server's sign-in settings, and would report that instead.
+  requireDirectDatabaseAccess(readConfig(process.env));
   const account = readAccount(given, options);
   const { subject } = account;
   const outcome = await withStore(async (store) => {
