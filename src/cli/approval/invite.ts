@@ -4,6 +4,7 @@ import { isSecureUrl } from '../../config/page.ts';
 import { EmailAddress, GroupName, INVITATION, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { readSharingState } from '../../dev/sharing.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
+import { parsePersonalToken } from '../../policy/approval/token.ts';
 import { roleOf } from '../../policy/roles.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
@@ -24,6 +25,7 @@ import {
   explainRights,
   parseOptionValue,
 } from './people.ts';
+import { listRemainingAccess, printRemainingAccess } from './remaining-access.ts';
 import { parseTokenLifetimeMs } from './tokens.ts';
 
 interface InviteOptions {
@@ -44,10 +46,10 @@ export function addInviteCommand(program: Command): void {
     .option('--email <address>', 'use this address to send requests and accept replies by email (default: none)')
     .option('--expires <time>', 'expire the link if it is not used within this time', '3d')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--json', 'print one JSON document: {id, role, link, expiresAt}')
+    .option('--json', 'print one JSON document: {id, role, link, expiresAt, remainingAccess}')
     .addHelpText(
       'after',
-      '\nThe link works once. To replace it or a lost token, invite the person again.\n\nExample:\n  mandate dev --detach --listen\n  mandate people invite ada',
+      '\nThe link works once. To replace it or a lost token, invite the person again.\nThat also lists their other access, with the commands that remove it.\n\nExample:\n  mandate dev --detach --listen\n  mandate people invite ada',
     )
     .action(invitePerson);
 }
@@ -64,15 +66,18 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
   requireDirectDatabaseAccess(config);
   const page = await requireOuterPage(config);
   const { createInvitation } = await import('../../server/sign-in/session.ts');
-  const { person, access, token } = await withStore(async (store) => {
+  const { person, access, token, remainingAccess } = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'people invite', store);
     const changer = { by, time: new Date().toISOString() };
+    const isNew = (await store.principals.get(id)) === undefined;
     const added = await ensurePerson(wanted, changer, store);
     const roles = await readEffectiveAccessSettings(store);
-    return { person: added, access: roles, token: await createInvitation(id, expiresAt, changer, store) };
+    const invitation = await createInvitation(id, expiresAt, changer, store);
+    const remaining = isNew ? [] : await listRemainingAccess(added, parsePersonalToken(invitation)?.id, store);
+    return { person: added, access: roles, token: invitation, remainingAccess: remaining };
   });
   const link = `${page}/sign-in#${token}`;
-  printAnswer(json, { id, role: roleOf(person, access), link, expiresAt }, () => link);
+  printAnswer(json, { id, role: roleOf(person, access), link, expiresAt, remainingAccess }, () => link);
   if (json) return;
   const notes = [
     `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`,
@@ -83,6 +88,7 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
     isSecureUrl(page) ? undefined : TLS_ADVICE,
   ];
   for (const note of notes) for (const line of note?.split('\n') ?? []) printToStderr(escapeControls(line));
+  printRemainingAccess(id, remainingAccess);
 }
 
 /** Returns the address at which a colleague reaches the page. */

@@ -113,6 +113,18 @@ export function createIdentities(database: Database) {
         return true;
       }),
 
+    /** Returns the accounts with which a person can sign in, which excludes GitHub logins. */
+    listSignInAccounts: (person: string): Promise<Account[]> =>
+      database.read((db) =>
+        db
+          .selectFrom('identities')
+          .select(['issuer', 'subject'])
+          .where('principal', '=', person)
+          .where('issuer', '!=', GITHUB_ISSUER)
+          .orderBy('issuer')
+          .execute(),
+      ),
+
     /** Returns the id of the person who has an account. */
     findPerson: (account: Account): Promise<string | undefined> => database.read((db) => findOwner(db, account)),
   };
