@@ -81,6 +81,7 @@ export const LedgerEntryType = z.enum([
   'route.changed',
   'principal.changed',
   'token.issued',
+  'token.recovered',
   'token.revoked',
   'mandate.granted',
   'mandate.used',

@@ -16,6 +16,7 @@ export const NotificationClass = z.enum([
   'proposal_refused',
   'decision_refused',
   'order_refused',
+  'token_recovered',
   'everything_stopped',
   'executor_missing',
   'executor_returned',

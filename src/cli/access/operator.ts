@@ -30,7 +30,10 @@ export async function refuseCommand(command: string, refusal: OrderRefusal, { le
   await ledger.append([createRefusedOrderFact({ id: newId(), order: command, ...refusal })]);
   throw new CommandError(refusal.outcome, refusal.message, {
     exitCode: EXIT.denied,
-    hint: 'Set MANDATE_TOKEN to the personal token of an operator. List operators with: mandate people',
+    hint:
+      refusal.by === undefined
+        ? 'Set MANDATE_TOKEN to the personal token of an operator. If you are one and have lost yours, run: mandate tokens create PERSON --recover'
+        : 'Set MANDATE_TOKEN to the personal token of an operator. List operators with: mandate people',
   });
 }
 

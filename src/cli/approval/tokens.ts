@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { createPersonalToken } from '../../activities/approval/decision-proof.ts';
 import { DURATION_EXAMPLES } from '../../values/duration.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parsePersonalToken } from '../../policy/approval/token.ts';
@@ -11,6 +11,8 @@ import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
+import { recoverToken, type TokenCreation } from './recover-token.ts';
+import { printRemainingAccess } from './remaining-access.ts';
 import { pickId } from '../ids.ts';
 
 export function addTokensCommands(program: Command): void {
@@ -28,11 +30,20 @@ export function addTokensCommands(program: Command): void {
     .argument('<person>', 'owner of the token, from: mandate people')
     .option('--label <text>', 'show this label in the list of tokens (default: none)')
     .option('--expires <time>', `expire the token after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d`, '90d')
+    .addOption(
+      new Option(
+        '--recover',
+        'let a locked-out operator back in, using only database access; alerts the operators',
+      ).conflicts('as'),
+    )
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--json', 'print one JSON document: {token, id, principal, label, expiresAt}')
+    .option(
+      '--json',
+      'print one JSON document: {token, id, principal, label, expiresAt}; --recover adds remainingAccess',
+    )
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate tokens create ada --label laptop\n  mandate tokens create ada --expires 30d --json\n\nThe owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file that contains it.',
+      '\nExamples:\n  mandate tokens create ada --label laptop\n  mandate tokens create ada --expires 30d --json\n  mandate tokens create ada --recover\n\nThe owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file that contains it.',
     )
     .action(issueToken);
   tokens
@@ -48,24 +59,27 @@ export function addTokensCommands(program: Command): void {
 interface CreateOptions {
   readonly label?: string;
   readonly expires: string;
+  readonly recover?: boolean;
   readonly as?: string;
   readonly json?: boolean;
 }
 
 async function issueToken(principal: string, options: CreateOptions): Promise<void> {
-  const { json = false } = options;
+  const { recover = false, json = false } = options;
   const label = parseTokenLabel(options.label ?? '');
   const lifeMs = parseTokenLifetimeMs(options.expires);
   const now = Date.now();
   const { token, id, publicKey } = createPersonalToken();
   const expiresAt = new Date(now + lifeMs).toISOString();
-  const issued = await withStore(async (store) => {
+  const newToken = { id, principal, label, publicKey, expiresAt };
+  const time = new Date(now).toISOString();
+  const { issued, remainingAccess } = await withStore(async (store): Promise<TokenCreation> => {
+    if (recover) return recoverToken(newToken, time, store);
     const by = await requireLocalOperator(options.as, 'tokens create', store);
-    const changer = { by, time: new Date(now).toISOString() };
-    return store.tokens.issueToActivePerson({ id, principal, label, publicKey, expiresAt }, changer);
+    return { issued: await store.tokens.issueToActivePerson(newToken, { by, time }) };
   });
   if (issued !== 'issued') throw createTokenRefusalError(principal, issued);
-  printAnswer(json, { token, id, principal, label, expiresAt }, () =>
+  printAnswer(json, { token, id, principal, label, expiresAt, remainingAccess }, () =>
     formatFields([
       ['token', token],
       ['id', id],
@@ -74,10 +88,13 @@ async function issueToken(principal: string, options: CreateOptions): Promise<vo
       ['expires', formatMoment(expiresAt)],
     ]),
   );
-  if (!json)
-    printToStderr(
-      'The token is not shown again. Its owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file with the token.',
-    );
+  if (json) return;
+  printToStderr(
+    'The token is not shown again. Its owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file with the token.',
+  );
+  if (remainingAccess === undefined) return;
+  printToStderr('The recovery is recorded in the ledger, and an alert to the operators is queued.');
+  printRemainingAccess(principal, remainingAccess);
 }
 
 function createTokenRefusalError(principal: string, refusal: Exclude<TokenIssued, 'issued'>): CommandError {

@@ -77,6 +77,7 @@ export const ENTRY_SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly 
   'route.changed': ['The recipients of notifications were changed'],
   'principal.changed': ['{by} changed the account of {principal}'],
   'token.issued': ['{principal} received a token'],
+  'token.recovered': ['Someone with database access created a recovery token for {principal}', 'unknown'],
   'token.revoked': ['A token of {principal} was revoked'],
   'mandate.granted': ['The standing approval {mandate} was granted', 'done'],
   'mandate.used': ['A standing approval covered {what}', 'done'],

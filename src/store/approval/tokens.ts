@@ -1,5 +1,6 @@
 import type { Kysely } from 'kysely';
 import type { PrincipalKind, TokenRecord } from '../../contract/approval/principal.ts';
+import type { LedgerFact } from '../../contract/ledger.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -14,9 +15,19 @@ type AgentKey = Pick<StoredToken, 'principal' | 'publicKey' | 'expiresAt' | 'rev
 
 type TokenWithSession = StoredToken & { readonly usedAt: string | null; readonly rememberedSeconds: number | null };
 
-type NewToken = Omit<StoredToken, 'createdAt' | 'revokedAt'>;
+export type NewToken = Omit<StoredToken, 'createdAt' | 'revokedAt'>;
 type Issued = 'issued' | 'id_taken' | 'unknown_principal' | 'disabled';
 export type TokenIssued = Issued | 'not_a_person';
+
+/** Takes the place of a changer when database access is the only authority, so that no person is named. */
+export interface TokenRecovery {
+  readonly by: null;
+  readonly time: string;
+  /** The operating system's name for the user, which isn't the ID of a person. */
+  readonly systemUser: string | null;
+  /** The people to alert. */
+  readonly operators: string[];
+}
 
 export type TokenRevoked =
   { readonly outcome: 'revoked' | 'already_revoked'; readonly token: TokenRecord } | { readonly outcome: 'unknown' };
@@ -29,11 +40,12 @@ export type Tokens = ReturnType<typeof createTokens>;
 
 export function createTokens(database: Database) {
   function issue<OtherKind extends string>(
-    { id, principal, label, publicKey, expiresAt }: NewToken,
-    { by, time }: Changer,
+    token: NewToken,
+    issuer: Changer | TokenRecovery,
     kind: PrincipalKind,
     otherKind: OtherKind,
   ): Promise<Issued | OtherKind> {
+    const { id, principal, label, publicKey, expiresAt } = token;
     let isIssued = false;
     return database.write(async (tx) => {
       await database.lockLedger(tx);
@@ -43,23 +55,21 @@ export function createTokens(database: Database) {
       if (owner.disabledAt !== null) return 'disabled';
       const added = await tx
         .insertInto('tokens')
-        .values({ id, principal, label, publicKey, createdAt: time, expiresAt })
+        .values({ id, principal, label, publicKey, createdAt: issuer.time, expiresAt })
         .onConflict((conflict) => conflict.column('id').doNothing())
         .returning('id')
         .execute();
       // If the response to a commit was lost, the repeated transaction finds the row that it added.
       if (added.length === 0) return isIssued ? 'issued' : 'id_taken';
-      await appendFacts(database, tx, [
-        createPeopleFact('token.issued', time, { token: id, principal, label, publicKey, expiresAt, by }),
-      ]);
+      await appendFacts(database, tx, createIssueFacts(token, issuer));
       isIssued = true;
       return 'issued';
     });
   }
 
   return {
-    issueToActivePerson: (token: NewToken, changer: Changer): Promise<TokenIssued> =>
-      issue(token, changer, 'person', 'not_a_person'),
+    issueToActivePerson: (token: NewToken, issuer: Changer | TokenRecovery): Promise<TokenIssued> =>
+      issue(token, issuer, 'person', 'not_a_person'),
     issueToAgent: (key: NewToken, changer: Changer): Promise<Issued | 'not_an_agent'> =>
       issue(key, changer, 'agent', 'not_an_agent'),
 
@@ -109,6 +119,18 @@ export function createTokens(database: Database) {
       });
     },
   };
+}
+
+/** A recovery also needs `token.issued`, whose public key verifies later decisions. */
+function createIssueFacts(
+  { id, principal, label, publicKey, expiresAt }: NewToken,
+  issuer: Changer | TokenRecovery,
+): LedgerFact[] {
+  const { by, time } = issuer;
+  const issued = createPeopleFact('token.issued', time, { token: id, principal, label, publicKey, expiresAt, by });
+  if (issuer.by !== null) return [issued];
+  const { systemUser, operators } = issuer;
+  return [issued, createPeopleFact('token.recovered', time, { token: id, principal, systemUser, operators })];
 }
 
 function selectTokensWithSessionUse(db: Kysely<Tables>) {

@@ -96,3 +96,60 @@ describe('mandate people invite', () => {
     });
   });
 });
+
+describe('mandate tokens create --recover', () => {
+  const recover = (person: string): string[] => ['tokens', 'create', person, '--recover'];
+
+  it('is suggested to someone without a token, but not to a known approver', async () => {
+    const lockedOut = await cli.run(['tokens', 'create', 'ada']);
+    const approver = await cli.run(['tokens', 'create', 'ben'], { env: { MANDATE_TOKEN: await issueToken('ben') } });
+
+    expect(lockedOut).toMatchObject({ exitCode: 3, stderr: expect.stringContaining('--recover') });
+    expect(approver).toMatchObject({ exitCode: 3, stderr: expect.not.stringContaining('--recover') });
+  });
+
+  it('creates a token that can revoke the lost one, despite a stale MANDATE_TOKEN', async () => {
+    const env = { MANDATE_TOKEN: await issueToken('ada', 'expired', -1) };
+
+    const { stdout, stderr } = await cli.run(recover('ada'), { env });
+    const token = /mdt_\S+/.exec(stdout)?.[0] ?? '';
+    await runPrintedCommands(stderr, { MANDATE_TOKEN: token });
+
+    expect(await findTokenOwner(token, store)).toMatchObject({ id: 'ada' });
+    expect(await findTokenOwner(lostToken, store)).toBeUndefined();
+  });
+
+  it('records the recovery without attributing it to a person', async () => {
+    const { id } = await cli.json(recover('ada'));
+
+    expect((await store.ledger.listEntries({ run: 'principals' })).slice(-2)).toMatchObject([
+      { type: 'token.issued', body: { token: id, by: null } },
+      { type: 'token.recovered', body: { token: id, principal: 'ada' } },
+    ]);
+  });
+
+  it('alerts all active operators, even if the configuration lists none', async () => {
+    await store.accessSettings.save({ trustNamespace: false, operators: undefined });
+    await store.principals.update('ben', { active: false }, changer);
+
+    const { id } = await cli.json<{ id: string }>(recover('ada'));
+
+    expect(await store.notifications.listAbout('principals')).toMatchObject([
+      {
+        class: 'token_recovered',
+        severity: 'critical',
+        to: ['ada', 'olga'],
+        message: expect.stringContaining(`mandate tokens revoke ${id}`),
+      },
+    ]);
+  });
+
+  it('refuses anyone but an active operator of the stored settings', async () => {
+    await store.principals.update('olga', { active: false }, changer);
+    const env = { MANDATE_CONFIG: await writeConfig('operators: [{ id: ben }]') };
+
+    for (const person of ['ben', 'olga', 'nobody'])
+      expect(await cli.run(recover(person), { env })).toMatchObject({ exitCode: 3, stdout: '' });
+    expect(await store.tokens.list()).toHaveLength(1);
+  });
+});

@@ -28,16 +28,19 @@ afterAll(async () => {
 
 const people = (...args: string[]): Promise<Record<string, unknown>> => cli.json(['people', ...args]);
 
-it.each(['people invite ada', 'people link ada 1234', 'people phone ada', 'keys create support'])(
-  'says where to run "%s" if MANDATE_URL is set',
-  async (command) => {
-    const { stderr } = await cli.run([...command.split(' '), '--json'], {
-      env: { MANDATE_URL: `http://${silent.address}` },
-    });
+it.each([
+  'people invite ada',
+  'people link ada 1234',
+  'people phone ada',
+  'keys create support',
+  'tokens create owner --recover',
+])('says where to run "%s" if MANDATE_URL is set', async (command) => {
+  const { stderr } = await cli.run([...command.split(' '), '--json'], {
+    env: { MANDATE_URL: `http://${silent.address}` },
+  });
 
-    expect(JSON.parse(stderr).error.type).toBe('NotOverApi');
-  },
-);
+  expect(JSON.parse(stderr).error.type).toBe('NotOverApi');
+});
 
 describe('mandate people', () => {
   it('adds, changes, deactivates and activates people, and records the operator', async () => {
