@@ -285,11 +285,20 @@ function readContainerCommand(
   const start = countArgumentsBeforeOperands(rest, CONTAINER_OPTIONS);
   const [container = 'container', ...command] = rest.slice(start);
   const options = rest.slice(0, start);
-  const entry = getOptionValue(options, '--entrypoint');
+  const imageEntry = args[at] === 'run' && isMandateImage(container, command) ? 'mandate' : undefined;
+  const entry = getOptionValue(options, '--entrypoint') ?? imageEntry;
   const inner = entry === undefined ? command : [entry, ...command];
   const mounts = new Map(isCompose ? [] : listSourcesByMountPoint(options, scope));
   const folder = getOptionValue(options, '-w', '--workdir') ?? '/';
   return inner.length === 0 ? [] : [{ words: inner, input, folder, place: { container, mounts } }];
+}
+
+/** Mandate's image has the CLI as its entry point, so `docker compose run mandate approve` names no program. */
+function isMandateImage(imageOrService: string, command: readonly string[]): boolean {
+  if (command[0] === 'mandate') return false;
+  // A recovery needs no token, so it's recognized under any name, such as that of the service `worker`.
+  const isRecovery = command[0] === 'tokens' && command.includes('--recover');
+  return isRecovery || /(?:^|\/)mandate(?:[:@][^/]*)?$/.test(imageOrService);
 }
 
 function listSourcesByMountPoint(options: readonly string[], scope: Scope): readonly (readonly [string, string])[] {
