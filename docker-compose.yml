@@ -1,4 +1,4 @@
-# Runs PostgreSQL, Temporal, the Temporal UI and one Mandate process per role. See docs/operations/deploy.md.
+# Runs PostgreSQL, Temporal, the Temporal UI and one Mandate process per role. See docs/operations/separate-roles.md.
 # Run deploy/make-secrets.sh once, then: docker compose up --detach --build
 name: mandate
 

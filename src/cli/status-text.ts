@@ -92,7 +92,7 @@ function describeServer({ server, startsOnDemand, outages }: ShownStatus): strin
   return outages.some(({ check }) => check === 'server') ? 'not running' : SERVER[server];
 }
 
-export function statusText(status: ShownStatus, callNames: CallNames = new Map()): string {
+export function statusText(status: ShownStatus, callNames: CallNames = new Map(), hostsAgents = true): string {
   const { server, page, error, clients, team, outages } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
   const listProblems = (label: string, hasHook: boolean): Row[] =>
@@ -108,6 +108,10 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
     problems.filter((text) => !own.includes(text)).map((text) => `rules of ${agent}, ${text}`),
   );
   const problems = [...own, ...ofAgents];
+  const hooked =
+    names.length === 0
+      ? 'no coding agent. If you use one here, run: mandate init'
+      : `${names.join(', ')}. Test the hooks with: mandate doctor`;
   const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : describeServer(status)],
     ['web UI', page],
@@ -119,16 +123,11 @@ export function statusText(status: ShownStatus, callNames: CallNames = new Map()
     // A member of a team needs no server of their own.
     ...(team !== undefined && server === 'stopped' ? [] : local),
     ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
-    ['rules', describeRules(status.rules, status.team !== undefined)],
+    ['rules', hostsAgents ? describeRules(status.rules, status.team !== undefined) : undefined],
     ['', status.rules.off],
     ...(problems.length === 0 ? [] : listRows('problem', problems, 'mandate rules')),
     ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
-    [
-      'under rules',
-      names.length === 0
-        ? 'no coding agent. If you use one here, run: mandate init'
-        : `${names.join(', ')}. Test the hooks with: mandate doctor`,
-    ],
+    ['under rules', hostsAgents ? hooked : undefined],
     ...listProblems('outdated', true),
     ...listProblems('without rules', false),
     ...(status.notCovered ?? []).map(({ detail, todo }, index): Row => [

@@ -76,7 +76,7 @@ export function addStatusCommand(program: Command): void {
         })),
         ...omitUndefined({ team }),
       };
-      printAnswer(json, status, () => statusText(status, names));
+      printAnswer(json, status, () => statusText(status, names, config.mode.hostsAgents));
       const hasProblem = status.server === 'unreachable' || status.error !== undefined || status.outages.length > 0;
       process.exitCode = hasProblem ? EXIT.failed : EXIT.ok;
     });

@@ -15,7 +15,7 @@ it('the page about settings lists every environment variable once', async () => 
 });
 
 it('the page about deployment lists every role with its task queue', async () => {
-  const listed = (await readTables('operations/deploy')).get('Roles')?.map(([role, queue]) => [role, queue]);
+  const listed = (await readTables('operations/separate-roles')).get('Roles')?.map(([role, queue]) => [role, queue]);
 
   const queues = Object.entries(TASK_QUEUES).map(([role, queue]) => [`\`${role}\``, `\`${queue}\``]);
   expect(listed).toEqual([...queues, ['`mail`', `\`${MAIL_QUEUE}\``]]);
@@ -23,7 +23,7 @@ it('the page about deployment lists every role with its task queue', async () =>
 
 it('the page about deployment says that standalone activities are a preview in the server that compose pins', async () => {
   const compose = await readFile(new URL('../../docker-compose.yml', import.meta.url), 'utf8');
-  const page = await readFile(new URL('../../docs/operations/deploy.md', import.meta.url), 'utf8');
+  const page = await readFile(new URL('../../docs/operations/separate-roles.md', import.meta.url), 'utf8');
 
   const [, version] = /temporalio\/server:(\d+\.\d+)/.exec(compose) ?? [];
   expect(page).toContain(`In server ${version} they are a public preview`);

@@ -1,10 +1,10 @@
 import type { Config } from '../../config/config.ts';
-import { CommandError } from '../errors.ts';
+import { usageError } from '../errors.ts';
 
 /** Refuses a command for a user's own machine in the data folder of `mandate start`. */
 export function requireOwnFolder({ mode, dataFolder }: Config, command: string, hint?: string): void {
   if (mode.startsOnDemand) return;
-  throw new CommandError('ServerFolder', `"${command}" can't use ${dataFolder}, which belongs to "mandate start".`, {
+  throw usageError(`"${command}" can't use ${dataFolder}, which belongs to "mandate start".`, {
     hint: hint ?? 'To use Mandate locally as well, set MANDATE_DATA to another folder.',
   });
 }

@@ -79,7 +79,7 @@ function chooseAddress(listen: string | undefined, port: string | undefined): Ad
 function parseUrl(given: string): string {
   const url = PageSettings.safeParse({ url: URL.canParse(given) ? new URL(given).href : given }).data?.url;
   if (url !== undefined) return url;
-  const message = `--url ${quoteInvalidValue(given)} is invalid: use a URL without a path, such as ${EXAMPLE_URL}.`;
+  const message = `--url ${quoteInvalidValue(given)} is invalid: use a full URL without a path, such as ${EXAMPLE_URL}.`;
   throw usageError(message, { field: 'url', given });
 }
 
