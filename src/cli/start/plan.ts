@@ -19,7 +19,7 @@ import { DATABASE, TEMPORAL_DATABASE } from '../operations/manifest.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { parseListenOption } from '../setup/serve.ts';
 
-export interface StartOptions {
+export interface ServerStartOptions {
   readonly url?: string;
   readonly operator?: string;
   readonly listen?: string;
@@ -29,7 +29,7 @@ export interface StartOptions {
 }
 
 export interface StartPlan {
-  readonly options: StartOptions;
+  readonly options: ServerStartOptions;
   readonly config: Config;
   /** What the folder has remembered, with the changes of this start. */
   readonly server: ServerFile;
@@ -40,7 +40,7 @@ const EXAMPLE_URL = 'https://mandate.example.org';
 const SIGNS_OF_USE = [DATABASE, TEMPORAL_DATABASE, path.join(HOOK_FOLDER, 'hook.cjs')];
 
 /** Checks the options, the settings and the data folder, without changing anything. */
-export async function planStart(options: StartOptions, env: NodeJS.ProcessEnv): Promise<StartPlan> {
+export async function planStart(options: ServerStartOptions, env: NodeJS.ProcessEnv): Promise<StartPlan> {
   const address = chooseAddress(options.listen, env['PORT']);
   const givenUrl = options.url === undefined ? undefined : parseUrl(options.url);
   if (options.operator !== undefined) parseOptionValue(KnownId, '--operator', options.operator);
@@ -104,7 +104,7 @@ function requireLastingKey({ databaseUrl, draftKeys, dataFolder }: Config): void
   );
 }
 
-async function requireAdoptable(config: Config, { adopt = false }: StartOptions): Promise<void> {
+async function requireAdoptable(config: Config, { adopt = false }: ServerStartOptions): Promise<void> {
   const { dataFolder } = config;
   if (!adopt && SIGNS_OF_USE.some((name) => existsSync(path.join(dataFolder, name)))) {
     throw usageError(`${dataFolder} has data from another Mandate installation, so nothing was started.`, {

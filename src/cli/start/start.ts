@@ -18,7 +18,7 @@ import { formatFields, printAnswer, printToStderr } from '../output.ts';
 import { exitWhenNpmEnds } from '../setup/end-with-npm.ts';
 import { startApproverPage } from '../setup/serve.ts';
 import { inviteFirstOperator } from './first-operator.ts';
-import { planStart, type StartOptions, type StartPlan } from './plan.ts';
+import { planStart, type ServerStartOptions, type StartPlan } from './plan.ts';
 import { prepareServerData } from './prepare-data.ts';
 
 const HELP = `
@@ -46,10 +46,10 @@ export function addStartCommand(program: Command): void {
     .option('--no-backup', "don't create a backup before an upgrade changes the data")
     .option('--json', 'print one JSON document when the server is ready: {url, localUrl, dataFolder, signIn?}')
     .addHelpText('after', HELP)
-    .action((options: StartOptions) => withStopSignal(printToStderr, (stop) => runServer(options, stop)));
+    .action((options: ServerStartOptions) => withStopSignal(printToStderr, (stop) => runServer(options, stop)));
 }
 
-async function runServer(options: StartOptions, stop: StopRequest): Promise<void> {
+async function runServer(options: ServerStartOptions, stop: StopRequest): Promise<void> {
   exitWhenNpmEnds();
   // An operator's shell may have these for other commands.
   removePersonalToken(process.env);

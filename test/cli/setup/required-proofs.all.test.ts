@@ -1,0 +1,43 @@
+import { expect, it, onTestFinished } from 'vitest';
+import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
+import { saveSharing } from '../../../src/dev/sharing.ts';
+import { withDev } from '../../support/dev-session.ts';
+import { until } from '../../support/until.ts';
+import { openCli } from '../support/mandate-cli.ts';
+
+const YES = { MANDATE_TRUST_NAMESPACE: 'yes' };
+
+it('keeps requiring proofs until "mandate dev" waives them, which the ledger records', async () => {
+  const cli = await openCli();
+  onTestFinished(async () => {
+    await cli.run(['dev', '--stop']);
+    await cli.remove();
+  });
+  const approve = await withDev(cli, { MANDATE_TRUST_NAMESPACE: 'no' }, async () => {
+    await cli.json(['people', 'add', 'gus']);
+    await cli.json(['run', cli.file('gate.yaml'), '--as', 'gus', '--detach']);
+    expect(await cli.json(['open'])).not.toHaveProperty('signIn');
+    const { requestId } = await until('the gate', async () => (await cli.json<{ requestId: string }[]>(['inbox']))[0]);
+    return ['approve', requestId, '--as', 'gus'];
+  });
+
+  expect(await cli.start(approve, YES).ended()).toMatchObject({ exitCode: 3 });
+  // Starts `mandate dev` in the background.
+  expect(await cli.json(['open'], YES)).not.toHaveProperty('signIn');
+  expect(await cli.run(approve)).toMatchObject({ exitCode: 3 });
+  await cli.run(['dev', '--stop']);
+
+  expect(await cli.json(['dev', '--detach'], YES)).toHaveProperty('signIn');
+  expect(await cli.json(approve)).toMatchObject({ status: 'approved' });
+  expect((await cli.run(['ledger', 'export'])).stdout.match(/proofs\.\w+/g)).toEqual(['proofs.waived']);
+});
+
+it('warns in doctor if a server without proofs is shared with colleagues', async () => {
+  const cli = await openCli();
+  onTestFinished(() => cli.remove());
+  saveSharing(cli.folder, { id: 'shared', host: '0.0.0.0', port: 8320 });
+
+  const trust = (await cli.json<Diagnosis[]>(['doctor'])).find(({ check }) => check === 'trust');
+
+  expect(trust).toMatchObject({ status: 'warn', todo: expect.stringContaining('mandate start') });
+});

@@ -1,0 +1,148 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
+import { createMandate } from '../../../src/client.ts';
+import { readConfig } from '../../../src/config/config.ts';
+import { findEnvironment } from '../../../src/dev/environment.ts';
+import { countPollers } from '../../../src/temporal/pollers.ts';
+import { until } from '../../support/until.ts';
+import { openCli, type Cli, type Running } from '../support/mandate-cli.ts';
+import { PUBLIC_URL } from './server-folder.ts';
+
+const START = ['start', '--url', PUBLIC_URL, '--operator', 'ada', '--listen', '127.0.0.1:0', '--json'];
+const KIND = `
+import { appendFileSync } from 'node:fs';
+import { defineKind } from 'mandate/kinds';
+import { z } from 'zod';
+export const kind = defineKind({
+  target: z.strictObject({ service: z.string() }),
+  payload: z.strictObject({}),
+  undo: 'no',
+  credentials: ['RESTART_LOG'],
+  summarize: ({ service }) => 'Restart ' + service,
+  execute: async ({ target, credentials }) => (appendFileSync(credentials.RESTART_LOG, target.service), { happened: {} }),
+});`;
+
+let cli: Cli;
+let server: Running;
+let localUrl: string;
+const tokens = { ada: '', ben: '' };
+const as = (person: keyof typeof tokens) => createMandate({ url: localUrl, token: tokens[person] });
+const start = () => cli.start(START, { RESTART_LOG: join(cli.folder, 'restarts') });
+
+async function waitUntilReady(running: Running): Promise<{ signIn?: string }> {
+  server = running;
+  await server.sees(/^Ready\./m);
+  const shown = JSON.parse(await until('its addresses', () => server.output.stdout || undefined));
+  ({ localUrl } = shown);
+  return shown;
+}
+
+async function signIn(link = ''): Promise<string> {
+  const body = new URLSearchParams({ token: link.replace(`${PUBLIC_URL}/sign-in#`, '') });
+  const welcome = await fetch(`${localUrl}/sign-in`, { method: 'POST', headers: { origin: PUBLIC_URL }, body });
+  return /name="token" value="([^"]*)"/.exec(await welcome.text())?.[1] ?? '';
+}
+
+const waitForRequest = () => until('the request', async () => (await as('ben').inbox())[0]);
+
+beforeAll(async () => {
+  cli = await openCli();
+  writeFileSync(join(cli.folder, 'restart.mjs'), KIND);
+  writeFileSync(join(cli.folder, 'mandate.yaml'), 'kinds: [{ name: restart, module: ./restart.mjs }]');
+  tokens.ada = await signIn((await waitUntilReady(start())).signIn);
+  const { link } = await cli.json<{ link: string }>(['people', 'invite', 'ben'], { MANDATE_TOKEN: tokens.ada });
+  tokens.ben = await signIn(link);
+});
+afterAll(async () => {
+  server.kill('SIGKILL');
+  await server.ended();
+  await cli.remove();
+});
+
+it('runs a gate, which needs a proof even from a shell on the server', async () => {
+  const approval = { title: 'Release?', approvers: [{ id: 'ben' }] };
+  const pipeline = { name: 'release', stages: [{ kind: 'gate' as const, name: 'ask', approval }] };
+  const { runId } = await as('ada').start({ pipeline, requester: 'ada' });
+  const { requestId } = await waitForRequest();
+
+  expect(await cli.run(['approve', requestId, '--as', 'ben'])).toMatchObject({ exitCode: 3 });
+  expect(await cli.json(['open'])).toEqual({ page: PUBLIC_URL });
+  await cli.json(['approve', requestId], { MANDATE_TOKEN: tokens.ben });
+
+  expect(await as('ada').result(runId)).toMatchObject({ status: 'completed' });
+});
+
+it('refuses a run with an agent stage at its start, however deep the stage is', async () => {
+  const agent = { kind: 'agent', name: 'work', agent: { command: ['true'] } };
+  const pipeline = { name: 'work', stages: [{ kind: 'condition', name: 'if', if: 'true', then: [agent] }] };
+
+  const starting = as('ada').start({ pipeline, requester: 'ada' } as never);
+
+  await expect(starting).rejects.toThrow("then[0]: this server can't run agent stages");
+});
+
+it('has no agents role, local hooks or Temporal UI, and remembers three days', async () => {
+  const temporal = (await findEnvironment(readConfig({ MANDATE_DATA: cli.folder }), {}))!;
+  onTestFinished(() => temporal.close());
+  const { connection, namespace, uiAddress } = temporal;
+
+  const { config } = await connection.workflowService.describeNamespace({ namespace });
+
+  expect(Number(config?.workflowExecutionRetentionTtl?.seconds)).toBe(3 * 86_400);
+  expect(await countPollers(connection, namespace, 'agents')).toBe(0);
+  expect(uiAddress).toBeUndefined();
+  expect(existsSync(join(cli.folder, 'judge', 'server.conf'))).toBe(false);
+});
+
+it('is found by health, status and doctor', async () => {
+  expect(await cli.json(['health'])).toMatchObject({ ready: true });
+  expect(await cli.json(['status'])).toMatchObject({ server: 'running', page: PUBLIC_URL, outages: [] });
+  expect((await cli.json<Diagnosis[]>(['doctor'])).filter(({ status }) => status !== 'ok')).toEqual([]);
+});
+
+it.each(['dev', 'dev --detach', 'dev --stop', 'init'])('refuses "mandate %s" in its folder', async (command) => {
+  const ended = await cli.run(command.split(' '));
+
+  expect(ended).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('belongs to "mandate start"') });
+});
+
+it('alerts the operators to a recovery', async () => {
+  await cli.json(['tokens', 'create', 'ada', '--recover']);
+
+  expect((await server.sees(/"class":"token_recovered".*/))[0]).toContain('"to":["ada"]');
+});
+
+it('hands a waiting action of a custom kind to a second server, which waits until the first is killed', async () => {
+  const action = { kind: 'restart', target: { service: 'shop' }, payload: {} };
+  const approval = { approvers: [{ id: 'ben' }] };
+  await as('ada').dispatch({ draftId: randomUUID(), action, agent: 'ops', run: 'night', requester: 'ada', approval });
+  const { requestId } = await waitForRequest();
+  const second = start();
+  await second.sees(/Waiting for the other Mandate process/);
+
+  server.kill('SIGKILL');
+  expect(await waitUntilReady(second)).not.toHaveProperty('signIn');
+  await cli.json(['approve', requestId], { MANDATE_TOKEN: tokens.ben });
+
+  const log = join(cli.folder, 'restarts');
+  expect(await until('the restart', () => existsSync(log) && (readFileSync(log, 'utf8') || undefined))).toBe('shop');
+});
+
+it('stops on SIGTERM, after which commands report an outage and start nothing', async () => {
+  server.kill('SIGTERM');
+  expect(await server.ended()).toMatchObject({ exitCode: 0 });
+
+  for (const args of [
+    ['status'],
+    ['doctor', '--all'],
+    ['approve', 'any', '--as', 'ben'],
+    ['run', cli.file('gate.yaml')],
+  ]) {
+    const { exitCode, stdout, stderr } = await cli.run(args);
+    expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining('mandate start')]);
+    expect(stdout + stderr).not.toContain('mandate dev');
+  }
+});
