@@ -1,6 +1,5 @@
-import { streamSSE } from 'hono/streaming';
 import type { Page, ServerOptions } from './routes.ts';
-import { SAY_EVERY_MS, STREAM_MS } from './streams.ts';
+import { SAY_EVERY_MS, STREAM_MS, streamEvents } from './streams.ts';
 
 // Open pages show a change within a second or two.
 const LOOK_EVERY_MS = 1_000;
@@ -21,7 +20,7 @@ export function addLedgerChangeStreamRoute(app: Page, { store }: Pick<ServerOpti
   };
 
   app.get('/events', (context) =>
-    streamSSE(context, async (stream) => {
+    streamEvents(context, async (stream) => {
       // The first look always counts as a change: the page was rendered before it connected.
       let last: number | undefined = -1;
       let saidAtMs = Date.now();

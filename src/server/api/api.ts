@@ -1,7 +1,6 @@
 import { Hono, type Context, type MiddlewareHandler } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { streamSSE } from 'hono/streaming';
 import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
 import { OPERATIONS, type ApiError, type Operation } from '../../contract/api.ts';
@@ -11,7 +10,7 @@ import type { AgentCallHandler } from '../agent-calls.ts';
 import { logToStderr } from '../log.ts';
 import { readStops } from '../agent-calls/laptops.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
-import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
+import { streamJsonLines, SAY_EVERY_MS, STREAM_MS, streamEvents } from '../streams.ts';
 import { createAgentHandlers, type AgentRequest } from './agent-handlers.ts';
 import { checkAgentKey, LapsedKey, RevokedKey, type KeyHolder } from './agent-key.ts';
 import { createApiHandlers, type ApiRequest } from './handlers.ts';
@@ -182,7 +181,7 @@ function streamEventsUntilTimeout(
   ending: AbortController,
   onFailure: (error: unknown) => void,
 ): Response {
-  return streamSSE(context, async (sse) => {
+  return streamEvents(context, async (sse) => {
     const end = setTimeout(() => ending.abort(), STREAM_MS);
     const alive = setInterval(() => void sse.write(': still here\n\n'), SAY_EVERY_MS);
     sse.onAbort(() => ending.abort());

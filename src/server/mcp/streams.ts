@@ -1,4 +1,5 @@
 import { getStatedVersion, RPC_CODES, type Packet } from '../../mcp/message.ts';
+import { STREAM_HEADERS } from '../streams.ts';
 
 // Until then, an answer can still choose its status. Clients and proxies give up a connection that stays silent.
 const KEEP_ALIVE_MS = 15_000;
@@ -67,7 +68,7 @@ export class ReplyStream {
       const headers = {
         'Content-Type': 'text/event-stream',
         'Cache-Control': 'no-cache, no-transform',
-        'X-Accel-Buffering': 'no',
+        ...STREAM_HEADERS,
       };
       this.respond(new Response(body, { headers }));
     }

@@ -1,6 +1,6 @@
-import { Readable } from 'node:stream';
 import type { Context } from 'hono';
 import type { JsonObject } from '../../contract/json.ts';
+import { streamFile } from '../streams.ts';
 
 /** Spreadsheets need the byte order mark for letters beyond ASCII. */
 export const CSV_START = '\uFEFF';
@@ -13,9 +13,8 @@ export function streamCsvFile(
   head: readonly string[],
   rows: AsyncIterable<readonly CsvCell[]>,
 ): Response {
-  context.header('Content-Type', 'text/csv; charset=utf-8');
   context.header('Content-Disposition', 'attachment');
-  return context.body(Readable.toWeb(Readable.from(toCsvParts(head, rows))) as ReadableStream);
+  return streamFile(context, 'text/csv; charset=utf-8', toCsvParts(head, rows));
 }
 
 /** Yields a CSV file line by line. */
