@@ -3,6 +3,13 @@ import { z } from 'zod';
 import type { SignInSettings } from '../../config/page.ts';
 import { EmailAddress, KnownId } from '../../contract/approval/principal.ts';
 import type { Identity } from '../../store/approval/identities.ts';
+import {
+  createClientAuthentication,
+  findRefusedPart,
+  getOtherMethod,
+  maySupportBothMethods,
+  type SecretMethod,
+} from './client-authentication.ts';
 import { readGroups } from './groups.ts';
 
 /** Data that only the browser that starts a sign-in has, so that no other browser can complete it. */
@@ -44,6 +51,14 @@ export function createPendingSignIn(next: string): PendingSignIn {
 // Short, because a person waits for the page.
 const TIMEOUT_SECONDS = 10;
 
+const EXPIRED = 'This sign-in has expired or was already used. Sign in again.';
+const CREDENTIALS = 'page.signIn.clientId and MANDATE_SIGN_IN_SECRET';
+
+type Tokens = Awaited<ReturnType<typeof openId.authorizationCodeGrant>>;
+type Redemption =
+  | { readonly refused?: undefined; readonly tokens: Tokens }
+  | { readonly refused: 'client' | 'code'; readonly cause: unknown };
+
 /**
  * Creates a provider that uses the authorization code flow with PKCE. Its configuration is loaded at the first sign-in.
  */
@@ -54,14 +69,16 @@ export function createSignInProvider(
 ): SignInProvider {
   const { issuer, clientId, scopes, name = new URL(issuer).host } = settings;
   const callback = `${pageUrl}/sign-in/callback`;
-  let found: openId.Configuration | undefined;
+  // Each method has its own configuration, so that simultaneous sign-ins can't change each other's method.
+  const found: Partial<Record<SecretMethod, openId.Configuration>> = {};
+  let preferred: SecretMethod = 'client_secret_basic';
 
-  const discoverProviderOnce = async (): Promise<openId.Configuration> => {
+  const discoverProviderOnce = async (method: SecretMethod): Promise<openId.Configuration> => {
     const url = new URL(issuer);
     // The settings allow HTTP only for a provider on this machine.
     // oxlint-disable-next-line typescript/no-deprecated
     const plain = url.protocol === 'http:' ? [openId.allowInsecureRequests] : [];
-    found ??= await openId.discovery(url, clientId, undefined, createClientAuthentication(secret), {
+    found[method] ??= await openId.discovery(url, clientId, undefined, createClientAuthentication(secret, method), {
       timeout: TIMEOUT_SECONDS,
       [openId.customFetch]: async (address, options) => {
         const { fetchWithProxySettings } = await import('../../lib/http/proxy.ts');
@@ -69,7 +86,38 @@ export function createSignInProvider(
       },
       execute: [openId.enableNonRepudiationChecks, ...plain],
     });
-    return found;
+    return found[method];
+  };
+
+  const redeemCode = async (method: SecretMethod, query: string, begun: PendingSignIn): Promise<Redemption> => {
+    const configuration = await discoverProviderOnce(method);
+    const checks = { pkceCodeVerifier: begun.verifier, expectedState: begun.state, expectedNonce: begun.nonce };
+    try {
+      return { tokens: await openId.authorizationCodeGrant(configuration, new URL(`${callback}${query}`), checks) };
+    } catch (cause) {
+      const refused = await findRefusedPart(cause);
+      if (refused === undefined) throw cause;
+      return { refused, cause };
+    }
+  };
+
+  /** Some providers offer both methods but accept only one, for example because they don't percent-decode the header. */
+  const redeemWithEitherMethod = async (query: string, begun: PendingSignIn): Promise<Tokens> => {
+    const method = preferred;
+    const first = await redeemCode(method, query, begun);
+    if (first.refused === undefined) return first.tokens;
+    if (first.refused === 'code') throw new SignInFault(EXPIRED, false, { cause: first.cause });
+
+    const server = (await discoverProviderOnce(method)).serverMetadata();
+    if (secret === undefined || !maySupportBothMethods(server)) throw createClientFault(name);
+    const second = await redeemCode(getOtherMethod(method), query, begun);
+    if (second.refused === 'client') throw createClientFault(name);
+    // Also if the first attempt has spent the code, so that the next sign-in works.
+    preferred = getOtherMethod(method);
+    if (second.refused === undefined) return second.tokens;
+    throw new SignInFault("The sign-in didn't finish. Sign in again.", false, {
+      detail: `${name} refused ${method} (invalid_client), so Mandate now uses ${preferred}. If that fails too, check ${CREDENTIALS}.`,
+    });
   };
 
   return {
@@ -77,7 +125,7 @@ export function createSignInProvider(
 
     async createSignInUrl({ state, nonce, verifier }) {
       try {
-        return openId.buildAuthorizationUrl(await discoverProviderOnce(), {
+        return openId.buildAuthorizationUrl(await discoverProviderOnce(preferred), {
           redirect_uri: callback,
           scope: [...new Set(['openid', ...scopes])].join(' '),
           code_challenge: await openId.calculatePKCECodeChallenge(verifier),
@@ -90,14 +138,10 @@ export function createSignInProvider(
       }
     },
 
-    async fetchIdentityAfterSignIn(query, { state, nonce, verifier }) {
+    async fetchIdentityAfterSignIn(query, begun) {
       try {
-        const configuration = await discoverProviderOnce();
-        const tokens = await openId.authorizationCodeGrant(configuration, new URL(`${callback}${query}`), {
-          pkceCodeVerifier: verifier,
-          expectedState: state,
-          expectedNonce: nonce,
-        });
+        const configuration = await discoverProviderOnce(preferred);
+        const tokens = await redeemWithEitherMethod(query, begun);
         const claims = tokens.claims();
         if (claims === undefined) throw new Error(`${name} sent no ID token. Add openid to page.signIn.scopes.`);
         // Many providers return e-mail addresses and groups only from this endpoint.
@@ -110,16 +154,6 @@ export function createSignInProvider(
         throw toSignInFault(error, name);
       }
     },
-  };
-}
-
-/** Sends the secret in a header, unless the provider supports only the request body. */
-function createClientAuthentication(secret: string | undefined): openId.ClientAuth {
-  if (secret === undefined) return openId.None();
-  const [basic, post] = [openId.ClientSecretBasic(secret), openId.ClientSecretPost(secret)];
-  return (server, ...others) => {
-    const { token_endpoint_auth_methods_supported: ways = ['client_secret_basic'] } = server;
-    return (ways.includes('client_secret_basic') ? basic : post)(server, ...others);
   };
 }
 
@@ -157,6 +191,12 @@ function isEmailVerified({
   return [verified, ofMicrosoft].some((claim) => ['true', '1'].includes(String(claim).toLowerCase()));
 }
 
+function createClientFault(providerName: string): SignInFault {
+  return new SignInFault(`Signing in with ${providerName} isn't set up correctly. Ask an operator for help.`, true, {
+    detail: `${providerName} refused Mandate's credentials (invalid_client). Check ${CREDENTIALS}.`,
+  });
+}
+
 function toSignInFault(error: unknown, providerName: string): SignInFault {
   if (error instanceof SignInFault) return error;
   if (error instanceof openId.AuthorizationResponseError) {
@@ -165,9 +205,8 @@ function toSignInFault(error: unknown, providerName: string): SignInFault {
     });
   }
   const isRefused =
-    (error instanceof openId.ResponseBodyError && error.error === 'invalid_grant') ||
-    (error instanceof openId.ClientError && /CLAIM|INVALID_RESPONSE|INVALID_REQUEST/.test(error.code ?? ''));
+    error instanceof openId.ClientError && /CLAIM|INVALID_RESPONSE|INVALID_REQUEST/.test(error.code ?? '');
   return isRefused
-    ? new SignInFault('This sign-in has expired or was already used. Sign in again.', false, { cause: error })
+    ? new SignInFault(EXPIRED, false, { cause: error })
     : new SignInFault(`${providerName} isn't responding properly. Try again in a few minutes.`, true, { cause: error });
 }

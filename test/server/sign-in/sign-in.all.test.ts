@@ -220,13 +220,15 @@ describeOnSqlite('signing in with a provider', (fresh) => {
     const away = await world.get('/sign-in/provider');
     const misconfigured = await end(wrong, 's-ana');
 
-    for (const answer of [away, misconfigured]) {
+    for (const [answer, text] of [
+      [away, 'responding properly'],
+      [misconfigured, 'MANDATE_SIGN_IN_SECRET'],
+    ] as const) {
       const page = await answer.text();
       expect(answer.status).toBe(503);
-      expect(page).toContain('responding properly');
+      expect(page).toContain(text);
       expect(page).toContain('Your personal token');
     }
-    // The log has more details than the page.
     expect(wrong.events).toMatchObject([{ why: expect.stringContaining('invalid_client') }]);
   });
 });
