@@ -37,8 +37,9 @@ export function createAccessTokenProvider({
     });
     const answer = (await response.json().catch(() => ({}))) as TokenAnswer;
     if (!response.ok || answer.access_token === undefined) {
+      const fix = answer.error === 'invalid_client' ? 'Check the client ID and secret' : 'Renew the refresh token';
       throw new Error(
-        `${new URL(tokenUrl).host} refused access to the mailbox (${answer.error ?? response.status}). Renew the refresh token in MANDATE_MAIL_OAUTH`,
+        `${new URL(tokenUrl).host} refused access to the mailbox (${answer.error ?? response.status}). ${fix} in MANDATE_MAIL_OAUTH`,
       );
     }
     latestRefreshToken = answer.refresh_token ?? latestRefreshToken;

@@ -3,6 +3,8 @@ import { createServer } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo, type Server as NetServer } from 'node:net';
 import { SMTPServer } from 'smtp-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { checkImapLogin, checkSmtpLogin } from '../../src/cli/setup/doctor-mail.ts';
+import type { MailSettings } from '../../src/config/mail.ts';
 import { createMailer } from '../../src/notifications/mailer.ts';
 import { testMailboxConnection } from '../../src/mailbox/mailbox.ts';
 
@@ -82,6 +84,54 @@ it('names the provider and the setting when the refresh token has expired', asyn
   await expect(testMailboxConnection({ url: 'imap://a@127.0.0.1:1/INBOX', oauth: oauth() })).rejects.toThrow(
     /refused access to the mailbox \(invalid_grant\)\. Renew the refresh token in MANDATE_MAIL_OAUTH/,
   );
+});
+
+const settings = (given: Partial<MailSettings>): MailSettings => ({
+  smtpUrl: undefined,
+  from: undefined,
+  imapUrl: undefined,
+  secret: 'secret',
+  authservId: 'mx.microsoft.com',
+  oauth: oauth(),
+  ...given,
+});
+
+it("warns in doctor about Microsoft's internal email and refresh tokens, and not with other providers", async () => {
+  const { server } = await startImapServer();
+  const imapUrl = `imap://a@127.0.0.1:${portOf(server)}/INBOX`;
+
+  const microsoft = await checkImapLogin(settings({ imapUrl }));
+  const google = await checkImapLogin(settings({ imapUrl, authservId: 'mx.google.com' }));
+  server.close();
+
+  expect(microsoft).toMatchObject({ status: 'warn', detail: expect.stringMatching(/own organization.*90 days/) });
+  expect(google.status).toBe('ok');
+});
+
+it("warns in doctor about Microsoft's refresh token for outgoing mail", async () => {
+  const server = new SMTPServer({
+    authMethods: ['XOAUTH2'],
+    allowInsecureAuth: true,
+    disabledCommands: ['STARTTLS'],
+    onAuth: ({ username }, _session, done) => done(null, { user: username }),
+  });
+  await listen(server.server);
+
+  const outcome = await checkSmtpLogin(
+    settings({ smtpUrl: `smtp://a@127.0.0.1:${portOf(server.server)}`, from: USER }),
+  );
+  server.close();
+
+  expect(outcome).toMatchObject({ status: 'warn', todo: expect.stringContaining('replace the refresh token') });
+});
+
+it('points to the client secret when the provider refuses the client', async () => {
+  answer = { status: 401, body: { error: 'invalid_client' } };
+
+  expect(await checkImapLogin(settings({ imapUrl: `imap://a@127.0.0.1:${portOf(provider)}/INBOX` }))).toMatchObject({
+    detail: expect.stringContaining('Check the client ID'),
+    todo: expect.stringContaining('MANDATE_MAIL_OAUTH'),
+  });
 });
 
 /** As much of an IMAP server as a login and an empty mailbox take. */

@@ -71,7 +71,7 @@ const MAIL_REFUSALS: Readonly<Record<Exclude<ReplyRefusal, 'forged' | 'automatic
   used_token: "you've already replied to that message, and its code only works once.",
   not_an_approver: 'your reply must come from the address that received the request, with no other senders.',
   unauthenticated:
-    "Mandate couldn't verify that the reply came from you. If it did, ask your email administrator to check DKIM and SPF. If it didn't, someone else used your address.",
+    "Mandate couldn't verify that the reply came from you, and replying again won't help. Microsoft 365 and Exchange don't sign email within an organization, so ask whoever runs Mandate whether its mailbox can move outside yours. With other providers, they should check DKIM and SPF. If you didn't reply, someone else used your address.",
   not_shown: "that message doesn't show the whole request, so a reply can only reject it.",
   no_decision: "the first line of your reply isn't a decision.",
 };

@@ -88,6 +88,11 @@ function coversDomain(authenticated: string, senderDomain: string): boolean {
 const UNNAMED_SERVER = 'mx.microsoft.com';
 const STARTS_WITH_RESULT = /^\s*(?:spf|dkim|dmarc|compauth)\s*=/i;
 
+/** Returns whether the trusted server is Microsoft 365, which doesn't sign or verify mail within an organization. */
+export function trustsExchangeOnline(trustedId: string): boolean {
+  return isTrustedServer(UNNAMED_SERVER, trustedId);
+}
+
 /** Returns whether a server is the trusted one. `*.example.org` trusts all servers of a provider. */
 function isTrustedServer(id: string, trustedId: string): boolean {
   const [theirs, ours] = [lowerCaseAsciiLetters(id), lowerCaseAsciiLetters(trustedId)];
@@ -105,7 +110,7 @@ function listAuthenticatedDomains(headers: readonly string[], trustedId: string)
     if (text === undefined) return [];
     const [server = '', ...results] = text.split(';');
     if (STARTS_WITH_RESULT.test(server)) {
-      if (!isTrustedServer(UNNAMED_SERVER, trustedId)) continue;
+      if (!trustsExchangeOnline(trustedId)) continue;
       return [server, ...results].flatMap((result) => findPassedDomain(result) ?? []);
     }
     const [, id = '', rest] = /^\s*"?([^\s"]*)"?([^]*)$/.exec(server) ?? [];
