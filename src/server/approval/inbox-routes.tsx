@@ -7,6 +7,7 @@ import type { ListedRequest } from '../../store/approval/request-table.ts';
 import { asText } from '../../values/own-value.ts';
 import { toAudience } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { listFirstSteps } from '../frame/first-steps.ts';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { readInboxPage } from '../inbox-pages.ts';
@@ -27,7 +28,8 @@ import { batchDecisionKey } from './similar-requests.ts';
 const ROWS_FOR_FILTERS = 500;
 
 /** Adds the inbox, where people can also decide several similar requests together. */
-export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOptions): void {
+export function addInboxRoutes(app: Page, options: ServerOptions): void {
+  const { store, mandate, limits } = options;
   app.get('/inbox', (context) => showInboxTab(context));
   app.get('/inbox/decided.csv', (context) => sendDecidedCsv(context, store));
 
@@ -128,9 +130,11 @@ export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOpti
     const blocking = unknowns > 0 ? await loadBlockingCalls(store, viewer.clock) : [];
     const runIds = [...rows.map(({ runId }) => runId), ...decided.map(({ state }) => state.question?.subject.run)];
     const hasDecided = (await store.requestPages.listClosedRows(1)).length > 0;
+    const isEmpty = isWholeList && viewer.counts.all + blocking.length === 0;
+    const firstSteps = isEmpty ? await listFirstSteps(viewer, options, { isInUse: hasDecided }) : [];
     return context.html(
       <InboxPage
-        {...{ viewer, selection, rows, decided, choices, hasDecided }}
+        {...{ viewer, selection, rows, decided, choices, firstSteps }}
         items={await loadItems(store, rows, viewer.clock)}
         calls={await showStoredCalls(
           decided.map(({ state }) => state),

@@ -2,7 +2,7 @@ import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { ShownCall } from '../../contract/call/shown-call.ts';
 import type { RunName } from '../../policy/display-names.ts';
 import type { ListedRequest } from '../../store/approval/request-table.ts';
-import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
+import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -16,6 +16,7 @@ import type { ShownItem } from './requests.tsx';
 
 export interface InboxProps {
   readonly viewer: Viewer;
+  readonly firstSteps: readonly CommandHint[];
   readonly selection: InboxSelection;
   readonly rows: readonly InboxRow[];
   readonly decided: readonly ListedRequest[];
@@ -25,8 +26,6 @@ export interface InboxProps {
   readonly blocking: readonly BlockedCall[];
   /** The number of further unknown outcomes to point to. */
   readonly otherUnknowns: number;
-  /** Whether any request was ever closed. */
-  readonly hasDecided: boolean;
   readonly hasDecidedTab: boolean;
   readonly alarms: Alarms;
   readonly runs: ReadonlyMap<string, RunName>;
@@ -148,7 +147,7 @@ const EMPTY = {
   decided: ['No decisions yet', 'Requests appear here once they are approved, rejected or expired.'],
 } as const;
 
-function NoRequests({ selection, hasDecided, viewer: { counts, isOperator } }: InboxProps): Html {
+function NoRequests({ selection, firstSteps, viewer: { counts } }: InboxProps): Html {
   const { tab, q: search = '', only, allowed: _allowed, ...filters } = selection;
   const isFiltered = Object.values(filters).some((value) => value !== undefined);
   if (search !== '' || only !== undefined || isFiltered) {
@@ -173,11 +172,7 @@ function NoRequests({ selection, hasDecided, viewer: { counts, isOperator } }: I
   }
   const [title, text] = EMPTY[tab];
   return (
-    <Empty
-      icon="inbox"
-      title={title}
-      commands={!isOperator || hasDecided || counts.all > 0 ? undefined : FIRST_COMMANDS}
-    >
+    <Empty icon="inbox" title={title} commands={firstSteps}>
       {text} {tab === 'mine' && counts.all > 0 && <a href="/inbox?tab=all">See other people’s requests</a>}
     </Empty>
   );

@@ -1,6 +1,7 @@
 import { loadAlarmsExceptGlobalStop } from '../approval/alarms.tsx';
 import { loadItems } from '../approval/requests.tsx';
 import type { Clock } from '../frame/clock.ts';
+import { listFirstSteps } from '../frame/first-steps.ts';
 import type { Readiness } from '../health.ts';
 import { listRunIds, listWaitingIds } from '../record/agents.tsx';
 import { parsePeriodQuery } from '../record/period.tsx';
@@ -46,6 +47,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       <OverviewPage
         {...{ viewer, problems, alarms, unused, waiting, items, runs, working, shown, activity, suggestions, news }}
         waitingCalls={waitingCalls}
+        firstSteps={activity === undefined ? await listFirstSteps(viewer, options) : []}
       />,
     );
   });

@@ -6,7 +6,7 @@ import type { RosterRow } from '../../store/agent/roster.ts';
 import { AlarmList, countAlarms, type Alarms } from '../approval/alarms.tsx';
 import type { ShownItem } from '../approval/requests.tsx';
 import { OpenRequestRow } from '../approval/row.tsx';
-import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
+import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { Frame, type Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
@@ -22,6 +22,7 @@ import { UnusedApprovalsAlarm, type ShownUnused } from './unused-approvals.tsx';
 
 interface OverviewProps {
   readonly viewer: Viewer;
+  readonly firstSteps: readonly CommandHint[];
   readonly problems: readonly ShownProblem[];
   readonly alarms: Alarms;
   readonly unused: ShownUnused;
@@ -46,13 +47,13 @@ export function OverviewPage(props: OverviewProps): Html {
         <Health {...props} />
         {props.news}
         {activity === undefined ? (
-          <Empty icon="chart" title="No activity yet" commands={viewer.isOperator ? FIRST_COMMANDS : undefined}>
-            {viewer.isOperator ? (
+          <Empty icon="chart" title="No activity yet" commands={props.firstSteps}>
+            Once agents start working, you can follow them here.
+            {viewer.isOperator && (
               <>
-                Start with one of these commands, or wrap your own agent’s tools in <code>govern(tool)</code>.
+                {' '}
+                To add your own agent, wrap its tools in <code>govern(tool)</code>.
               </>
-            ) : (
-              'Once agents start working, you can follow them here.'
             )}
           </Empty>
         ) : (

@@ -1,6 +1,7 @@
 import type { Context } from 'hono';
 import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
+import { listFirstSteps } from '../frame/first-steps.ts';
 import { INCOMPLETE, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
@@ -33,7 +34,11 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     const runs = await store.runs.readNames(listRunIds(rows));
     const waitingCalls = await showCallsById(listWaitingIds(rows), store, viewer.clock);
     return context.html(
-      <AgentsPage {...{ viewer, rows, runs, waitingCalls, hasLaptops, next }} hasSessions={sessions.length > 0} />,
+      <AgentsPage
+        {...{ viewer, rows, runs, waitingCalls, hasLaptops, next }}
+        hasSessions={sessions.length > 0}
+        firstSteps={rows.length === 0 ? await listFirstSteps(viewer, options) : []}
+      />,
     );
   });
 

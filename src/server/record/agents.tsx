@@ -7,7 +7,7 @@ import type { RosterRow } from '../../store/agent/roster.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { CallName } from '../frame/call-name.tsx';
 import type { Clock } from '../frame/clock.ts';
-import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
+import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -21,6 +21,7 @@ type RunNames = ReadonlyMap<string, RunName>;
 
 interface AgentsProps {
   readonly viewer: Viewer;
+  readonly firstSteps: readonly CommandHint[];
   readonly rows: readonly RosterRow[];
   readonly runs: RunNames;
   readonly waitingCalls: CallsById;
@@ -30,13 +31,14 @@ interface AgentsProps {
 }
 
 /** Lists the agents of all sorts with what they are doing. */
-export function AgentsPage({ viewer, rows, runs, waitingCalls, hasSessions, hasLaptops, next }: AgentsProps): Html {
+export function AgentsPage(props: AgentsProps): Html {
+  const { viewer, firstSteps, rows, runs, waitingCalls, hasSessions, hasLaptops, next } = props;
   return (
     <Frame title="Agents" place="Agents" viewer={viewer}>
       {(hasSessions || hasLaptops) && <AgentTabs current="/agents" hasLaptops={hasLaptops} />}
       <div data-live="agents">
         {rows.length === 0 ? (
-          <Empty icon="agent" title="No agents yet" commands={viewer.isOperator ? FIRST_COMMANDS : undefined}>
+          <Empty icon="agent" title="No agents yet" commands={firstSteps}>
             Agents appear here once they start working.
             {viewer.isOperator && (
               <>

@@ -3,6 +3,7 @@ import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { SessionStage } from '../../store/agent/timeline.ts';
 import { asText } from '../../values/own-value.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
+import { listFirstSteps, START_TASK } from '../frame/first-steps.ts';
 import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { readTimelineEvents } from '../record/timeline-event.ts';
@@ -22,7 +23,11 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
     const sessions = await store.timelines.addNames(await store.agentSessions.list({ limit: PAGE, after }));
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
     const next = last && `/sessions?${new URLSearchParams({ after: createCursor(last, SESSIONS_ORDER) }).toString()}`;
-    const shown = { viewer: context.get('viewer'), sessions, next, hasLaptops: await store.laptops.hasAny() };
+    const viewer = context.get('viewer');
+    const steps = sessions.length === 0 ? await listFirstSteps(viewer, options) : [];
+    // A task creates a run, which wouldn't appear in this list.
+    const firstSteps = steps.filter((step) => step !== START_TASK);
+    const shown = { viewer, firstSteps, sessions, next, hasLaptops: await store.laptops.hasAny() };
     return context.html(<CodingAgentSessionListPage {...shown} />);
   });
 

@@ -3,7 +3,7 @@ import { getSessionState } from '../../policy/agent/session-state.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { ShownSession } from '../../store/agent/timeline.ts';
 import type { Clock } from '../frame/clock.ts';
-import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
+import { Empty, type CommandHint } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -14,23 +14,20 @@ import { findSessionPlace, titleSession } from './session-name.ts';
 
 interface SessionsProps {
   readonly viewer: Viewer;
+  readonly firstSteps: readonly CommandHint[];
   readonly sessions: readonly ShownSession[];
   readonly hasLaptops: boolean;
   readonly next: string | undefined;
 }
 
 /** Lists the sessions of all agents, the newest first. */
-export function CodingAgentSessionListPage({ viewer, sessions, hasLaptops, next }: SessionsProps): Html {
+export function CodingAgentSessionListPage({ viewer, firstSteps, sessions, hasLaptops, next }: SessionsProps): Html {
   return (
     <Frame title="Sessions" place="Agents" viewer={viewer} top={<h1>Agents</h1>}>
       <AgentTabs current="/sessions" hasLaptops={hasLaptops} />
       <div data-live="sessions">
         {sessions.length === 0 ? (
-          <Empty
-            icon="agent"
-            title="No sessions yet"
-            commands={viewer.isOperator ? FIRST_COMMANDS.slice(1) : undefined}
-          >
+          <Empty icon="agent" title="No sessions yet" commands={firstSteps}>
             A session appears here as soon as an agent makes its first call.
           </Empty>
         ) : (

@@ -94,9 +94,9 @@ describeOnSqlite('the page', (fresh) => {
     await world.ask({ approvers: [{ id: 'ben' }] });
     const used = await read('/inbox');
 
-    expect(empty).toContain('<code>mandate init</code>');
+    expect(empty).toContain('<code>mandate keys create NAME</code>');
     expect(empty).not.toMatch(/tab=(all|decided)/);
-    expect(used).not.toContain('mandate init');
+    expect(used).not.toContain('mandate keys create NAME');
     expect(used).toContain('tab=all');
   });
 

@@ -64,7 +64,7 @@ describeOnEachDatabase('the overview', (fresh) => {
   it('says what to type before an agent has worked', async () => {
     const { read } = await openOverview(await openFresh(fresh));
 
-    expect(await read()).toMatch(/govern\(tool\).*mandate do.*mandate init.*mandate mcp wrap/);
+    expect(await read()).toMatch(/govern\(tool\).*mandate keys create/);
   });
 
   it("sums calls, decisions, cost and runs by the viewer's days", async () => {

@@ -53,7 +53,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
 
   it('lists all sorts with their work and recent results, the busy ones first', async () => {
     const { store, read } = await open();
-    expect(await read('/agents')).toContain('mandate init');
+    expect(await read('/agents')).toContain('mandate keys create NAME');
 
     await allow(store, 'claude/old', '/srv/blog', ago(8 * 24 * 60), 500);
     await allow(store, 'claude/new', '/srv/shop', ago(2), 40);

@@ -1,0 +1,57 @@
+import type { Principal } from '../../contract/approval/principal.ts';
+import type { Store } from '../../store/open.ts';
+import type { ServerOptions } from '../routes.ts';
+import type { CommandHint } from './empty.tsx';
+import type { Viewer } from './frame.tsx';
+
+export const START_TASK: CommandHint = ['mandate do "Fix the failing test"', 'Give a coding agent a task'];
+
+const LOCAL_AGENTS: readonly CommandHint[] = [
+  START_TASK,
+  ['mandate init', 'Govern the coding agent that you work with'],
+  ['mandate mcp wrap', 'Govern your MCP servers'],
+];
+const CREATE_KEY = 'mandate keys create NAME';
+const INVITE = 'mandate people invite NAME';
+
+/** Returns the setup commands that an operator still needs. `isInUse` leaves out those that only help to get started. */
+export async function listFirstSteps(
+  viewer: Viewer,
+  { store, agentCalls }: Pick<ServerOptions, 'store' | 'agentCalls'>,
+  { isInUse = false }: { readonly isInUse?: boolean } = {},
+): Promise<CommandHint[]> {
+  const isOwnMachine = agentCalls?.user !== undefined;
+  // On their own machine, many people never need a key or a colleague.
+  if (!viewer.isOperator || (isOwnMachine && isInUse)) return [];
+  const active = (await store.principals.list()).filter(({ disabledAt }) => disabledAt === null);
+  const isAlone = !active.some(({ id, kind }) => kind === 'person' && id !== viewer.person);
+  const hasKey = await hasValidKey(active, store);
+
+  if (isOwnMachine) {
+    // A key follows the rules file of its folder here, and `mandate apply` would override that file.
+    const steps = [...LOCAL_AGENTS];
+    if (!hasKey) steps.push([CREATE_KEY, 'Connect an agent with its own key']);
+    if (isAlone) steps.push([INVITE, 'Invite a colleague, once they can reach this machine']);
+    return steps;
+  }
+
+  const steps: CommandHint[] = [];
+  if (!hasKey && !isInUse) steps.push([CREATE_KEY, 'To connect an agent, run on the server:']);
+  const needsRules = (hasKey || !isInUse) && !(await hasRules(store));
+  if (needsRules) steps.push(['mandate apply mandate.rules.yaml', 'To give agents their rules, run on the server:']);
+  if (isAlone) steps.push([INVITE, 'To invite a colleague, run on the server:']);
+  return steps;
+}
+
+async function hasValidKey(principals: readonly Principal[], { tokens }: Store): Promise<boolean> {
+  const now = new Date().toISOString();
+  for (const { id } of principals.filter(({ kind }) => kind === 'agent')) {
+    const keys = await tokens.list({ principal: id });
+    if (keys.some(({ revokedAt, expiresAt }) => revokedAt === null && expiresAt > now)) return true;
+  }
+  return false;
+}
+
+async function hasRules({ rules }: Store): Promise<boolean> {
+  return (await rules.listSources()).some(({ file }) => file !== null);
+}
