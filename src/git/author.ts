@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { abortAfter } from '../lib/abort-after.ts';
 import { quoteForShell } from '../values/plain-text.ts';
 import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions, type Setting } from './git.ts';
 import { withGitFolder } from './repository.ts';
@@ -100,7 +101,7 @@ export async function writeCommit(
   const call = { ...own, variables: { ...own.variables, ...identity }, input: `${message}\n` };
   if (signing === undefined) return git(args, call);
 
-  const timeout = AbortSignal.timeout(SIGN_SECONDS * 1_000);
+  const timeout = abortAfter(SIGN_SECONDS * 1_000);
   const signal = own.signal === undefined ? timeout : AbortSignal.any([own.signal, timeout]);
   const { ok, stdout, said } = await tryGit([...args, '--gpg-sign'], { ...call, signal, config: signing }).catch(
     (error: unknown) => {

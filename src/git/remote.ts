@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { getHomeFolder } from '../files/home.ts';
+import { abortAfter } from '../lib/abort-after.ts';
 import { parseRemoteAddress, removeCredentials } from './address.ts';
 import {
   askGit,
@@ -107,7 +108,7 @@ function outsideCheckouts(options: GitOptions): GitCall {
 
 /** Asks a remote for its default branch and for the branches that match a pattern. */
 export async function listBranches(remote: string, pattern: string, options: GitOptions): Promise<Branches> {
-  const timeout = AbortSignal.timeout(ANSWER_SECONDS * 1_000);
+  const timeout = abortAfter(ANSWER_SECONDS * 1_000);
   const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
   const args = ['ls-remote', '--symref', '--', remote, 'HEAD', `refs/heads/${pattern}`];
   const { ok, stdout, said } = await tryGit(args, outsideCheckouts({ ...options, signal })).catch((error: unknown) => {

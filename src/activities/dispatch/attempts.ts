@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { retryDelayMs } from '../../contract/retry.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ExecutionFailure, ExecutionResult } from '../../kinds/define-kind.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { BEGIN_WITHIN_MS, type ActivityLink } from './activity-link.ts';
 import { createAttemptEntry, type AttemptEntry } from './attempt-log.ts';
@@ -58,7 +59,7 @@ async function runAttempt(
   entry: AttemptEntry,
   deps: ExecutorDeps,
 ): Promise<ExecutionResult> {
-  const signal = AbortSignal.timeout(Math.max(dueMs - Date.now(), 0));
+  const signal = abortAfter(Math.max(dueMs - Date.now(), 0));
   const result = await action.execute({ ...deps, draft, signal }).catch(async (error: unknown) => {
     if (number > 1) await entry.saveEnd('unknown', errorMessage(error));
     throw error;

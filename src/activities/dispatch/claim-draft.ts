@@ -7,6 +7,7 @@ import type { Deferral } from '../../contract/dispatch/dispatch.ts';
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
 import type { LimitAnswer } from '../../contract/dispatch/limits.ts';
 import { createFailure } from '../../failures.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { currentAction, currentDigest, type DraftState } from '../../policy/dispatch/draft-state.ts';
@@ -83,7 +84,7 @@ export async function claimDraft(
         asked: question?.approval.terms ?? 'none',
         mandate: draft.mandate,
       };
-      const judged = await judgeDraft(approved, deps, AbortSignal.timeout(JUDGE_MS));
+      const judged = await judgeDraft(approved, deps, abortAfter(JUDGE_MS));
       if (!judged.ok) return await recordRefusal(existing, judged.refusal, call, deps);
       const replaced = draft.request.stage === undefined ? undefined : await checkReplacement(id, deps);
       if (replaced !== undefined) return await recordRefusal(existing, replaced, call, deps);

@@ -1,5 +1,6 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { SignedDraft } from '../../contract/dispatch/draft.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import { draftIdentity, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
@@ -23,7 +24,7 @@ export async function lookUpHeldDraft(
   deps: ExecutorDeps,
 ): Promise<RequestProgress | undefined> {
   if (draft.restoredFrom === undefined || draft.waits >= MAX_LOOKS) return undefined;
-  const found = await lookUpAtProvider(signed, deps, AbortSignal.timeout(LOOK_WITHIN_MS));
+  const found = await lookUpAtProvider(signed, deps, abortAfter(LOOK_WITHIN_MS));
   if (!('happened' in found)) return undefined;
   return (await recordOutcome(draftIdentity(draft), found, { kind: 'witness' }, call, deps)).nextStep;
 }

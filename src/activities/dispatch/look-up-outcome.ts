@@ -1,5 +1,6 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { ActionError } from '../../contract/dispatch/error-cause.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import type { CallState } from '../../policy/call/call-state.ts';
 import { toActionError } from '../../policy/dispatch/action-error.ts';
 import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
@@ -32,7 +33,7 @@ export async function lookUpOutcome(
   if (draft?.status === 'approved') return deferExecution(existing, error, call, deps);
   if (draft?.status !== 'executing' && draft?.status !== 'needs_reconciliation')
     return getNextRequestStep(existing, call);
-  const within = draft.status === 'executing' ? AbortSignal.any([signal, AbortSignal.timeout(FIRST_LOOK_MS)]) : signal;
+  const within = draft.status === 'executing' ? AbortSignal.any([signal, abortAfter(FIRST_LOOK_MS)]) : signal;
   const signed = (await deps.store.claims.get(id))?.signed;
   const found: LookUpResult =
     signed === undefined

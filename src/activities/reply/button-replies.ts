@@ -1,4 +1,5 @@
 import { AnswerInput, type ChannelReply } from '../../contract/answer.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import { decisionReplyText } from '../../policy/notification/answer-text.ts';
 import type { Store } from '../../store/open.ts';
 import { usesLinkedAddresses, type Channel } from '../../notifications/channel.ts';
@@ -34,7 +35,7 @@ export function createButtonReplies(channels: Channels, store: Store): ReplySour
     },
 
     async send({ via, to, text, thread }: ChannelReply) {
-      await requireChannel(via, channels).reply?.(to, text, thread[0], AbortSignal.timeout(SENT_WITHIN_MS));
+      await requireChannel(via, channels).reply?.(to, text, thread[0], abortAfter(SENT_WITHIN_MS));
     },
   };
 }

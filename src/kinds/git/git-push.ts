@@ -3,6 +3,7 @@ import { PushPayload, PushTarget } from '../../contract/agent/delivery.ts';
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
 import { quoteBranch, quoteForShell } from '../../values/plain-text.ts';
@@ -98,7 +99,7 @@ function describeCommit({ hooks }: Change): Note[] {
 
 /** Returns the remote's branches, or undefined if it is slow. Throws if it is unreachable, so that an approved push waits. */
 async function glanceAtRemote(context: PushContext, remote: string): Promise<Branches | undefined> {
-  const timeout = AbortSignal.timeout(LOOK_MS);
+  const timeout = abortAfter(LOOK_MS);
   try {
     const access = await findAccess({ ...context, signal: AbortSignal.any([context.signal, timeout]) }, remote);
     return await listBranches(remote, '*', access);

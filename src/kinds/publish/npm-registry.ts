@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { JsonObject } from '../../contract/json.ts';
 import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import type { ExecutionResult } from '../define-kind.ts';
 import { createProviderApi, type ProviderApi } from '../../lib/http/api.ts';
@@ -155,7 +156,7 @@ async function findStagedVersion(
   signal: AbortSignal,
 ): Promise<Exclude<LookupResult, { readonly absent: string }> | undefined> {
   const { name, version, bytes, hasBegun = false } = sought;
-  const within = AbortSignal.any([signal, AbortSignal.timeout(LOOK_MS)]);
+  const within = AbortSignal.any([signal, abortAfter(LOOK_MS)]);
   const path = `/-/stage?package=${encodeURIComponent(name)}&page=0&perPage=100`;
   const answer = await api.request(path, { signal: within }).catch(() => undefined);
   const { data } = StagedVersions.safeParse(answer?.data);
@@ -190,7 +191,7 @@ async function fetchPackageMetadata(
   const createRegistryError = (why: string, cause?: unknown): Error =>
     new Error(`Cannot look up ${name} in ${label}: ${why}. Check the registry and its token.`, { cause });
   // The parameter `write` bypasses caches.
-  const within = AbortSignal.any([signal, AbortSignal.timeout(LOOK_MS)]);
+  const within = AbortSignal.any([signal, abortAfter(LOOK_MS)]);
   const { status, data, said } = await api
     .request(`${toPackageUrlPath(name)}?write=true`, { signal: within })
     .catch((error) => {

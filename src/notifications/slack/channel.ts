@@ -1,5 +1,6 @@
 import { isDecisionNeeded, SLACK_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage, truncate } from '../../contract/text.ts';
+import { abortAfter } from '../../lib/abort-after.ts';
 import type { Channel, Message } from '../channel.ts';
 import { reconnectUntilAborted } from '../reconnect.ts';
 import {
@@ -97,7 +98,7 @@ export function createSlackChannel(setting: SlackSetting): Channel {
         signal,
         async readAnswers(onWell) {
           const { readSocketUntilClosed } = await import('./socket.ts');
-          const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWERED_WITHIN_MS)]);
+          const within = AbortSignal.any([signal, abortAfter(ANSWERED_WITHIN_MS)]);
           const { url: socketUrl = '' } = await openConnection('apps.connections.open', {}, within);
           const onInteraction = (payload: unknown): Promise<void> => handleInteraction(payload, { call, onAnswer });
           const onHello = (connections: number): void => {
@@ -119,7 +120,7 @@ function describeSharedApp(connections: number): string {
 export async function findSlackAccount({ url, botToken }: SlackSetting, email: string): Promise<string | undefined> {
   try {
     const call = createSlackApi(url, botToken);
-    const { user } = await call('users.lookupByEmail', { email }, AbortSignal.timeout(ANSWERED_WITHIN_MS));
+    const { user } = await call('users.lookupByEmail', { email }, abortAfter(ANSWERED_WITHIN_MS));
     return (user as { readonly id?: string } | undefined)?.id;
   } catch (error) {
     if (error instanceof SlackRefusal && error.code === 'users_not_found') return undefined;
@@ -129,7 +130,7 @@ export async function findSlackAccount({ url, botToken }: SlackSetting, email: s
 
 /** Returns the name of the workspace. Throws if Slack refuses the token. */
 export async function findSlackWorkspaceName({ url, botToken }: SlackSetting): Promise<string> {
-  const { team = '' } = await createSlackApi(url, botToken)('auth.test', {}, AbortSignal.timeout(ANSWERED_WITHIN_MS));
+  const { team = '' } = await createSlackApi(url, botToken)('auth.test', {}, abortAfter(ANSWERED_WITHIN_MS));
   return team;
 }
 
