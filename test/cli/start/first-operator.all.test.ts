@@ -46,7 +46,7 @@ it('adds and invites nobody once any operator has had a token, even a deactivate
   await addExpiredToken('olga');
   expect(await invite('olga')).toBeUndefined();
 
-  await store.principals.disable('olga', BY);
+  await store.principals.update('olga', { active: false }, BY);
 
   expect(await invite('ada')).toBeUndefined();
   expect(await store.principals.get('ada')).toBeUndefined();
@@ -66,7 +66,7 @@ it('only invites an active operator, and says why not', async () => {
   const { store, add, invite, printed } = await prepare('operators: [{ id: olga }, { id: bot }]');
   await add('bot', { kind: 'agent' });
   await add('olga');
-  await store.principals.disable('olga', BY);
+  await store.principals.update('olga', { active: false }, BY);
 
   for (const id of ['ada', 'bot', 'olga', undefined]) expect(await invite(id)).toBeUndefined();
 

@@ -15,7 +15,7 @@ const START = ['start', '--url', PUBLIC_URL, '--operator', 'ada', '--listen', '1
 const KIND = `
 import { appendFileSync } from 'node:fs';
 import { defineKind } from 'mandate/kinds';
-import { z } from 'zod';
+import { z } from ${JSON.stringify(new URL('../../../node_modules/zod/index.js', import.meta.url))};
 export const kind = defineKind({
   target: z.strictObject({ service: z.string() }),
   payload: z.strictObject({}),
@@ -76,7 +76,7 @@ it('runs a gate, which needs a proof even from a shell on the server', async () 
 });
 
 it('refuses a run with an agent stage at its start, however deep the stage is', async () => {
-  const agent = { kind: 'agent', name: 'work', agent: { command: ['true'] } };
+  const agent = { kind: 'agent', name: 'work', agent: { id: 'bot', objective: 'Work', command: ['true'] } };
   const pipeline = { name: 'work', stages: [{ kind: 'condition', name: 'if', if: 'true', then: [agent] }] };
 
   const starting = as('ada').start({ pipeline, requester: 'ada' } as never);

@@ -23,6 +23,17 @@ function valuesSeenElsewhere(file: string): unknown {
   return JSON.parse(execFileSync(process.execPath, ['-e', script], { encoding: 'utf8' }));
 }
 
+it('waits for the disk at each commit, on macOS too', async () => {
+  const folder = await mkdtemp(path.join(tmpdir(), 'mandate-sqlite-'));
+  const { kysely } = await openSqlite(path.join(folder, 'mandate.db'));
+
+  const { rows } = await sql`select * from pragma_synchronous, pragma_fullfsync`.execute(kysely);
+  await kysely.destroy();
+  await rm(folder, { recursive: true });
+
+  expect(rows).toEqual([{ synchronous: 2, fullfsync: 1 }]);
+});
+
 it('other processes see commits, also after opening the file twice', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'mandate-sqlite-'));
   const file = path.join(folder, 'mandate.db');
