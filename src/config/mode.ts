@@ -4,8 +4,8 @@ import type { ServerFile } from './server-file.ts';
 /** Everything that differs between a data folder of `mandate start` and any other. */
 export interface Mode {
   readonly startCommand: string;
-  /** For a person who wants to keep using their terminal. */
-  readonly backgroundCommand: string;
+  /** What to run if the SQLite database is missing. */
+  readonly createCommand: string;
   readonly stopAdvice: string;
   /** Whether a command may start Mandate when it needs it. Otherwise, a stopped server is an outage. */
   readonly startsOnDemand: boolean;
@@ -36,7 +36,7 @@ interface GivenSettings {
 
 const DEFAULT_MODE: Mode = {
   startCommand: 'mandate dev',
-  backgroundCommand: 'mandate dev --detach',
+  createCommand: 'mandate dev',
   stopAdvice: 'Stop all of its processes first; if they run on this machine, with: mandate dev --stop',
   startsOnDemand: true,
   hostsAgents: true,
@@ -51,7 +51,7 @@ export function decideMode(dataFolder: string, server: ServerFile | undefined, g
   requireServerSettings(dataFolder, server, given);
   return {
     startCommand: 'mandate start',
-    backgroundCommand: 'mandate start',
+    createCommand: server.database === undefined ? 'mandate start' : 'mandate restore BACKUP',
     stopAdvice: 'Stop the server where you started it: with Ctrl-C, "systemctl stop" or "docker stop".',
     startsOnDemand: false,
     hostsAgents: false,

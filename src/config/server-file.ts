@@ -12,6 +12,8 @@ const ServerFile = z.object({
   configFile: z.string().optional(),
   /** Missing until the database has been created. */
   database: z.enum(['sqlite', 'postgresql']).optional(),
+  /** The hash of the ledger's first entry, which identifies the database. */
+  ledgerId: z.string().optional(),
   /** Missing until the workers have started once. */
   temporal: z.enum(['embedded', 'external']).optional(),
   /** The version that last ran on `temporal.db`. */
@@ -23,11 +25,11 @@ const ServerFile = z.object({
 });
 export type ServerFile = Readonly<z.infer<typeof ServerFile>>;
 
-const FILE_NAME = 'server.json';
+export const SERVER_FILE_NAME = 'server.json';
 
 /** Returns undefined if the folder doesn't belong to `mandate start`. */
 export function readServerFile(dataFolder: string): ServerFile | undefined {
-  const file = path.join(dataFolder, FILE_NAME);
+  const file = path.join(dataFolder, SERVER_FILE_NAME);
   if (!existsSync(file)) return undefined;
   const { data } = ServerFile.safeParse(tryParseJson(readFileSync(file, 'utf8').trim()));
   if (data !== undefined) return data;
@@ -37,7 +39,7 @@ export function readServerFile(dataFolder: string): ServerFile | undefined {
 }
 
 export function saveServerFile(dataFolder: string, server: ServerFile): void {
-  replaceFile(path.join(dataFolder, FILE_NAME), `${JSON.stringify(server, undefined, 2)}\n`, { flush: true });
+  replaceFile(path.join(dataFolder, SERVER_FILE_NAME), `${JSON.stringify(server, undefined, 2)}\n`, { flush: true });
 }
 
 /** Does nothing if the folder doesn't belong to `mandate start`. */

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { removePersonalToken, type Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
+import { setProofsRequired } from '../config/required-proofs.ts';
 import { readServerFile } from '../config/server-file.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
@@ -64,9 +65,11 @@ async function findOrStart(options: EnvironmentOptions): Promise<TemporalEnviron
     if (found !== undefined || lock === undefined) return found;
     if (readServerFile(config.dataFolder) !== undefined)
       throw new NoServer(`"mandate start" has taken over ${config.dataFolder} in the meantime.`);
+    if (config.trustNamespace === false) setProofsRequired(config.dataFolder, true);
+    else if (config.trustNamespace && options.mayWaiveProofs) setProofsRequired(config.dataFolder, false);
     started = await startEmbedded(options, await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress }));
     const environment = started;
-    onProgress(describeProofs(config, environment.isTrusted));
+    onProgress(describeProofs(env, environment.isTrusted));
     return { ...environment, close: () => environment.close().finally(() => lock.release()) };
   } finally {
     if (started === undefined) lock?.release();
@@ -134,13 +137,13 @@ export async function startEmbedded(options: EnvironmentOptions, binary: Tempora
   }
 }
 
-function describeProofs({ trustNamespace }: Config, isTrusted: boolean): string {
+function describeProofs(env: NodeJS.ProcessEnv, isTrusted: boolean): string {
   if (isTrusted)
     return 'Decisions on this server need no proof of identity, so every program on this machine can decide under any name. To require proofs, set MANDATE_TRUST_NAMESPACE=no.';
   const needed = 'Decisions on this server need a proof of identity, such as a personal token';
-  return trustNamespace === false
+  return env['MANDATE_TRUST_NAMESPACE'] === 'no'
     ? `${needed}, because MANDATE_TRUST_NAMESPACE=no is set. Create a token with: mandate tokens create PERSON`
-    : `${needed}, because they did at its last start. To stop requiring proofs, restart it with: MANDATE_TRUST_NAMESPACE=yes mandate dev`;
+    : `${needed}, because they have before. To stop requiring proofs, restart it with: MANDATE_TRUST_NAMESPACE=yes mandate dev`;
 }
 
 /** Uses a new connection, because the workers' connection retries a failed call for a long time. */

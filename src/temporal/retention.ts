@@ -5,9 +5,7 @@ export async function raiseRetention({ workflowService }: Services, namespace: s
   const { config } = await workflowService.describeNamespace({ namespace });
   const seconds = days * 86_400;
   if (Number(config?.workflowExecutionRetentionTtl?.seconds ?? 0) >= seconds) return;
-  const { msToTs } = await import('@temporalio/common');
-  await workflowService.updateNamespace({
-    namespace,
-    config: { workflowExecutionRetentionTtl: msToTs(seconds * 1_000) },
-  });
+  // The type asks for a Long, but the encoder accepts a number.
+  const workflowExecutionRetentionTtl = { seconds: seconds as never };
+  await workflowService.updateNamespace({ namespace, config: { workflowExecutionRetentionTtl } });
 }

@@ -55,6 +55,15 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
   for (const name of removePersonalToken(process.env))
     say(`${name}: ignored, because workers use no personal token. Remove ${name} from the environment of this worker.`);
   const config = readConfig(process.env);
+  if (process.env['MANDATE_TRUST_NAMESPACE'] === 'yes' && config.trustNamespace === false) {
+    throw new NotReady(
+      `The data folder ${config.dataFolder} requires proofs. To waive them, first run: MANDATE_TRUST_NAMESPACE=yes mandate dev`,
+    );
+  }
+  if (roles.includes('agents') && !config.mode.hostsAgents && config.agentUser === undefined)
+    say(
+      `Warning: agents without a sandbox can read the server's keys in ${config.dataFolder}. Set MANDATE_AGENT_USER.`,
+    );
   warnAboutTraces(config, say);
   warnAboutLimits(config, say);
   await withWorkers({ config, roles, host, say, makeDraftKey: false }, (workers) =>

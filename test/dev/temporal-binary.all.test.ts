@@ -26,10 +26,11 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-function resolveHere(env: NodeJS.ProcessEnv = {}): Promise<TemporalBinary> {
+function resolveHere(env: NodeJS.ProcessEnv = {}, ignoresPath = false): Promise<TemporalBinary> {
   return ensureTemporal({
     env: { PATH: bin, HTTPS_PROXY: noRoute, HOME: folder, ...env },
     cacheFolder,
+    ignoresPath,
     onProgress: (line) => progress.push(line),
   });
 }
@@ -83,6 +84,13 @@ test('the program on the PATH comes before fetching one', async () => {
   const binary = await resolveHere();
 
   expect(binary).toEqual({ path: 'temporal', source: 'PATH' });
+});
+
+test("a team's server fetches the pinned program although the PATH has another", async () => {
+  await fakeTemporal(bin);
+  await fakeGo(bin);
+
+  expect(await resolveHere({}, true)).toMatchObject({ source: 'build' });
 });
 
 test('a program that a distribution built without its version is judged by its server', async () => {

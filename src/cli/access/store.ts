@@ -87,7 +87,7 @@ export function findMissingStorePath(config: Config): string | undefined {
 }
 
 export function getStoreCreationCommand({ mode }: Config, env: NodeJS.ProcessEnv): string {
-  return isTemporalConfigured(env) ? 'mandate migrate' : mode.startCommand;
+  return isTemporalConfigured(env) ? 'mandate migrate' : mode.createCommand;
 }
 
 async function withOpenStore<T>(

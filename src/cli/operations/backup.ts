@@ -1,6 +1,7 @@
 import path from 'node:path';
 import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
+import { getDefaultFileSettings } from '../../config/file.ts';
 import { readServerFile } from '../../config/server-file.ts';
 import { expandHome } from '../../files/home.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
@@ -91,7 +92,8 @@ export function addRestoreCommand(program: Command): void {
 }
 
 function readLocalConfig(): Config {
-  const config = readConfig(process.env);
+  // A typo in the configuration file must not stop the nightly backup, which needs none of it.
+  const config = readConfig(process.env, getDefaultFileSettings());
   requireDirectDatabaseAccess(config);
   return config;
 }

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { updateServerFile } from '../../config/server-file.ts';
+import { readServerFile, saveServerFile, SERVER_FILE_NAME } from '../../config/server-file.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { claimFolder, findDevServer, isFolderClaimed } from '../../dev/environment.ts';
@@ -14,7 +14,7 @@ import { migrate } from '../../store/database/migrate.ts';
 import { readGap } from '../../store/gaps.ts';
 import { openDatabase, openStore } from '../../store/open.ts';
 import { holdOpenWork } from '../../store/operations/hold-open-work.ts';
-import { findLoadObstacle, loadSnapshot, withSnapshot } from '../../store/operations/snapshot.ts';
+import { findLoadObstacle, loadSnapshot, readLedgerId, withSnapshot } from '../../store/operations/snapshot.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
@@ -53,15 +53,18 @@ export async function restoreBackup(config: Config, folder: string, by: string):
     const manifest = await verifyBackup(folder);
     await prepareDataFolder(dataFolder, printToStderr, config.agentUser !== undefined);
     // Hooks of coding agents start a server, which waits for this lock.
-    const lock = await pollForLock(() => claimFolder(config));
+    const lock = await pollForLock(async () => {
+      await requireUnclaimed(config);
+      return claimFolder(config);
+    });
     try {
       await requireUnused(config, target);
       const staging = path.join(dataFolder, '.restoring');
       await rm(staging, { recursive: true, force: true });
       const created: string[] = [];
+      const server = readServerFile(dataFolder);
       try {
         const restored = await install({ folder, manifest, staging, dataFolder, target, by, created });
-        recordNewPlace(config);
         await stopHooks(config).catch((error: unknown) =>
           printToStderr(
             `The hooks do not know that everything is stopped until Mandate starts: ${errorMessage(error)}`,
@@ -71,6 +74,7 @@ export async function restoreBackup(config: Config, folder: string, by: string):
       } catch (cause) {
         // The restore of another backup would keep these files.
         for (const file of created) await rm(file, { force: true });
+        if (server !== undefined) saveServerFile(dataFolder, server);
         if (cause instanceof CommandError) throw cause;
         const message = `The restore of ${folder} failed: ${describeCopyError(cause)}. Existing data is unchanged.`;
         throw new CommandError('RestoreFailed', message, {
@@ -113,15 +117,6 @@ export async function holdRestoredDatabase(
   } finally {
     await database.close();
   }
-}
-
-/** A restore is how the server of `mandate start` moves to another database or Temporal. */
-function recordNewPlace({ dataFolder, databaseUrl }: Config): void {
-  updateServerFile(dataFolder, {
-    database: databaseUrl === undefined ? 'sqlite' : 'postgresql',
-    temporal: isTemporalConfigured(process.env) ? 'external' : 'embedded',
-    isUpgrading: undefined,
-  });
 }
 
 /** The hooks' copy of the stops is that of the backup, or of the lost database. */
@@ -186,15 +181,8 @@ interface Installation {
   readonly created: string[];
 }
 
-async function install({
-  folder,
-  manifest,
-  staging,
-  dataFolder,
-  target,
-  by,
-  created,
-}: Installation): Promise<Restored> {
+async function install(installation: Installation): Promise<Restored> {
+  const { folder, manifest, staging, dataFolder, target, by, created } = installation;
   const { createdAt, temporal, ledger } = manifest;
   const staged = path.join(staging, DATABASE);
   await copyDurably(path.join(folder, DATA, DATABASE), staged);
@@ -206,9 +194,10 @@ async function install({
     await migrate(snapshot);
     return { held: await holdOpenWork(snapshot, createdAt, by, hasSurvived), gap: await snapshot.read(readGap) };
   });
+  await installServerFile(installation, staged);
   const kept: string[] = [];
   for await (const { name } of listFiles(folder)) {
-    if (name === DATABASE) continue;
+    if (name === DATABASE || name === SERVER_FILE_NAME) continue;
     const [copy, file] = [path.join(folder, DATA, name), path.join(dataFolder, name)];
     if (!existsSync(file)) {
       if (name === TEMPORAL_DATABASE) await removeJournal(file);
@@ -227,6 +216,21 @@ async function install({
     await rename(staged, path.join(dataFolder, DATABASE));
   }
   return { createdAt, temporal, ledger, held, ...omitUndefined({ gap }), kept };
+}
+
+/** A restore is the only way in which the server of `mandate start` moves to another database or Temporal. */
+async function installServerFile({ folder, dataFolder, target, created }: Installation, staged: string): Promise<void> {
+  const own = readServerFile(dataFolder);
+  const server = own ?? readServerFile(path.join(folder, DATA));
+  if (server === undefined) return;
+  if (own === undefined) created.push(path.join(dataFolder, SERVER_FILE_NAME));
+  saveServerFile(dataFolder, {
+    ...server,
+    database: target === undefined ? 'sqlite' : 'postgresql',
+    ledgerId: await withSnapshot(staged, (snapshot) => snapshot.read(readLedgerId)),
+    temporal: isTemporalConfigured(process.env) ? 'external' : 'embedded',
+    isUpgrading: undefined,
+  });
 }
 
 /** Returns whether a file was created before a time. A copy, such as that of a killed restore, was created later. */

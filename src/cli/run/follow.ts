@@ -56,11 +56,13 @@ export class FollowedRun {
     this.runId = runId;
     followedRuns.add(runId);
     const { signal } = this.leaving;
+    const { mode } = this.config;
+    const usualStart = this.session.environment.source === 'given' ? 'mandate worker' : 'mandate dev --detach';
     const watcher = new Watcher({
       runId,
       decider: this.decider,
       isBrief,
-      startCommand: this.session.environment.source === 'given' ? 'mandate worker' : this.config.mode.backgroundCommand,
+      startCommand: mode.startsOnDemand ? usualStart : mode.startCommand,
       viewRequest: (item) => viewRequest(item, this.config),
       linkTo: (requestId) => findRequestLink(requestId, this.config),
       screen: this.screen,

@@ -95,7 +95,7 @@ async function stopDevServer({ json = false }: DevOptions): Promise<void> {
 async function runDevServer(options: DevOptions): Promise<void> {
   const { idleTimeout, detach = false, listen, worker, client } = options;
   const projectEnv = options.project === true ? enterProject(process.env, process.cwd()) : undefined;
-  const config = readConfig(process.env);
+  const config = readDevConfig(process.env);
   requireOwnFolder(config, 'mandate dev');
   const idleMs = idleTimeout === undefined ? undefined : parseIdleTimeoutMs(idleTimeout);
   if (isTemporalConfigured(process.env)) {
@@ -155,6 +155,12 @@ async function runDevServer(options: DevOptions): Promise<void> {
   } finally {
     await environment.close();
   }
+}
+
+/** Only for this command does `yes` override a folder that requires proofs. */
+function readDevConfig(env: NodeJS.ProcessEnv): Config {
+  const config = readConfig(env);
+  return env['MANDATE_TRUST_NAMESPACE'] === 'yes' ? { ...config, trustNamespace: true } : config;
 }
 
 async function detachServer(config: Config, options: DevOptions): Promise<void> {

@@ -1,7 +1,8 @@
 import { getStoreLocation, type Config } from '../../config/config.ts';
-import type { Principal } from '../../contract/approval/principal.ts';
+import { INVITATION_LABEL, type Principal } from '../../contract/approval/principal.ts';
 import { roleOf, type Roles } from '../../policy/roles.ts';
 import { createInvitation, isLinkLabel } from '../../server/sign-in/session.ts';
+import type { Changer } from '../../store/approval/principals.ts';
 import { openStore, type Store } from '../../store/open.ts';
 import { escapeControls, quoteForShell } from '../../values/plain-text.ts';
 import { printToStderr } from '../output.ts';
@@ -21,10 +22,25 @@ export async function inviteFirstOperator(config: Config, id: string | undefined
     if (obstacle !== undefined) printToStderr(escapeControls(obstacle));
     if (obstacle !== undefined || id === undefined) return undefined;
     const changer = { by: id, time: new Date().toISOString() };
+    await revokeOtherLinks(config, changer, store);
     await store.principals.add({ id, kind: 'person', groups: [], email: null }, changer);
     return await createInvitation(id, new Date(Date.now() + LINK_MS).toISOString(), changer, store);
   } finally {
     await store.close();
+  }
+}
+
+/** After a misspelled `--operator`, the log still has that link. */
+async function revokeOtherLinks(roles: Roles, changer: Changer, { principals, tokens }: Store): Promise<void> {
+  for (const { id, principal, label, revokedAt } of await tokens.list()) {
+    if (label !== INVITATION_LABEL || revokedAt !== null || principal === changer.by) continue;
+    const person = await principals.get(principal);
+    if (person === undefined || roleOf(person, roles) !== 'operator') continue;
+    await tokens.revokeWithSessions(id, changer);
+    const remove = `mandate people disable ${quoteForShell(principal)}`;
+    printToStderr(
+      escapeControls(`The link for ${principal} no longer works. If that name was a mistake, run: ${remove}`),
+    );
   }
 }
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { getDraftKeyPath } from '../../activities/dispatch/draft-key-file.ts';
 import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
-import { readConfig, type Config } from '../../config/config.ts';
+import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { BadConfiguration } from '../../config/configuration-errors.ts';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { PageSettings } from '../../config/page.ts';
@@ -37,6 +37,8 @@ export interface StartPlan {
 }
 
 const EXAMPLE_URL = 'https://mandate.example.org';
+const OTHER_TEMPORAL =
+  'This server uses its embedded Temporal, and switching to another one would cancel its open requests. Unset TEMPORAL_ADDRESS, or move the server with "mandate backup" and "mandate restore", as docs/operations/deploy.md describes.';
 const SIGNS_OF_USE = [DATABASE, TEMPORAL_DATABASE, path.join(HOOK_FOLDER, 'hook.cjs')];
 
 /** Checks the options, the settings and the data folder, without changing anything. */
@@ -65,6 +67,7 @@ export async function planStart(options: ServerStartOptions, env: NodeJS.Process
 
   requireChannelSettings(listOwnRoles(config), config);
   requireLastingKey(config);
+  if (saved?.temporal === 'embedded' && isTemporalConfigured(env)) throw new BadConfiguration(OTHER_TEMPORAL);
   if (saved === undefined) await requireAdoptable(config, options);
   return { options, config, address, server: { ...saved, url, configFile } };
 }

@@ -1,22 +1,29 @@
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import { HOOK_FOLDER } from '../../coding-judge/hook/folder.ts';
 import { getStoreLocation, type Config } from '../../config/config.ts';
-import { updateServerFile } from '../../config/server-file.ts';
+import { saveServerFile, updateServerFile, type ServerFile } from '../../config/server-file.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { getTemporalDatabasePath, hasTemporalDatabase } from '../../dev/environment.ts';
 import { removeUnfinishedDatabase } from '../../dev/temporal-database.ts';
+import { START_FILE } from '../../hook/start-in-background.ts';
 import { createSavedAccessSettings } from '../../store/approval/access-settings.ts';
+import type { Database } from '../../store/database/database.ts';
 import { migrate } from '../../store/database/migrate.ts';
 import { MIGRATIONS } from '../../store/database/migrations.ts';
 import { openDatabase } from '../../store/open.ts';
-import { listMigrations } from '../../store/operations/snapshot.ts';
+import { listMigrations, readLedgerId } from '../../store/operations/snapshot.ts';
 import { findMissingStorePath } from '../access/store.ts';
 import { CommandError } from '../errors.ts';
-import { UPGRADE_BACKUP } from '../operations/manifest.ts';
+import { DATABASE, UPGRADE_BACKUP } from '../operations/manifest.ts';
 import { printToStderr } from '../output.ts';
 import type { StartPlan } from './plan.ts';
 
-/** Creates the database, or migrates it after a backup. `temporalVersion` is that of the embedded server, if any. */
+/**
+ * Marks the folder as a server's, and creates the database or migrates it after a backup. `temporalVersion` is that of
+ * the embedded server, if any.
+ */
 export async function prepareServerData(
   { config, server, options }: StartPlan,
   temporalVersion?: string,
@@ -28,7 +35,10 @@ export async function prepareServerData(
   try {
     const applied = await database.read(listMigrations);
     const isNew = applied.length === 0;
-    if (hadDatabase && isNew) throw createLostDataError(config);
+    if ((hadDatabase && isNew) || (await isOtherDatabase(database, config, server))) throw createLostDataError(config);
+    saveServerFile(config.dataFolder, server);
+    // The hooks of an adopted folder would keep trying to start `mandate dev`.
+    await rm(path.join(config.dataFolder, HOOK_FOLDER, START_FILE), { force: true });
 
     const isOutdated = Object.keys(MIGRATIONS).some((name) => !applied.includes(name));
     const isOtherTemporal =
@@ -47,12 +57,28 @@ export async function prepareServerData(
   }
 }
 
-/** A server with an empty database wouldn't know which actions have already run. */
-function createLostDataError(config: Config): CommandError {
-  const state =
-    config.databaseUrl === undefined ? 'its mandate.db is missing or empty' : 'the database in DATABASE_URL is empty';
-  return new CommandError('NothingHere', `The server in ${config.dataFolder} has run before, but ${state}.`, {
-    hint: 'Bring its data back with "mandate restore BACKUP". To start over instead, set MANDATE_DATA to a new folder.',
+/** Completes an upgrade, and remembers which database the server has. */
+export async function recordReadiness(config: Config, localUrl: string): Promise<void> {
+  const database = await openDatabase(getStoreLocation(config));
+  try {
+    const ledgerId = await database.read(readLedgerId);
+    updateServerFile(config.dataFolder, { localUrl, ledgerId, isUpgrading: undefined });
+  } finally {
+    await database.close();
+  }
+}
+
+async function isOtherDatabase(database: Database, { dataFolder }: Config, server: ServerFile): Promise<boolean> {
+  if (server.ledgerId !== undefined) return (await database.read(readLedgerId)) !== server.ledgerId;
+  const leavesSqlite = database.kind === 'postgresql' && existsSync(path.join(dataFolder, DATABASE));
+  return leavesSqlite && (await database.read(readLedgerId)) === undefined;
+}
+
+/** With another database, the server wouldn't know which actions have already run. */
+function createLostDataError({ dataFolder, databaseUrl }: Config): CommandError {
+  const place = databaseUrl === undefined ? DATABASE : 'the database in DATABASE_URL';
+  return new CommandError('NothingHere', `Mandate has run in ${dataFolder} before, but its data isn't in ${place}.`, {
+    hint: 'Bring the data there with "mandate restore BACKUP". To start over instead, set MANDATE_DATA to a new folder.',
   });
 }
 

@@ -3,7 +3,7 @@ import { isTemporalConfigured, removePersonalToken } from '../../config/config.t
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { warnAboutLimits } from '../../config/implicit-limits.ts';
 import { isSecureUrl } from '../../config/page.ts';
-import { saveServerFile, updateServerFile } from '../../config/server-file.ts';
+import { updateServerFile } from '../../config/server-file.ts';
 import { startEmbedded } from '../../dev/embedded-environment.ts';
 import { claimFolder, connectPrepared, type TemporalEnvironment } from '../../dev/environment.ts';
 import { pollForLock } from '../../dev/lock.ts';
@@ -19,7 +19,7 @@ import { exitWhenNpmEnds } from '../setup/end-with-npm.ts';
 import { startApproverPage } from '../setup/serve.ts';
 import { inviteFirstOperator } from './first-operator.ts';
 import { planStart, type ServerStartOptions, type StartPlan } from './plan.ts';
-import { prepareServerData } from './prepare-data.ts';
+import { prepareServerData, recordReadiness } from './prepare-data.ts';
 
 const HELP = `
 Runs the web UI, the API and the workers on one port, with all data in MANDATE_DATA.
@@ -64,7 +64,6 @@ async function runServer(options: ServerStartOptions, stop: StopRequest): Promis
   try {
     // The other process may have changed the folder.
     const plan = await planStart(options, process.env);
-    saveServerFile(config.dataFolder, plan.server);
     warnAboutTraces(plan.config, printToStderr);
     warnAboutLimits(plan.config, printToStderr);
     await (isTemporalConfigured(process.env) ? runOnExternal : runOnEmbedded)(plan, stop);
@@ -80,6 +79,7 @@ async function runOnEmbedded(plan: StartPlan, stop: StopRequest): Promise<void> 
   const binary = await ensureTemporal({ ...options, cacheFolder: config.cacheFolder, ignoresPath: true });
   const temporalVersion = await requireSupportedServerVersion(binary.path);
   await prepareServerData(plan, temporalVersion);
+  if (stop.isReceived()) return;
   const environment = await startEmbedded(options, binary);
   try {
     updateServerFile(config.dataFolder, { temporal: 'embedded', temporalVersion });
@@ -95,6 +95,7 @@ async function runOnExternal(plan: StartPlan, stop: StopRequest): Promise<void> 
   const environment = await connectPrepared(config, process.env);
   try {
     await prepareServerData(plan);
+    if (stop.isReceived()) return;
     const { withWorkers } = await import('../../worker/process.ts');
     const host = describeHost(process.env, process.cwd());
     const options = { config, roles: listOwnRoles(config), host, say: printToStderr, makeDraftKey: true };
@@ -114,8 +115,8 @@ async function serveUntilStopped(environment: TemporalEnvironment, plan: StartPl
   const page = await startApproverPage(environment, config, address);
   try {
     const { localUrl } = page;
-    updateServerFile(dataFolder, { localUrl, isUpgrading: undefined });
     const invitation = await inviteFirstOperator(config, options.operator);
+    await recordReadiness(config, localUrl);
     const signIn = invitation && `${server.url}/sign-in#${invitation}`;
     printAnswer(options.json ?? false, omitUndefined({ url: server.url, localUrl, dataFolder, signIn }), () =>
       formatFields([

@@ -74,9 +74,14 @@ export function findLoadObstacle(target: Database): Promise<'used' | 'filled' | 
     const others = await sql`select 1 from pg_stat_activity
       where datname = current_database() and pid <> pg_backend_pid() and application_name = 'mandate'`.execute(db);
     if (others.rows.length > 0) return 'used';
-    if ((await listMigrations(db)).length === 0) return undefined;
-    return (await db.selectFrom('ledger').select('position').limit(1).execute()).length > 0 ? 'filled' : undefined;
+    return (await readLedgerId(db)) === undefined ? undefined : 'filled';
   });
+}
+
+/** Returns the hash of the ledger's first entry, with the schema of any release. Undefined for an empty database. */
+export async function readLedgerId(db: Kysely<Tables>): Promise<string | undefined> {
+  if ((await listMigrations(db)).length === 0) return undefined;
+  return (await db.selectFrom('ledger').select('hash').orderBy('position').limit(1).executeTakeFirst())?.hash;
 }
 
 export async function listMigrations(db: Kysely<Tables>): Promise<string[]> {

@@ -1,5 +1,7 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, inject, it, onTestFinished } from 'vitest';
 import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
+import { readConfig } from '../../../src/config/config.ts';
+import { areProofsRequired, setProofsRequired } from '../../../src/config/required-proofs.ts';
 import { saveSharing } from '../../../src/dev/sharing.ts';
 import { withDev } from '../../support/dev-session.ts';
 import { until } from '../../support/until.ts';
@@ -21,15 +23,29 @@ it('keeps requiring proofs until "mandate dev" waives them, which the ledger rec
     return ['approve', requestId, '--as', 'gus'];
   });
 
+  expect(areProofsRequired(cli.folder)).toBe(true);
+  // As in a folder of 0.5.0, where only the database knows.
+  setProofsRequired(cli.folder, false);
   expect(await cli.start(approve, YES).ended()).toMatchObject({ exitCode: 3 });
   // Starts `mandate dev` in the background.
   expect(await cli.json(['open'], YES)).not.toHaveProperty('signIn');
   expect(await cli.run(approve)).toMatchObject({ exitCode: 3 });
   await cli.run(['dev', '--stop']);
 
+  setProofsRequired(cli.folder, true);
   expect(await cli.json(['dev', '--detach'], YES)).toHaveProperty('signIn');
   expect(await cli.json(approve)).toMatchObject({ status: 'approved' });
   expect((await cli.run(['ledger', 'export'])).stdout.match(/proofs\.\w+/g)).toEqual(['proofs.waived']);
+  expect(areProofsRequired(cli.folder)).toBe(false);
+});
+
+it('takes the requirement from the folder, so that neither a restore nor a worker can lift it', async () => {
+  const cli = await openCli({ ...YES, TEMPORAL_ADDRESS: inject('temporalAddress') });
+  onTestFinished(() => cli.remove());
+  setProofsRequired(cli.folder, true);
+
+  expect(readConfig({ MANDATE_DATA: cli.folder }).trustNamespace).toBe(false);
+  expect(await cli.run(['worker'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('requires proofs') });
 });
 
 it('warns in doctor if a server without proofs is shared with colleagues', async () => {

@@ -29,10 +29,10 @@ async function prepare(settings = '') {
   };
 }
 
-it('replaces the link at each start', async () => {
+it.each(['ada', 'adda'])('replaces the link that the last start printed for %s', async (earlier) => {
   const { store, invite } = await prepare();
 
-  const [first = '', second = ''] = [await invite('ada'), await invite('ada')];
+  const [first = '', second = ''] = [await invite(earlier), await invite('ada')];
 
   expect(await findTokenOwner(first, store)).toBeUndefined();
   const owner = await findTokenOwner(second, store);

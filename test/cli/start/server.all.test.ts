@@ -77,11 +77,14 @@ it('runs a gate, which needs a proof even from a shell on the server', async () 
 
 it('refuses a run with an agent stage at its start, however deep the stage is', async () => {
   const agent = { kind: 'agent', name: 'work', agent: { id: 'bot', objective: 'Work', command: ['true'] } };
-  const pipeline = { name: 'work', stages: [{ kind: 'condition', name: 'if', if: 'true', then: [agent] }] };
+  const pipeline = {
+    name: 'work',
+    stages: [{ kind: 'parallel', name: 'both', branches: [[agent], [{ ...agent, name: 'more' }]] }],
+  };
 
   const starting = as('ada').start({ pipeline, requester: 'ada' } as never);
 
-  await expect(starting).rejects.toThrow("then[0]: this server can't run agent stages");
+  await expect(starting).rejects.toThrow("branches[0][0]: this server can't run agent stages");
 });
 
 it('has no agents role, local hooks or Temporal UI, and remembers three days', async () => {
@@ -129,6 +132,14 @@ it('hands a waiting action of a custom kind to a second server, which waits unti
 
   const log = join(cli.folder, 'restarts');
   expect(await until('the restart', () => existsSync(log) && (readFileSync(log, 'utf8') || undefined))).toBe('shop');
+});
+
+it("doesn't claim a folder if it can't find Temporal", async () => {
+  const folder = join(cli.folder, 'other');
+
+  const { exitCode } = await cli.run(START, { env: { MANDATE_DATA: folder, TEMPORAL_CLI_PATH: join(folder, 'none') } });
+
+  expect([exitCode, existsSync(join(folder, 'server.json'))]).toEqual([1, false]);
 });
 
 it('stops on SIGTERM, after which commands report an outage and start nothing', async () => {
