@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
 import { tryParseJson } from '../contract/json.ts';
@@ -35,6 +35,15 @@ export function readServerFile(dataFolder: string): ServerFile | undefined {
   if (data !== undefined) return data;
   throw new BadConfiguration(
     `${file} is damaged. Copy it from a backup, or delete it and run: mandate start --adopt --url URL`,
+  );
+}
+
+/** Throws if root is about to leave files that the server's own user couldn't open. */
+export function requireServerUser(dataFolder: string, uid = process.getuid?.()): void {
+  const file = path.join(dataFolder, SERVER_FILE_NAME);
+  if (uid !== 0 || !existsSync(file) || statSync(file).uid === 0) return;
+  throw new BadConfiguration(
+    `The server in ${dataFolder} runs as another user, who couldn't open the files that root creates. Run this command as that user, for example after: sudo --login --user mandate`,
   );
 }
 

@@ -51,7 +51,7 @@ export async function findEnvironment(
   config: Config,
   env: NodeJS.ProcessEnv,
 ): Promise<TemporalEnvironment | undefined> {
-  if (isTemporalConfigured(env)) return connectToConfiguredServer(env, await loadExtensions(config));
+  if (isTemporalConfigured(env)) return connectToConfiguredServer(config, env);
   const server = await findDevServer(config);
   const found = server && (await connectToDevServer(server, await loadExtensions(config)));
   if (found !== undefined || config.mode.startsOnDemand) return found;
@@ -72,7 +72,7 @@ export async function findPreparedEnvironment(
 
 /** Connects to the configured server, and prepares its namespace. */
 export async function connectPrepared(config: Config, env: NodeJS.ProcessEnv): Promise<TemporalEnvironment> {
-  const found = await connectToConfiguredServer(env, await loadExtensions(config));
+  const found = await connectToConfiguredServer(config, env);
   try {
     const { prepareSearchAttributes } = await import('../temporal/registration.ts');
     await prepareSearchAttributes(found.connection, found.namespace);
@@ -83,7 +83,8 @@ export async function connectPrepared(config: Config, env: NodeJS.ProcessEnv): P
   }
 }
 
-async function connectToConfiguredServer(env: NodeJS.ProcessEnv, extensions: Extensions): Promise<TemporalEnvironment> {
+async function connectToConfiguredServer(config: Config, env: NodeJS.ProcessEnv): Promise<TemporalEnvironment> {
+  const extensions = await loadExtensions(config);
   const { DEFAULT_ADDRESS, readTemporalSettings } = await import('../temporal/settings.ts');
   const { connectionOptions, namespace } = readTemporalSettings(env);
   const { address = DEFAULT_ADDRESS } = connectionOptions;
@@ -92,10 +93,11 @@ async function connectToConfiguredServer(env: NodeJS.ProcessEnv, extensions: Ext
     return { ...(await connectToTemporal(connectionOptions, namespace, extensions)), address, source: 'given' };
   } catch (cause) {
     const { explainTlsRefusal } = await import('../temporal/tls-refusal.ts');
+    const orLocal = config.mode.startsOnDemand ? ', or unset TEMPORAL_ADDRESS to use a server on this machine' : '';
     throw new NoServer(
       explainRefusal(cause, address) ??
         (await explainTlsRefusal(address, connectionOptions.tls)) ??
-        `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
+        `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS${orLocal}.`,
       { cause },
     );
   }

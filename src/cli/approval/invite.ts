@@ -99,9 +99,10 @@ async function requireOuterPage(config: Config): Promise<string> {
   const url = running && readSharingState(dataFolder, running.pid)?.url;
   if (url !== undefined) return url;
   if (running === undefined) referToTeam(config);
-  const cause = running === undefined ? 'Mandate is not running' : 'Other machines cannot reach the page';
+  const cause =
+    running === undefined ? `Mandate is not running in ${dataFolder}` : 'Other machines cannot reach the page';
   throw new CommandError('NoServer', `${cause}, so nobody was invited.`, {
-    hint: 'On a server, set page.url. On your own machine, first run: mandate dev --detach --listen',
+    hint: 'On a server, check MANDATE_DATA or set page.url. On your own machine, first run: mandate dev --detach --listen',
   });
 }
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { digestFile } from '../../store/artifact-store.ts';
 import { getStoreLocation, isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { readServerFile, saveServerFile, SERVER_FILE_NAME } from '../../config/server-file.ts';
+import { readServerFile, requireServerUser, saveServerFile, SERVER_FILE_NAME } from '../../config/server-file.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import { omitUndefined } from '../../values/omit-undefined.ts';
 import { claimFolder, findDevServer, isFolderClaimed } from '../../dev/environment.ts';
@@ -46,6 +46,7 @@ export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'led
  */
 export async function restoreBackup(config: Config, folder: string, by: string): Promise<Restored> {
   const { dataFolder, databaseUrl } = config;
+  requireServerUser(dataFolder);
   const target = databaseUrl === undefined ? undefined : await openDatabase({ url: databaseUrl });
   try {
     await requireUnused(config, target);
@@ -163,7 +164,7 @@ async function requireUnused(config: Config, target: Database | undefined): Prom
       'NotEmpty',
       `The data folder ${dataFolder} has a database, and a restore replaces nothing.`,
       {
-        hint: 'Move the folder away, or set MANDATE_DATA to a new folder.',
+        hint: 'Move the mandate.db* files away, and leave temporal.db in place. To restore into PostgreSQL, set DATABASE_URL.',
       },
     );
   }

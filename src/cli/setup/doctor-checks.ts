@@ -33,7 +33,7 @@ import { findRunningPageServer } from './running-server.ts';
 import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-channels.ts';
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
-import { checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
+import { checkRequiredApprovers, checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
 import {
   failureWithFix,
   passedCheck,
@@ -86,6 +86,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
     await runCheck('sign-in', () => checkSignIn(config)),
     await runCheck('trust', () => checkTokens(config, env)),
     ...(config.token === undefined ? [] : [await runCheck('token', () => checkToken(config))]),
+    ...(await checkRequiredApprovers(config)),
     ...(await checkRules(config)),
     ...(await checkProject(config.dataFolder)),
   ];

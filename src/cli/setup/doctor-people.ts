@@ -3,7 +3,14 @@ import { readSharing } from '../../dev/sharing.ts';
 import type { Store } from '../../store/open.ts';
 import { findConfiguredToken, getTokenState } from '../approval/owned-token.ts';
 import { getStoreCreationCommand, withOptionalStore, findMissingStorePath } from '../access/store.ts';
-import { failureWithFix, passedCheck, unusedFeature, warningWithFix, type CheckOutcome } from './diagnosis.ts';
+import {
+  failureWithFix,
+  passedCheck,
+  unusedFeature,
+  warningWithFix,
+  type CheckOutcome,
+  type Diagnosis,
+} from './diagnosis.ts';
 
 /** Checks that decisions are possible: in a trusted namespace, or with at least one valid token. */
 export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
@@ -35,6 +42,27 @@ export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promi
       ? add
       : `create the database with "${getStoreCreationCommand(config, env)}", then ${add}`,
   );
+}
+
+/** Warns if an approval rule names someone who can't sign in. Calls would only fail once they need that approval. */
+export async function checkRequiredApprovers(config: Config): Promise<Diagnosis[]> {
+  const named = Object.entries(config.approvalRules).flatMap(([rule, { approvers = [] }]) =>
+    approvers.flatMap((each) => ('id' in each ? [{ rule, id: each.id }] : [])),
+  );
+  // A trusted namespace accepts any name.
+  if (named.length === 0 || isTrustedNamespace(config, process.env, undefined)) return [];
+  // The check of the database reports why it cannot be read.
+  const people = await withOptionalStore(config, ({ principals }) => principals.list()).catch(() => undefined);
+  if (people === undefined) return [];
+  return named
+    .filter(({ id }) => !people.some((person) => person.id === id && person.disabledAt === null))
+    .map(({ rule, id }) => ({
+      check: 'approval rule',
+      ...warningWithFix(
+        `approvals.rules.${rule} names ${id}, who is unknown or deactivated`,
+        'compare the name with: mandate people',
+      ),
+    }));
 }
 
 // Providers where anyone can create an account.

@@ -7,7 +7,13 @@ import { isTemporalConfigured, readConfig, type Config } from '../../config/conf
 import { BadConfiguration } from '../../config/configuration-errors.ts';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { PageSettings } from '../../config/page.ts';
-import { findServerConfig, getServerConfigPath, readServerFile, type ServerFile } from '../../config/server-file.ts';
+import {
+  findServerConfig,
+  getServerConfigPath,
+  readServerFile,
+  requireServerUser,
+  type ServerFile,
+} from '../../config/server-file.ts';
 import { KnownId } from '../../contract/approval/principal.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import { expandHome } from '../../files/home.ts';
@@ -48,6 +54,7 @@ export async function planStart(options: ServerStartOptions, env: NodeJS.Process
   if (options.operator !== undefined) parseOptionValue(KnownId, '--operator', options.operator);
 
   const dataFolder = findDataFolder(env);
+  requireServerUser(dataFolder);
   const saved = readServerFile(dataFolder);
   const configFile = chooseConfigFile(dataFolder, env['MANDATE_CONFIG'] || saved?.configFile);
   const defaultUrl =

@@ -1,5 +1,7 @@
+import { chownSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { updateServerFile } from '../../../src/config/server-file.ts';
+import { requireServerUser, updateServerFile } from '../../../src/config/server-file.ts';
 import { createServerFolder, PUBLIC_URL as url } from './server-folder.ts';
 
 const DATABASE_URL = 'postgres://db.example.org/mandate';
@@ -98,6 +100,15 @@ it("doesn't leave the embedded Temporal because of a stray variable", async () =
   await expect(server.plan({}, { TEMPORAL_ADDRESS: 'temporal:7233' })).rejects.toThrow(
     'would cancel its open requests',
   );
+});
+
+it("refuses root in the folder of another user's server", async () => {
+  const server = createServerFolder();
+  await server.plan();
+  if (process.getuid?.() === 0) chownSync(join(server.folder, 'server.json'), 1000, 1000);
+
+  expect(() => requireServerUser(server.folder, 0)).toThrow('runs as another user');
+  expect(() => requireServerUser(server.folder, 1000)).not.toThrow();
 });
 
 it('never falls back to the old databases after a move', async () => {

@@ -157,3 +157,12 @@ it('stops on SIGTERM, after which commands report an outage and start nothing', 
     expect(stdout + stderr).not.toContain('mandate dev');
   }
 });
+
+it('warns in doctor about a misspelled approver in its configuration file', async () => {
+  const rules = { 'tool:deploy': { approvers: [{ id: 'ben' }, { id: 'adda' }] } };
+  writeFileSync(join(cli.folder, 'mandate.yaml'), JSON.stringify({ approvals: { rules } }));
+
+  const warnings = (await cli.json<Diagnosis[]>(['doctor'])).filter(({ check }) => check === 'approval rule');
+
+  expect(warnings).toMatchObject([{ status: 'warn', detail: expect.stringContaining('names adda') }]);
+});
