@@ -1,4 +1,6 @@
-FROM node:20.20.2-bookworm-slim AS build
+FROM node:24.21.0-bookworm-slim AS build
+# Temporal's SDK needs the system's certificates for its download.
+RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates
 WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json tsconfig.build.json ./
 COPY packages packages
@@ -8,8 +10,11 @@ COPY src src
 # They need exactly the version of Temporal's SDK.
 RUN npm ci && npm install --omit=dev --ignore-scripts --save-prod \
   "@temporalio/interceptors-opentelemetry@$(node -p 'require("@temporalio/common/package.json").version')"
+# The embedded server of "mandate start". The download matches the architecture of this stage.
+COPY tools/temporal tools/temporal
+RUN node scripts/install-temporal.ts /opt/temporal
 
-FROM node:20.20.2-bookworm-slim
+FROM node:24.21.0-bookworm-slim
 # Temporal's core reads the system's certificates, which the slim image does not have. Pipelines need git.
 RUN apt-get update \
   && apt-get install --yes --no-install-recommends ca-certificates git \
@@ -20,6 +25,7 @@ RUN install --directory --owner=node --group=node --mode=711 /var/lib/mandate \
   /var/lib/mandate/artifacts /var/lib/mandate/registries /var/lib/mandate/workspaces /backups
 # Whom agents' programs run as: see MANDATE_AGENT_USER in docker-compose.yml.
 RUN useradd --uid 10001 --create-home agent
+COPY --from=build /opt/temporal /opt/temporal
 WORKDIR /app
 COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/dist dist
@@ -28,7 +34,10 @@ COPY bin bin
 COPY docs docs
 COPY examples examples
 COPY tools/temporal tools/temporal
-ENV NODE_ENV=production MANDATE_DATA=/var/lib/mandate
+# "docker exec" and health checks don't use the entry point.
+RUN ln --symbolic /app/bin/mandate.js /usr/local/bin/mandate
+# Every Compose role runs this image, so volumes, ports and health checks are left to whoever starts the container.
+ENV NODE_ENV=production MANDATE_DATA=/var/lib/mandate TEMPORAL_CLI_PATH=/opt/temporal/temporal
 # The user node, as a number, because Kubernetes can check only a number for runAsNonRoot.
 USER 1000:1000
 ENTRYPOINT ["node", "/app/bin/mandate.js"]

@@ -203,13 +203,20 @@ describe('deploy/make-secrets.sh', () => {
 });
 
 describe('Dockerfile', () => {
-  it('pins its images to a version and does not run as root', async () => {
+  it('pins its images to a version of Node 24 and does not run as root', async () => {
     const lines = (await readFile(path.join(ROOT, 'Dockerfile'), 'utf8')).split('\n');
 
     const images = lines.filter((line) => line.startsWith('FROM ')).map((line) => line.split(' ')[1]);
 
-    expect(new Set(images)).toEqual(new Set([expect.stringMatching(/^node:\d+\.\d+\.\d+-bookworm-slim$/)]));
+    expect(new Set(images)).toEqual(new Set([expect.stringMatching(/^node:24\.\d+\.\d+-bookworm-slim$/)]));
     expect(lines.filter((line) => line.startsWith('USER '))).toEqual(['USER 1000:1000']);
+  });
+
+  it('sets no volume, port or health check, which every Compose role would inherit', async () => {
+    const dockerfile = await readFile(path.join(ROOT, 'Dockerfile'), 'utf8');
+
+    expect(dockerfile).not.toMatch(/^\s*(VOLUME|EXPOSE|HEALTHCHECK)\b/im);
+    expect(dockerfile).not.toMatch(/\bPORT\b/);
   });
 
   it('copies only existing files that .dockerignore allows', async () => {
