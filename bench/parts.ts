@@ -48,6 +48,8 @@ export const PARTS: Readonly<Record<string, Measure>> = {
     ...(await (await import('./measure-start-up.ts')).measureStartUp(environment, startUps)),
     ...(await (await import('./measure-commands.ts')).measureCommands(environment, calls)),
   ],
+  'team-server': async (environment, { teamServer }) =>
+    (await import('./measure-team-server.ts')).measureTeamServer(environment, teamServer),
   task: async (environment, { startUps }) => (await import('./measure-task.ts')).measureTask(environment, startUps),
   'workflow-agents': async (environment, { workflowAgents }) =>
     (await import('./measure-workflow-agents.ts')).measureWorkflowAgents(environment, workflowAgents, progress),
