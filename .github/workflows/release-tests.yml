@@ -29,7 +29,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - name: Install the system packages
         run: |
-          sudo .ci/install
+          sudo .ci/install nginx
           # Ubuntu's default keeps bubblewrap from creating its namespaces.
           sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: npm ci
