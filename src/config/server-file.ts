@@ -31,11 +31,21 @@ export const SERVER_FILE_NAME = 'server.json';
 export function readServerFile(dataFolder: string): ServerFile | undefined {
   const file = path.join(dataFolder, SERVER_FILE_NAME);
   if (!existsSync(file)) return undefined;
-  const { data } = ServerFile.safeParse(tryParseJson(readFileSync(file, 'utf8').trim()));
+  const { data } = ServerFile.safeParse(tryParseJson(readText(file).trim()));
   if (data !== undefined) return data;
   throw new BadConfiguration(
     `${file} is damaged. Copy it from a backup, or delete it and run: mandate start --adopt --url URL`,
   );
+}
+
+function readText(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    throw new BadConfiguration(
+      `${file} can't be read. Run this command as the server's user, who must own the whole data folder.`,
+    );
+  }
 }
 
 /** Throws if root is about to leave files that the server's own user couldn't open. */

@@ -12,7 +12,7 @@ import { runContainer, type Container } from './run-container.ts';
 const page = await readFile(new URL('../../docs/operations/deploy.md', import.meta.url), 'utf8');
 const pageLines = page.replaceAll('\\\n', '').split('\n');
 const START = findCommand('docker run --detach ');
-const ONE_OFF = findCommand('docker run --rm ');
+const SHELL = findCommand('docker run --rm ');
 const EXEC = 'docker exec mandate ';
 
 const tools = await execa('sh', ['-c', 'command -v debootstrap && command -v bwrap'], { reject: false });
@@ -107,17 +107,17 @@ describe.skipIf(!canBuild)('the Docker image', () => {
   it('restores from another container only once the server is gone', async () => {
     const server = await startServer();
     const asOperator = await addAgentKey(server);
-    const backup = await run(`${ONE_OFF} backup /backups/move`);
+    const backup = await run(`${SHELL} -c 'mandate backup /backups/move'`);
     expect(await backup.exitCode).toBe(0);
     // Otherwise, the existing database would be reason enough to refuse.
     await server.exec('rm "$MANDATE_DATA"/mandate.db*');
 
-    const refused = await run(`${ONE_OFF} restore /backups/move`);
+    const refused = await run(`${SHELL} -c 'mandate restore /backups/move'`);
     expect(await refused.exitCode).not.toBe(0);
     expect(refused.readLog()).toContain('Mandate is running');
 
     await server.kill('SIGKILL');
-    const restore = await run(`${ONE_OFF} restore /backups/move`);
+    const restore = await run(`${SHELL} -c 'mandate restore /backups/move'`);
     expect(await restore.exitCode).toBe(0);
     const restored = await startServer();
     expect(await restored.exec(`${asOperator} mandate keys list`)).toContain('support');

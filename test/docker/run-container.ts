@@ -25,10 +25,13 @@ const IMAGE_TAG = 'mandate:local';
 const RUN_OPTIONS = {
   env: { type: 'string', multiple: true },
   volume: { type: 'string', multiple: true },
+  entrypoint: { type: 'string' },
   init: { type: 'boolean' },
   'health-cmd': { type: 'string' },
   // The rest only matter to an engine.
   detach: { type: 'boolean' },
+  interactive: { type: 'boolean', short: 'i' },
+  tty: { type: 'boolean', short: 't' },
   rm: { type: 'boolean' },
   name: { type: 'string' },
   publish: { type: 'string' },
@@ -48,7 +51,8 @@ export async function runContainer(image: Image, folder: string, commandLine: st
   const own: Image = { ...image, root, env: [...image.env, ...(options.env ?? [])] };
   const mounts = await Promise.all((options.volume ?? []).map((volume) => mountVolume(image, folder, volume)));
   const sandbox = [...toSandboxOptions(own), ...mounts.flat(), '--unshare-net', '--as-pid-1', '--info-fd', '3'];
-  const command = [...(options.init ? ['tini', '--'] : []), ...image.entrypoint, ...words.slice(tagIndex + 1)];
+  const entrypoint = options.entrypoint === undefined ? image.entrypoint : [options.entrypoint];
+  const command = [...(options.init ? ['tini', '--'] : []), ...entrypoint, ...words.slice(tagIndex + 1)];
 
   const child = execa('bwrap', [...sandbox, ...toCommandPrefix(own), ...command], {
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
@@ -82,10 +86,10 @@ export async function runContainer(image: Image, folder: string, commandLine: st
   };
 }
 
-/** As in Docker, a new volume starts with the owner, mode and contents of the image's folder. */
+/** As in Docker, a new volume starts with the owner, mode and contents of the image's folder. Host folders do too here. */
 async function mountVolume(image: Image, folder: string, volume: string): Promise<string[]> {
   const [name = '', target = ''] = volume.split(':');
-  const source = path.join(folder, name);
+  const source = path.join(folder, encodeURIComponent(name));
   if (!existsSync(source)) await execa('cp', ['--archive', path.join(image.root, target), source]);
   return ['--bind', source, target];
 }

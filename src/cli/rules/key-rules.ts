@@ -29,6 +29,8 @@ export async function chooseKeyRules(agent: string, given: string | undefined, c
   const notes = [`Rules of ${agent}: ${describeSource(inForce)}.`];
   if (here.folder === null && inForce?.version !== here.version && inForce?.file !== here.file)
     notes.push(`Warning: ${here.file} does not apply to ${agent}. ${adviseOnUnusedFile(agent, here, inForce)}`);
+  if (!config.mode.hostsAgents && !inForce?.file)
+    notes.push(`To upload rules, run: mandate apply FILE --agent ${agent}`);
   const misnamed = findMisnamedFile();
   if (misnamed !== undefined) notes.push(`Warning: ${misnamed}.`);
   return { remembered: keeps ? undefined : here, inForce, notes };
