@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { MandateError } from '../client/error.ts';
+import type { Reader } from '../client/reader.ts';
 import { findRulesFile } from '../rules/file.ts';
 import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
@@ -118,7 +119,9 @@ async function readActivity(
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
     const who = await resolveCurrentPerson();
-    return await withReader(async (mandate) => {
+    // The workers that would answer have stopped with the server.
+    const prefersStore = await isServiceStopped(config);
+    const read = async (mandate: Reader): ReturnType<typeof readActivity> => {
       const requests = await mandate.inbox({ who });
       const sessions = await mandate.agentSessions({ limit: LATEST });
       const runs = await mandate.runs({ limit: LATEST });
@@ -136,7 +139,8 @@ async function readActivity(
         gap,
       };
       return json ? activity : { ...activity, names: await fetchCallNames(mandate, listStatusCallIds(activity)) };
-    });
+    };
+    return await withReader(read, { prefersStore });
   } catch (error) {
     return { ...none, error: errorMessage(error) };
   }

@@ -20,7 +20,7 @@ export function createServerFolder() {
     folder,
     printed: () => stderr.mock.calls.map(([text]) => String(text)).join(''),
     config: (env = {}) => readConfig({ MANDATE_DATA: folder, ...env }),
-    write(name: string, text = '') {
+    write: (name: string, text = '') => {
       const file = join(folder, name);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, text);
