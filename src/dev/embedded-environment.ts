@@ -18,6 +18,7 @@ import {
   type DevServer,
   type TemporalEnvironment,
 } from './environment.ts';
+import { readPidNamespace } from './is-alive.ts';
 import { reserveStablePorts } from './stable-ports.ts';
 import { pollForLock } from './lock.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
@@ -113,6 +114,7 @@ export async function startEmbedded(options: EnvironmentOptions, binary: Tempora
     const serverInfo = omitUndefined({ address, uiAddress, pid: process.pid });
     saveDevServer(config, {
       ...serverInfo,
+      pidNamespace: readPidNamespace(),
       holdsLock: true,
       variables: Object.keys(serverEnv).filter((name) => serverEnv[name] !== ''),
       searchPath: serverEnv['PATH'] ?? '',

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isTemporalConfigured, type Config } from '../config/config.ts';
 import { omitUndefined } from '../values/omit-undefined.ts';
 import type { TemporalConnection } from './connect.ts';
-import { isProcessAlive } from './is-alive.ts';
+import { isProcessAlive, readPidNamespace } from './is-alive.ts';
 import type { FileLock } from './lock.ts';
 import { loadExtensions, type Extensions } from '../temporal/extensions.ts';
 import { explainRefusal } from '../temporal/refusal.ts';
@@ -35,6 +35,7 @@ export interface DevServer {
   readonly address: string;
   readonly uiAddress?: string;
   readonly pid: number;
+  readonly pidNamespace?: string;
   /** Set if the server holds the folder's lock for as long as it runs. Those of 0.5.0 and earlier don't. */
   readonly holdsLock?: true;
   /** The names of its environment variables, and its PATH. Older versions record neither. */
@@ -139,6 +140,8 @@ export function getDevServerFilePath(config: Config): string {
 export async function findDevServer(config: Config): Promise<DevServer | undefined> {
   const server = await readDevServer(config);
   if (server === undefined) return undefined;
+  // The lock and Temporal outlive a killed process for a moment, which is long enough to connect.
+  if (server.pidNamespace === readPidNamespace() && !isProcessAlive(server.pid)) return undefined;
   const isRunning = server.holdsLock ? await isFolderClaimed(config) : isProcessAlive(server.pid);
   return isRunning ? server : undefined;
 }

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 
 export function isProcessAlive(pid: number): boolean {
   // The ID 0 means the group of this process.
@@ -9,6 +9,16 @@ export function isProcessAlive(pid: number): boolean {
   } catch (error) {
     // The process is running but belongs to another user.
     return error instanceof Error && 'code' in error && error.code === 'EPERM';
+  }
+}
+
+/** Returns a name that differs between containers. Only processes with the same one can compare their IDs. */
+export function readPidNamespace(): string {
+  try {
+    return readlinkSync('/proc/self/ns/pid');
+  } catch {
+    // Only Linux has such namespaces.
+    return '';
   }
 }
 

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
 import { openEnvironment } from '../../src/dev/embedded-environment.ts';
 import { claimFolder, findDevServer } from '../../src/dev/environment.ts';
+import { readPidNamespace } from '../../src/dev/is-alive.ts';
 import { removeUnfinishedDatabase } from '../../src/dev/temporal-database.ts';
 import { openCli, type Cli } from '../cli/support/mandate-cli.ts';
 import { withDev } from '../support/dev-session.ts';
@@ -14,7 +15,8 @@ const UNKNOWN_PID = 2 ** 23;
 
 let cli: Cli;
 const config = () => readConfig({ MANDATE_DATA: cli.folder });
-const publish = (pid: number) => writeFileSync(join(cli.folder, 'dev.json'), JSON.stringify({ pid, holdsLock: true }));
+const publish = (pid: number, pidNamespace = 'another container') =>
+  writeFileSync(join(cli.folder, 'dev.json'), JSON.stringify({ pid, pidNamespace, holdsLock: true }));
 beforeEach(async () => void (cli = await openCli()));
 afterEach(() => cli.remove());
 
@@ -26,6 +28,14 @@ it('tells by the lock whether a server runs, whatever has its process ID', async
   expect(await findDevServer(config())).toBeUndefined();
   publish(UNKNOWN_PID);
   expect(await findDevServer(config())).toBeDefined();
+  lock?.release();
+});
+
+it("ignores a killed server whose lock hasn't been released yet", async () => {
+  const lock = await claimFolder(config());
+  publish(UNKNOWN_PID, readPidNamespace());
+
+  expect(await findDevServer(config())).toBeUndefined();
   lock?.release();
 });
 
