@@ -75,5 +75,7 @@ export function findServerConfig(
   dataFolder: string,
   { configFile }: Pick<ServerFile, 'configFile'>,
 ): string | undefined {
-  return configFile ?? [getServerConfigPath(dataFolder)].find((file) => existsSync(file));
+  if (configFile !== undefined) return configFile;
+  const own = getServerConfigPath(dataFolder);
+  return existsSync(own) ? own : undefined;
 }

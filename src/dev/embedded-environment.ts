@@ -59,7 +59,7 @@ export async function openEnvironment(options: EnvironmentOptions): Promise<Temp
 async function findOrStart(options: EnvironmentOptions): Promise<TemporalEnvironment | undefined> {
   const { config, env, onProgress } = options;
   const lock = await claimFolder(config);
-  let started: EmbeddedEnvironment | undefined;
+  let isStarted = false;
   try {
     // The server of an earlier release runs without the lock.
     const found = await findEnvironment(config, env);
@@ -68,12 +68,13 @@ async function findOrStart(options: EnvironmentOptions): Promise<TemporalEnviron
       throw new NoServer(`"mandate start" has taken over ${config.dataFolder} in the meantime.`);
     if (config.trustNamespace === false) setProofsRequired(config.dataFolder, true);
     else if (config.trustNamespace && options.mayWaiveProofs) setProofsRequired(config.dataFolder, false);
-    started = await startEmbedded(options, await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress }));
-    const environment = started;
+    const binary = await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress });
+    const environment = await startEmbedded(options, binary);
+    isStarted = true;
     onProgress(describeProofs(env, environment.isTrusted));
     return { ...environment, close: () => environment.close().finally(() => lock.release()) };
   } finally {
-    if (started === undefined) lock?.release();
+    if (!isStarted) lock?.release();
   }
 }
 
