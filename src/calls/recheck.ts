@@ -16,7 +16,7 @@ import { awaitsWorker, changeApprovers, followsRules } from './change-approvers.
 import type { Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
-import { createRulesReader, judgeStoredCall } from './judge-stored.ts';
+import { createRulesReader, judgeStoredCall, type RulesReader } from './judge-stored.ts';
 import { hasEditedRules, judgeStoredVisit, readCurrentVersions } from './judge-visit.ts';
 import { signalWorkflow } from './workflow.ts';
 
@@ -47,15 +47,18 @@ function toFailure({ state }: StoredCall, cause: unknown): Error {
 
 function createWithdrawal(deps: CallDeps): Check {
   let checked: string | undefined;
-  const check = async (action: StoredCall): Promise<Changed | undefined> => {
-    const judgement = await judgeAgain(action.state, deps);
+  const check = async (action: StoredCall, reader: RulesReader): Promise<Changed | undefined> => {
+    const judgement = await judgeAgain(action.state, reader, deps);
     return judgement?.verdict === 'deny' ? withdrawAction(action, judgement, deps) : undefined;
   };
   return async (controls) => {
     if (controls === checked) return [];
     const failures: Error[] = [];
+    const reader = createRulesReader(deps);
     for (const action of await deps.store.toolCalls.listUnclaimed()) {
-      const changed = await check(action).catch((error: unknown) => void failures.push(toFailure(action, error)));
+      const changed = await check(action, reader).catch(
+        (error: unknown) => void failures.push(toFailure(action, error)),
+      );
       // Another process has changed the action, so the next round looks again.
       if (changed === 'changed') return failures;
     }
@@ -108,23 +111,22 @@ function createApproverCheck(deps: CallDeps): Check {
 /** Returns undefined if the rules are the same or faulty, or if only the caller can judge the call. */
 async function judgeAgain(
   request: CallRequest,
+  reader: RulesReader,
   deps: CallDeps,
 ): Promise<Pick<ToolJudgement, 'verdict' | 'rule' | 'because' | 'grounds'> | undefined> {
-  const { loadRules, loadAppliedRules, store } = deps;
+  const { loadAppliedRules, store } = deps;
   const { draft, question } = request;
   const call = readRepeatedCall(request);
   const [{ target }, payload] = [currentAction(draft), getArguments(draft)];
   // A run keeps the rules of its start.
   if (call === undefined || 'run' in target) return undefined;
-  if (draft.call.rulesVersions !== undefined) {
-    const reader = createRulesReader(deps);
+  if (draft.call.rulesVersions !== undefined)
     return hasEditedRules(request, reader) ? judgeStoredVisit(request, reader, deps) : undefined;
-  }
   const { tool, folder, isFromHook } = call;
   const isNew = (loaded: LoadedRules | undefined): loaded is LoadedRules =>
     loaded !== undefined && loaded.faults === undefined && loaded.version !== draft.call.rulesVersion;
   if (!isFromHook && folder === '') {
-    const loaded = await loadRules?.(draft.request.agent);
+    const loaded = await reader.ofAgent(draft.request.agent);
     if (!isNew(loaded)) return undefined;
     const facts = await store.callLog.getFacts(request.requestId);
     // The facts may be about the arguments before an edit.

@@ -9,8 +9,11 @@ import { listFactRecords } from './log.ts';
 import type { Ruling } from './ruling.ts';
 import { startWorkflow } from './workflow.ts';
 
-// The store does not notice a rules file that is new in its folder.
-const LOOK_EVERY_MS = 20_000;
+// The store does not notice a rules file that is new in its folder. The libraries poll for this long, so they aren't
+// judged an extra time during each poll.
+const LOOK_EVERY_MS = 25_000;
+// A timer can fire a little early, and the call would be judged again only to wait for the last millisecond.
+const TIMER_SLACK_MS = 2;
 // A time that has passed, such as by the clock of another process, must not make the call spin.
 const SHORTEST_MS = 100;
 // Even a call that does not wait learns whether a worker refuses its request, or a standing approval covers it.
@@ -60,7 +63,11 @@ export class Wait {
     if (leftMs <= 0) return answer;
     const dueMs = status === 'running' ? getDueMs(draft) : (draft.deferred?.untilMs ?? Infinity);
     const ms = Math.min(leftMs, LOOK_EVERY_MS, Math.max(dueMs - Date.now(), SHORTEST_MS));
-    await deps.store.toolCalls.waitForChange({ id: requestId, version, readAtMs: this.readAtMs }, ms, signal);
+    await deps.store.toolCalls.waitForChange(
+      { id: requestId, version, readAtMs: this.readAtMs },
+      ms + TIMER_SLACK_MS,
+      signal,
+    );
     this.readAtMs = performance.now();
     return signal?.aborted === true ? answer : 'changed';
   }
@@ -101,7 +108,7 @@ export class Wait {
     const givesUpAtMs = Math.min(calledAtMs + totalMs, question?.approval.deadlineMs ?? 0);
     const waitsUntil = new Date(Math.max(calledAtMs + waitMs, givesUpAtMs)).toISOString();
     if (waitMs > 0) await agentSessions.beginWait(call.sessionId, requestId, waitsUntil);
-    await agentSessions.recordCall({ ...toRecord(call, draft.call), result: 'asked', id: requestId, requestId });
+    await agentSessions.recordWaitingCall({ ...toRecord(call, draft.call), result: 'asked', id: requestId, requestId });
     await call.connection.onWaiting?.(requestId);
   }
 }

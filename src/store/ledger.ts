@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { sql, type Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import pLimit from 'p-limit';
 import { canonicalize } from '../contract/canonical.ts';
 import { summarizeIssues } from '../contract/issues.ts';
@@ -138,8 +138,8 @@ export async function checkLastSeen(database: Database, tx: Transaction<Tables>)
 }
 
 /** Returns whether an entry exists. Repeated work uses this to detect that it was already done. */
-export async function isRecorded(tx: Transaction<Tables>, entryId: string): Promise<boolean> {
-  const row = await tx.selectFrom('ledger').select('position').where('entryId', '=', entryId).executeTakeFirst();
+export async function isRecorded(db: Kysely<Tables>, entryId: string): Promise<boolean> {
+  const row = await db.selectFrom('ledger').select('position').where('entryId', '=', entryId).executeTakeFirst();
   return row !== undefined;
 }
 

@@ -19,7 +19,6 @@ import type { RequestChanges, RequestState } from '../../policy/approval/request
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import { checkActionForApproval, type AdmittedAction } from '../dispatch/admission.ts';
-import { parseActionWithItsKind } from '../../kinds/table.ts';
 import { findStandingApproval } from '../standing-approval.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { findCallPath } from './call-path.ts';
@@ -72,11 +71,10 @@ async function choosePath(
     const { error, errorCause } = toEarlierRejectionError(earlier);
     return { kind: 'refused', reason: error, errorCause };
   }
-  const ready = parseActionWithItsKind(action);
   const needsPeople = mustAsk || concern !== undefined;
   const standingApproval =
-    mayUseStandingApproval && ready.ok && approval !== 'none' && !needsPeople
-      ? await findStandingApproval(deps, { draftId, action, agent, run, declared, ready }, notCoveredBy)
+    mayUseStandingApproval && approval !== 'none' && !needsPeople
+      ? await findStandingApproval(deps, { draftId, action, agent, run, declared, ready: admitted }, notCoveredBy)
       : undefined;
   if (standingApproval !== undefined) return { kind: 'covered', mandate: standingApproval };
   if (approval === 'none' && !needsPeople) {

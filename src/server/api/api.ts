@@ -1,5 +1,4 @@
 import { Hono, type Context, type MiddlewareHandler } from 'hono';
-import { bodyLimit } from 'hono/body-limit';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { MandateError } from '../../client/error.ts';
 import { explainMissingServer } from '../../client/unavailable.ts';
@@ -7,6 +6,7 @@ import { OPERATIONS, type ApiError, type Operation } from '../../contract/api.ts
 import { summarizeFaults, listFaults, toPlainFault } from '../../contract/issues.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';
+import { limitBodySize } from '../limit-body.ts';
 import { logToStderr } from '../log.ts';
 import { readStops } from '../agent-calls/laptops.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
@@ -56,7 +56,7 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
     });
   }
   api.use(
-    bodyLimit({
+    limitBodySize({
       maxSize: MAX_BODY_BYTES,
       onError: () => {
         throw new MandateError('InvalidInput', `The request body is too large. Send at most ${MAX_BODY_BYTES} bytes.`);
@@ -118,7 +118,7 @@ function guardAgentBody(operation: string, maxSize: number): [MiddlewareHandler<
       await findKeyHolder(context, operation);
       await next();
     },
-    bodyLimit({
+    limitBodySize({
       maxSize,
       async onError(context) {
         await discardBody(context.req.raw.body);

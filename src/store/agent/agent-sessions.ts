@@ -106,6 +106,12 @@ export function createCodingAgentSessions(database: Database) {
     /** Records a call in the ledger and counts it. */
     recordCall: (call: RecordedCall): Promise<void> => database.write((tx) => recordCallOnce(database, tx, call)),
 
+    /** Like `recordCall`, for a call that polls. Only its first poll needs a transaction and the ledger's lock. */
+    async recordWaitingCall(call: RecordedCall): Promise<void> {
+      const isKnown = await database.read((db) => isRecorded(db, toCallFact(call).entryId));
+      if (!isKnown) await database.write((tx) => recordCallOnce(database, tx, call));
+    },
+
     recordCalls: (calls: readonly RecordedCall[]): Promise<void> =>
       database.write(async (tx) => {
         for (const call of calls) await recordCallOnce(database, tx, call);

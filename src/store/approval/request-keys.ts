@@ -33,9 +33,11 @@ export async function saveRequestKeys(
   before: RequestState | undefined,
 ): Promise<void> {
   const old = before === undefined ? [] : listKeyRows(before);
-  if (JSON.stringify(listKeyRows(state)) === JSON.stringify(old)) return;
+  const own = listKeyRows(state);
+  if (JSON.stringify(own) === JSON.stringify(old)) return;
   await send(tx, tx.deleteFrom('request_keys').where('requestId', '=', state.requestId));
-  const rows = listKeyRows(state, findGrant(state, await readGrants(tx, [state])));
+  const grant = findGrant(state, await readGrants(tx, [state]));
+  const rows = grant === undefined ? own : listKeyRows(state, grant);
   if (rows.length > 0) await send(tx, tx.insertInto('request_keys').values(rows));
 }
 
