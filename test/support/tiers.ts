@@ -88,7 +88,7 @@ export function selectTier(mode: string): TestUserConfig {
       };
     // Several real coding agents take so much of the machine that further tests would time out beside them.
     case 'clients':
-      return { ...PATIENT, include: ['test/agents/**/*.test.ts'], maxWorkers: 2 };
+      return { ...PATIENT, include: ['test/agents/**/*.test.ts', CLIENTS], maxWorkers: 2 };
     default:
       return { ...PATIENT, include: [EVERY] };
   }
