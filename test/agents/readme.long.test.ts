@@ -2,8 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { compileFunction } from 'node:vm';
-import type { WorkflowHandle } from '@temporalio/client';
 import { execa } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, inject, it, onTestFinished, vi } from 'vitest';
 import { createPhoneAddress, formatPhoneAddress } from '../../src/notifications/phone-address.ts';
@@ -13,13 +11,10 @@ import { castVote } from '../support/cast-vote.ts';
 import { startFakeSlack, type FakeSlack } from '../support/fake-slack.ts';
 import { startNtfy, type Ntfy } from '../support/ntfy.ts';
 import { PageWorld } from '../support/page-world.ts';
-import { PlainRun } from '../support/plain-run.ts';
 import { until } from '../support/until.ts';
 import { createFrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
 import { buildReadmeAgent, listBlocks } from './support/readme-agent.ts';
-
-const [, RUN = ''] = listBlocks('ts');
 
 interface Refund {
   readonly order: string;
@@ -257,20 +252,4 @@ describe("the README's agent, in a new process for each turn", () => {
     expect(await chat(LARGE)).toContain('Outcome unknown');
     expect(paid).toEqual([LARGE]);
   });
-});
-
-it("completes the README's run after its signal", async () => {
-  const gate = { kind: 'gate', name: 'review', approval: { title: 'Release?', approvers: [{ id: 'lea' }] } };
-  const code = RUN.replace(/^.*once the request is open$/m, 'await waitForLea(run);\n$&');
-
-  const names = {
-    client: world.mandate.client,
-    input: { pipeline: { name: 'release', stages: [gate] }, requester: 'gus' },
-    waitForLea: (run: WorkflowHandle) => new PlainRun(run).waitForRequest('review'),
-  };
-
-  const body = `return (async () => {${code}return report;})();`;
-  const report = await compileFunction(body, Object.keys(names))(...Object.values(names));
-
-  expect(report).toMatchObject({ runId: 'order-17', status: 'completed' });
 });

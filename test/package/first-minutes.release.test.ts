@@ -32,7 +32,7 @@ function runShell(script: string, cwd: string, variables: Record<string, string>
 
 beforeAll(async () => {
   await execa('git', ['clone', '--quiet', ROOT, clone]);
-  const [, command = ''] = /^## Install\n.*?```sh\n([^\n]*)\n```/ms.exec(read(clone, 'README.md')) ?? [];
+  const [, command = ''] = /^## Install\n.*?`([^`]*)`/ms.exec(read(clone, 'README.md')) ?? [];
   const { exitCode, all } = await runShell(command, clone);
   if (exitCode !== 0) throw new Error(`${command} failed: ${all}`);
 });

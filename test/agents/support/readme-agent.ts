@@ -5,7 +5,7 @@ import { build } from 'esbuild';
 const README = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
 export const listBlocks = (language: string) =>
   [...README.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))].map(([, code = '']) => code);
-const [AGENT = ''] = listBlocks('ts');
+const [, , AGENT = ''] = listBlocks('ts');
 
 /** What the README leaves to its reader. Orders that start with A belong to the customer of the chat. */
 const SHOP = `
