@@ -70,13 +70,18 @@ function measure(
     const result = evaluate(expression, input, context);
     return result.ok ? result.value : undefined;
   };
+  // Other errors may quote facts, which the model must not see.
+  const explain = (expression = ''): string => {
+    const result = evaluate(expression, input, context);
+    return !result.ok && result.isTypeError ? ` (${result.message})` : '';
+  };
   const given = sum === undefined ? 1 : read(sum);
   if (typeof given !== 'number' || !(given >= 0 && given <= MAX_BUDGET))
-    return `${sum} is not a number from 0 to ${MAX_BUDGET}`;
+    return `${sum} is not a number from 0 to ${MAX_BUDGET}${explain(sum)}`;
   const amount = Math.round(given * 1e6);
   if (by === undefined) return { amount };
   const text = toBudgetPart(read(by));
-  if (text === '') return `${by} is missing, or is not a single text or number`;
+  if (text === '') return `${by} is missing, or is not a single text or number${explain(by)}`;
   return text.length > MAX_BY_LENGTH ? `${by} has more than ${MAX_BY_LENGTH} characters` : { amount, by: text };
 }
 

@@ -79,8 +79,8 @@ it('compares a duration only with another one', () => {
 });
 
 it.each([
-  ["now - timestamp(input.at) < duration('1 month')", '"1 month" is no duration'],
-  ["now < timestamp('2030-12-24T18:00')", '"2030-12-24T18:00" is no time'],
+  ["now - timestamp(input.at) < duration('1 month')", `"1 month" isn't a valid duration`],
+  ["now < timestamp('2030-12-24T18:00')", `"2030-12-24T18:00" isn't a valid time`],
   ["now < timestamp(input.at, 'Berlin')", 'the time zone "Berlin" is unknown'],
   ["now < timestamp('2030-12-24 18:00 Europe/Bern')", 'the time zone "Europe/Bern" is unknown'],
 ])('refuses the file with %s', (when, cause) => {

@@ -1,15 +1,10 @@
-import {
-  Environment,
-  EvaluationError,
-  ParseError,
-  TypeError,
-  type ASTNode,
-  type ObjectSchema,
-} from '@marcbachmann/cel-js';
+import { Environment, EvaluationError, type ASTNode, type ObjectSchema } from '@marcbachmann/cel-js';
 import { isRecord } from '../../values/own-value.ts';
 import { cacheByText } from '../../values/cache-by-text.ts';
 import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../values/closest-name.ts';
+import { describeExpressionError, explainTypeError } from './expression-errors.ts';
+import { explainForeignSyntax } from './foreign-syntax.ts';
 import { toStrictText, Unordered, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 import { checkTimeValue, checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
@@ -56,7 +51,7 @@ const MOST_VALUES_AMONG_OTHERS = 2_000;
 
 type EvaluationResult =
   | { readonly ok: true; readonly value: Json }
-  | { readonly ok: false; readonly message: string; readonly isUnordered?: true };
+  | { readonly ok: false; readonly message: string; readonly isUnordered?: true; readonly isTypeError?: true };
 
 /**
  * Evaluates an expression. Returns an error if it refers to missing data or would take too long, or with `isStrict`, if
@@ -79,12 +74,21 @@ export function evaluateExpression(
     if (now !== undefined) given[NOW] = new Date(now);
     return { ok: true, value: toJson(getCompiler(Object.keys(given), isStrict)(evaluated)(given)) };
   } catch (error) {
+    const typeError = isMissingField(error, names) ? undefined : explainTypeError(error);
+    if (typeError !== undefined) return { ok: false, message: typeError, isTypeError: true };
     // Missing outputs of a failed stage matter only if the expression needs them.
     const unknown = findUnknownName(text, names, now !== undefined);
     if (unknown !== undefined) return { ok: false, message: unknown };
     const message = describeExpressionError(error, evaluated);
     return { ok: false, message, ...(error instanceof Unordered && { isUnordered: true }) };
   }
+}
+
+/** If `input.box` is an object, `input.box.length` is an ordinary field that this call lacks. */
+function isMissingField(error: unknown, names: TemplateContext): boolean {
+  if (!(error instanceof EvaluationError) || error.node === undefined) return false;
+  const path = readNamePath(error.node) ?? [];
+  return Object.hasOwn(names, path[0] ?? '') && !canNameExist(names, path);
 }
 
 function findUnknownName(text: string, names: TemplateContext, hasTime: boolean): string | undefined {
@@ -138,6 +142,12 @@ type TypeResult =
 
 /** Returns the type of an expression for the known names: `bool`, `list`, `dyn` for any type, and so on. */
 export function inferExpressionType(text: string, names: TemplateContext, { hasTime = false } = {}): TypeResult {
+  const typed = checkExpression(text, names, hasTime);
+  const message = typed.ok ? undefined : explainForeignSyntax(text, hasTime);
+  return message === undefined ? typed : { ok: false, message };
+}
+
+function checkExpression(text: string, names: TemplateContext, hasTime: boolean): TypeResult {
   try {
     const { unknownName, fault, named } = analyzeCondition(text, names, hasTime);
     if (fault !== undefined) return { ok: false, message: fault };
@@ -352,16 +362,4 @@ function getCelType(value: Json): string {
   if (Array.isArray(value)) return 'list';
   const types: Partial<Record<string, string>> = { string: 'string', number: 'double', boolean: 'bool' };
   return types[typeof value] ?? 'dyn';
-}
-
-/** Formats an error in one line with the affected part of the expression. */
-function describeExpressionError(error: unknown, text: string): string {
-  if (error instanceof EvaluationError || error instanceof ParseError || error instanceof TypeError) {
-    if (error.summary === 'Unexpected character: =') return `${error.summary}; to compare, use ==, <= or >=`;
-    if (/^Unexpected character: [\s\p{Cf}]/u.test(error.summary))
-      return 'it has a no-break space or an invisible character; type it again';
-    const part = text.slice(error.range?.start, error.range?.end).trim();
-    return part === '' || part === text ? error.summary : `${error.summary}, in: ${part}`;
-  }
-  return error instanceof Error ? error.message : String(error);
 }

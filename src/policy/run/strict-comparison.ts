@@ -1,5 +1,6 @@
 import type { ASTNode, Environment } from '@marcbachmann/cel-js';
 import { Duration } from '@marcbachmann/cel-js/evaluator';
+import { IN_STRING } from './expression-errors.ts';
 import { TIME_FUNCTIONS, TIME_TYPE, toWallClock } from './time-functions.ts';
 import { toCelDuration, toTime } from './time-values.ts';
 
@@ -113,6 +114,7 @@ function isEqual(a: unknown, b: unknown): boolean {
 }
 
 function isAmong(value: unknown, among: unknown): boolean {
+  if (typeof among === 'string') throw new Error(IN_STRING);
   if (typeof among !== 'object' || among === null)
     throw new Error(`"in" needs a list or an object, given ${nameType(among)}`);
   // The keys of JSON are texts.

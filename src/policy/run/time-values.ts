@@ -34,7 +34,7 @@ export function toTime(value: unknown, zone?: string): Date {
 export function checkTimeText(text: string, zone: string | undefined): string | undefined {
   const fault = zone === undefined ? undefined : checkTimeZone(zone);
   if (fault !== undefined || readTimeText(text, zone) !== undefined) return fault;
-  return `${JSON.stringify(text)} is no time; write one such as ${TIME_EXAMPLES}`;
+  return `${JSON.stringify(text)} isn't a valid time; use a format such as ${TIME_EXAMPLES}`;
 }
 
 function readTimeText(given: string, defaultZone: string | undefined): Date | undefined {
@@ -82,5 +82,5 @@ export function toCelDuration(text: string): string {
 export function checkDurationText(text: string): string | undefined {
   return parseDurationToSeconds(text) !== undefined || CEL_DURATION.test(text)
     ? undefined
-    : `${JSON.stringify(text)} is no duration; write ${DURATION_EXAMPLES}`;
+    : `${JSON.stringify(text)} isn't a valid duration; use ${DURATION_EXAMPLES}`;
 }

@@ -53,7 +53,7 @@ it.each<[string, Variables, string]>([
   ['names a later one', { a: '{{variables.b}}', b: 'x' }, 'a: {{variables.b}} is not known here; known: nothing'],
   ['names a stage', { a: { cel: 'stages.ask.status == "x"' } }, 'a.cel: stages.ask.status is not known here; known: '],
   ['misspells an input', { a: { cel: 'inputs.fiels' } }, 'a.cel: inputs.fiels is not known here; did you mean inputs'],
-  ['mixes types', { a: { cel: 'inputs.severity > 3' } }, 'a.cel: no such overload: string > int'],
+  ['mixes types', { a: { cel: 'inputs.severity > 3' } }, `a.cel: can't apply ">"`],
   ['returns no number', { a: { cel: '1 / (inputs.count - 2)' } }, 'a.cel: returns Infinity, which is not a number'],
   ['misspells cel', { a: { cell: 'true' } as never }, 'a.cell: unknown field; did you mean cel?'],
   ['is an object', { a: null as never }, 'a: must be text, a number, true, false, a list, or an expression as { cel'],
@@ -78,7 +78,7 @@ it('variables have known types, and a mistake in one is reported once', () => {
   const variables = { urgent: { cel: 'inputs.count > 1' }, bad: { cel: 'inputs.x' }, worse: { cel: 'variables.bad' } };
 
   expect(faultsOf(aRequest({ urgent: variables.urgent }, condition('variables.urgent > 3')))).toEqual([
-    'pipeline.stages[0].if: no such overload: bool > int',
+    `pipeline.stages[0].if: can't apply ">" to a boolean and a number`,
   ]);
   expect(faultsOf(aRequest({ urgent: variables.urgent }, condition('variables.urgnet')))).toEqual([
     'pipeline.stages[0].if: variables.urgnet is not known here; did you mean variables.urgent?',
