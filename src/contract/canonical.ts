@@ -18,7 +18,7 @@ export class NotCanonical extends Error {
   constructor(path: readonly (string | number)[], found: string) {
     const where = path.length === 0 ? 'the value' : path.map((step) => `[${JSON.stringify(step)}]`).join('');
     super(
-      `Not valid JSON data in ${where}: ${found}; allowed are null, booleans, finite numbers, text, lists and objects`,
+      `Not valid JSON data in ${where}: ${found}; use only null, booleans, finite numbers, strings, lists and objects`,
     );
     this.path = path;
   }

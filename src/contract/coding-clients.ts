@@ -152,7 +152,7 @@ const ROWS = {
 
   codex: {
     name: 'Codex',
-    oldest: { version: '0.154.0', flaw: 'it does not tell hooks in which folder a command runs' },
+    oldest: { version: '0.154.0', flaw: 'it does not tell hooks which folder a command runs in' },
     folder: { path: '.codex', variables: { CODEX_HOME: '.codex' } },
     projectFolders: ['.codex'],
     hookFile: 'hooks.json',

@@ -6,7 +6,10 @@ export const GITHUB_ISSUER = 'https://github.com';
 /** A login in lower case, because GitHub ignores case. */
 export const GithubLogin = z
   .string()
-  .regex(/^@?[\w-]{1,39}(?:\[bot\])?$/, 'a login on GitHub has up to 39 letters, digits, hyphens and underscores')
+  .regex(
+    /^@?[\w-]{1,39}(?:\[bot\])?$/,
+    'a GitHub username must have at most 39 letters, digits, hyphens and underscores',
+  )
   .transform((login) => login.replace('@', '').toLowerCase());
 
 const PREFIX = 'github:';

@@ -51,7 +51,7 @@ const MAX_FAULT_LINES = 50;
 /** Joins the lines about the mistakes in a file, up to 50. */
 export function joinFaultLines(file: string, lines: readonly string[]): string {
   const more = lines.length - MAX_FAULT_LINES;
-  return [...lines.slice(0, MAX_FAULT_LINES), ...(more > 0 ? [`${file}: and ${more} more faults`] : [])].join('\n');
+  return [...lines.slice(0, MAX_FAULT_LINES), ...(more > 0 ? [`${file}: and ${more} more errors`] : [])].join('\n');
 }
 
 /** Describes a value's faults in one line, with the first five in full. */

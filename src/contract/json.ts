@@ -108,7 +108,7 @@ function describeNonJsonLeaf(value: unknown, isInList: boolean): string | undefi
     case 'bigint':
       return 'a BigInt is not JSON data; write the number as text';
     case 'number':
-      return Number.isFinite(value) ? undefined : `${value} is not JSON data; write null or a text`;
+      return Number.isFinite(value) ? undefined : `${value} is not JSON data; write null or a string`;
     case 'string':
       return isWellFormedUnicode(value) ? undefined : NOT_UNICODE;
     default:

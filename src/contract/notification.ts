@@ -87,7 +87,7 @@ export const ChannelName = z
   .string()
   .regex(
     /^[a-z][a-z0-9_-]{0,39}$/,
-    'the name of a channel must be a letter and up to 39 more letters, digits, hyphens or underscores, in lower case',
+    'a channel name must start with a letter, and have at most 40 lower-case letters, digits, hyphens or underscores',
   );
 
 /** Sends a separate message to each person. */

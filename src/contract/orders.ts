@@ -195,7 +195,7 @@ export function orderSchema(name: OrderName): z.ZodType<WireOrder> {
   const { fields }: OrderRow = ORDERS[name];
   return z.strictObject({ ...fields, ...AUTHOR }).refine(({ by, proof }) => by !== undefined || proof !== undefined, {
     path: ['by'],
-    message: 'an order must name its author in the field "by", or contain a proof',
+    message: 'a command must name its author in the field "by", or contain a proof',
   });
 }
 

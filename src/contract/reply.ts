@@ -9,7 +9,7 @@ const HeaderValue = Text.max(20_000).nullable();
 export const MailEvidence = z.strictObject({
   via: z.literal('mail'),
   /** Identifies the mail, so that it is counted once even if it is read again. */
-  id: z.string().regex(/^[a-f0-9]{64}$/, 'the id of a mail must be 64 lower-case hex digits'),
+  id: z.string().regex(/^[a-f0-9]{64}$/, 'an email ID must be 64 lower-case hex digits'),
   /** Raw header values; null if missing. */
   from: HeaderValue,
   inReplyTo: HeaderValue,

@@ -25,7 +25,7 @@ export const StandingApprovalScope = z
       .array(
         z.union(
           [Kind, z.literal(ANY_REVERSIBLE_KIND)],
-          `each entry must be a kind of action, or ${ANY_REVERSIBLE_KIND} for all reversible kinds`,
+          `each entry must be an action kind, or ${ANY_REVERSIBLE_KIND} for all reversible kinds`,
         ),
       )
       .min(1)
@@ -38,7 +38,7 @@ export const StandingApprovalScope = z
     run: Line.min(1).max(200).exactOptional(),
     /** Maximum values for fields of the payload, by JSON Pointer (RFC 6901). */
     maxAmounts: TextRecord.pipe(
-      z.record(z.string().regex(/^\/.{0,199}$/, 'the field of an amount must be a JSON Pointer like /amount'), Amount),
+      z.record(z.string().regex(/^\/.{0,199}$/, 'the amount field must be a JSON Pointer like /amount'), Amount),
     ).default({}),
   })
   .meta({ id: 'MandateScope' });
@@ -51,7 +51,7 @@ export const StandingApproval = z
       .string()
       .regex(
         /^[A-Za-z0-9_-]{22,100}$/,
-        'the id of a standing approval must be 22 to 100 letters, digits, hyphens or underscores',
+        'a standing approval ID must be 22 to 100 letters, digits, hyphens or underscores',
       ),
     scope: StandingApprovalScope,
     /** Number of actions that it covers in total. */

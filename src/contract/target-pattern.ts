@@ -12,7 +12,7 @@ const Pattern = z
 /** Rejects a member named `__proto__`. A record would drop it silently, and with it a limit on what is approved. */
 export const TextRecord = z.custom<Record<string, string>>(
   (value) => typeof value === 'object' && value !== null && !Object.hasOwn(value, '__proto__'),
-  { error: 'must be an object of texts without a field named __proto__', params: { expected: 'object' } },
+  { error: 'must be an object of strings without a field named __proto__', params: { expected: 'object' } },
 );
 
 /** Patterns for fields of the target. Fields that are not named may have any value. */

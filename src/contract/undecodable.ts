@@ -4,7 +4,7 @@ import { z } from 'zod';
 const Undecoded = z.strictObject({ undecodable: z.string() });
 
 const ADVICE =
-  'Send it as JSON (json/plain), without a codec or with that of createDataConverter: Mandate runs no other codec.';
+  'Send it as JSON (json/plain), with no codec or the one from createDataConverter. Mandate supports no other codecs.';
 
 /** Returns why a workflow could not read a payload as JSON, or undefined if it could. */
 export function explainUndecodable(payload: unknown): string | undefined {

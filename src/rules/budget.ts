@@ -12,7 +12,7 @@ const MAX_BUDGETS = 10;
 export function parseBudgets(value: unknown): Budget | Budget[] {
   if (!Array.isArray(value)) return parseOne(value, ['budget']);
   if (value.length === 0 || value.length > MAX_BUDGETS)
-    throw new LineFault(`a list in "budget" must have 1 to ${MAX_BUDGETS} budgets`, 'budget');
+    throw new LineFault(`"budget" must list 1 to ${MAX_BUDGETS} budgets`, 'budget');
   return value.map((each, index) => parseOne(each, ['budget', index]));
 }
 

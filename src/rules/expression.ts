@@ -5,7 +5,7 @@ import { LineFault } from './fields.ts';
 const EXPRESSIONS = {
   when: { example: 'input.amount > 100', result: 'true or false', types: ['bool', 'dyn'] },
   sum: { example: 'input.amount', result: 'a number', types: ['int', 'double', 'dyn'] },
-  by: { example: 'input.customer', result: 'a text or a number', types: ['string', 'int', 'double', 'bool', 'dyn'] },
+  by: { example: 'input.customer', result: 'a string or a number', types: ['string', 'int', 'double', 'bool', 'dyn'] },
 };
 
 /** Checks the CEL expression in a field. `parents` lead from the line to that field. */
@@ -17,7 +17,7 @@ export function parseExpression(
   const path = [...parents, field];
   const { example, result, types } = EXPRESSIONS[field];
   if (typeof value !== 'string' || value.trim() === '')
-    throw new LineFault(`"${field}" must be an expression on input or context, such as ${example}`, ...path);
+    throw new LineFault(`"${field}" must be an expression that reads input or context, such as ${example}`, ...path);
   const names = { input: ANYTHING, context: ANYTHING, ...(field === 'when' && { branch: '' }) };
   const typed = inferExpressionType(value, names, { hasTime: true });
   if (!typed.ok)

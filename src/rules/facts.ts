@@ -32,7 +32,7 @@ export function parseFactSources(value: unknown, locate: (name: string) => numbe
     const [first, second] = new Set([server, ...others].filter((each) => each !== undefined));
     if (second !== undefined)
       throw new LineFault(
-        `"${name}" needs the servers ${first} and ${second}, but a call fetches only from its own`,
+        `"${name}" needs the servers ${first} and ${second}, but a call can only fetch facts from its own server`,
         name,
       );
     servers.set(name, first);
@@ -88,7 +88,11 @@ function parseFetch(value: unknown, name: string): Pick<FactSource, 'server' | '
   if (tool === undefined)
     throw new LineFault('"fetch" must name one tool of an MCP server, such as shop/get_order', name, 'fetch');
   if (!isReadingName(tool))
-    throw new LineFault(`"fetch" needs a tool that only reads, but ${tool} is named like a change`, name, 'fetch');
+    throw new LineFault(
+      `"fetch" needs a read-only tool, but the name ${tool} suggests that it makes changes`,
+      name,
+      'fetch',
+    );
   return { ...omitUndefined({ server }), tool };
 }
 
@@ -105,7 +109,9 @@ function parseArgument(value: string, hasItem: boolean, path: LineFault['path'])
   const typed = inferExpressionType(text, { input: ANYTHING, context: ANYTHING, ...(hasItem && { item: ANYTHING }) });
   if (typed.ok) return text;
   if (/^item\b/.test(text) && !hasItem) throw new LineFault('"item" needs a list in "each"', ...path);
-  const hint = /\b(?:input|context|item)\b/.test(text) ? '' : `; write input.${text}, or a fixed text as "'${text}'"`;
+  const hint = /\b(?:input|context|item)\b/.test(text)
+    ? ''
+    : `; write input.${text}, or "'${text}'" for a literal string`;
   throw new LineFault(`an argument in "with" is invalid: ${typed.message.replace(/[.]$/, '')}${hint}`, ...path);
 }
 
@@ -121,7 +127,7 @@ export function checkFactsOfLine(line: RuleLine, sources: FactSources): void {
     const other = servers.find((server) => server !== (source.server ?? server));
     if (other !== undefined)
       throw new LineFault(
-        `the fact "${name}" comes from ${source.server}, but a call of ${other} fetches only from ${other}`,
+        `the fact "${name}" comes from ${source.server}, but a call to ${other} can only fetch facts from that server`,
       );
   }
 }

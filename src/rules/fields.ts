@@ -37,6 +37,6 @@ export function parseNames(value: unknown): string[] | undefined {
 
 export function describeUnknownWord(unknownWord: string, allowedWords: readonly string[]): string {
   const closest = findClosestName(unknownWord, allowedWords);
-  const hint = closest === undefined ? `valid are ${allowedWords.join(', ')}` : `did you mean ${closest}?`;
+  const hint = closest === undefined ? `expected one of: ${allowedWords.join(', ')}` : `did you mean ${closest}?`;
   return `"${unknownWord}" is unknown; ${hint}`;
 }

@@ -53,7 +53,7 @@ export function parseRulesFile(file: string, text: string): RulesFile {
   const { value } = yaml;
   if (value === null || value === undefined) return { rules: DEFAULT_RULES, tests: [] };
   if (!isRecord(value))
-    throw new Error(`${file}:1:1: the file must consist of named settings, such as the lists ${LISTS.join(', ')}`);
+    throw new Error(`${file}:1:1: the file must be a YAML mapping, with keys such as ${LISTS.join(', ')}`);
 
   for (const name of Object.keys(value)) {
     if (!SETTINGS.includes(name)) addFault([name], describeUnknownWord(name, SETTINGS));
@@ -113,7 +113,7 @@ export function parseRulesFile(file: string, text: string): RulesFile {
   if (mode !== 'enforce' && mode !== 'shadow') addFault(['mode'], 'mode must be enforce or shadow');
   const waitSeconds = parseWaitSeconds(wait);
   if (waitSeconds === undefined)
-    addFault(['wait'], 'wait must be a time such as 30s or 5m; more than 14m counts as 14m');
+    addFault(['wait'], 'wait must be a duration such as 30s or 5m; the actual wait is capped at 14m');
   if (value['approvers'] !== undefined && approvers === undefined)
     addFault(['approvers'], 'approvers must be a list of user IDs');
   if (faults.length > 0) throw new Error([...new Set(faults)].join('\n'));
@@ -150,7 +150,7 @@ export function loadRulesFile(file: string | undefined): LoadedRules {
     return loadRulesText(RULES_FILE, decodeTextFile(readRegularFile(file, MAX_FILE_BYTES)));
   } catch (error) {
     if (error instanceof RefusedFile)
-      return { rules: DEFAULT_RULES, faults: `${file} ${error.message}; replace it with a text file of rules` };
+      return { rules: DEFAULT_RULES, faults: `${file} ${error.message}; replace it with a YAML rules file` };
     if (error instanceof Error && 'syscall' in error)
       return { rules: DEFAULT_RULES, faults: `${file} ${describeReadError(error)}` };
     return toFaults(error);

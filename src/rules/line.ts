@@ -30,7 +30,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   if (typeof entry === 'string') return parseShortLine(verdict, entry);
   if (!isRecord(entry)) {
     throw new LineFault(
-      'a line in allow, deny or ask must be a command, the name of a rule, or a field run, tool, write or read, such as run: git push',
+      'a rule must be a command, the name of a built-in rule, or a mapping with run, tool, write or read, such as run: git push',
     );
   }
   const unknown = Object.keys(entry).find((name) => !LINE_FIELDS.includes(name));
@@ -39,7 +39,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   const text = kind === undefined ? undefined : readPattern(kind, entry[kind]);
   if (kind === undefined || second !== undefined || typeof text !== 'string' || text.trim() === '') {
     throw new LineFault(
-      'a line in allow, deny or ask must have exactly one of the fields run, tool, write, read and rule, such as run: git push',
+      'a rule must have exactly one of the fields run, tool, write, read and rule, such as run: git push',
     );
   }
   if (kind === 'rule' && !Object.hasOwn(RULES, text))
@@ -47,9 +47,9 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   checkPatternLength(kind, text);
   const { because, irreversible, title } = entry;
   if (irreversible !== undefined && typeof irreversible !== 'boolean')
-    throw new LineFault('the field "irreversible" must be true or false');
+    throw new LineFault('"irreversible" must be true or false');
   if (because !== undefined && typeof because !== 'string')
-    throw new LineFault('the field "because" must be a text that explains the rule');
+    throw new LineFault('"because" must be a string that explains the rule');
   checkFieldsApply(verdict, kind, entry);
   const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], 'when');
   const budget = entry['budget'] === undefined ? undefined : parseBudgets(entry['budget']);
@@ -133,21 +133,21 @@ function checkPatternLength(kind: RuleLine['kind'], text: string): void {
 /** Rejects fields that would have no effect. */
 function checkFieldsApply(verdict: RuleLine['verdict'], kind: RuleLine['kind'], entry: Fields): void {
   if ('budget' in entry && (verdict !== 'allow' || kind === 'rule'))
-    throw new LineFault('"budget" belongs to a line in allow with run, tool or write', 'budget');
+    throw new LineFault('"budget" only works in an allow rule with run, tool or write', 'budget');
   const term = TERMS.find((name) => name in entry);
   if (term !== undefined && verdict !== 'ask' && !('budget' in entry))
-    throw new LineFault(`"${term}" has no effect here; it belongs to a line in ask, or to one with a budget`, term);
+    throw new LineFault(`"${term}" has no effect here; it only works in an ask rule or a rule with a budget`, term);
   if ('title' in entry && verdict === 'deny')
-    throw new LineFault('"title" names a request, so it belongs to a line in ask or allow; use "because"', 'title');
+    throw new LineFault('"title" names a request, so it only works in an ask or allow rule; use "because"', 'title');
   if ('show' in entry && verdict === 'deny')
-    throw new LineFault('"show" describes a request, so it belongs to a line in ask or allow', 'show');
+    throw new LineFault('"show" describes a request, so it only works in an ask or allow rule', 'show');
   if ('editable' in entry && kind !== 'tool')
-    throw new LineFault('"editable" belongs to a line with tool, since it names arguments of a tool', 'editable');
+    throw new LineFault('"editable" lists tool arguments, so it only works in a tool rule', 'editable');
 }
 
 function parseTitle(value: unknown): string {
   if (typeof value !== 'string' || value.trim() === '')
-    throw new LineFault(`"title" must be a text, such as 'Refund {{ input.amount }}'`, 'title');
+    throw new LineFault(`"title" must be a string, such as 'Refund {{ input.amount }}'`, 'title');
   if (listPlaceholders(value).some((name) => /^context\b/.test(name)))
     throw new LineFault(
       '"title" cannot read context, because notifications and the ledger show it; use input',
@@ -162,6 +162,6 @@ function parseTitle(value: unknown): string {
 function findFacts(kind: RuleLine['kind'], expressions: readonly (string | undefined)[]): FactPath[] | undefined {
   const paths = expressions.flatMap((each) => (each === undefined ? [] : listPaths(each, 'context')));
   if (paths.length > 0 && kind !== 'tool')
-    throw new LineFault('only a line with tool can read context, because only the calls of tools have facts');
+    throw new LineFault('only a tool rule can read context, because only tool calls have facts');
   return paths.length === 0 ? undefined : paths;
 }

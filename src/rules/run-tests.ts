@@ -117,7 +117,7 @@ function citeNotes(verdict: Permission, notes: readonly LineNote[]): string {
   const names = (deciding.length > 0 ? deciding : counting).map(({ line, rule }) =>
     line === undefined ? `the built-in rule ${rule}` : `line ${line} (${rule})`,
   );
-  return names.length === 0 ? 'because no line matches' : `from ${[...new Set(names)].join(' and ')}`;
+  return names.length === 0 ? 'because no rule matches' : `from ${[...new Set(names)].join(' and ')}`;
 }
 
 function nameApprovers(terms: LineTerms): string {

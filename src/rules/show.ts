@@ -23,7 +23,7 @@ export function parseShow(value: unknown, kind: RuleLine['kind']): ShowField[] {
       throw new LineFault(`a label in "show" must have 1 to ${MAX_LABEL_LENGTH} characters`, 'show', label);
     const field = parseField(label, entry);
     if (kind !== 'tool' && listFactsInFields([field]).length > 0)
-      throw createFault(label, 'only a line with tool can read context, because only the calls of tools have facts');
+      throw createFault(label, 'only a tool rule can read context, because only tool calls have facts');
     return field;
   });
 }
@@ -54,7 +54,7 @@ function parseOldValue(label: string, was: unknown, path = ''): string {
 function parseUnit(label: string, entry: Fields): Pick<ShowField, 'currency' | 'isInCents'> {
   const name = ['currency', 'cents'].find((each) => each in entry);
   if (name !== undefined && !('money' in entry))
-    throw createFault(label, `"${name}" has no effect here; it belongs to money`, name);
+    throw createFault(label, `"${name}" has no effect here; it only works with "money"`, name);
   const { currency: given, cents } = entry;
   const currency = isValuePath(given) ? given : readCurrency(given);
   if ('currency' in entry && currency === undefined)
@@ -70,7 +70,7 @@ function parseLink(label: string, link: unknown): string {
   const unknown = listPlaceholders(text).find((name): boolean => !isValuePath(name));
   if (unknown !== undefined) throw createFault(label, `{{ ${unknown} }} must be ${A_PATH}`, 'link');
   if (/^https?:\/*[^/?#\\]*\{\{/i.test(text))
-    throw createFault(label, 'the host of "link" must be written out, so that no agent can choose it', 'link');
+    throw createFault(label, 'the host of "link" must be fixed, so that an agent cannot choose it', 'link');
   const sample = text.replaceAll(/\{\{[^{}]*\}\}/g, 'x');
   if (parseWebAddress(sample) !== undefined && !/[{}]/.test(sample)) return text;
   const example = "'https://shop.example.com/orders/{{ input.order }}'";

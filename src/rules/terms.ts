@@ -11,7 +11,7 @@ export function parseTerms(entry: Fields, fileApprovers: readonly string[] | und
   if ('approvers' in entry && !approvers?.every((name) => /^(?!group:\s*$)\S/.test(name)))
     throw new LineFault('"approvers" must be a list of user IDs and groups, such as [ana, group:finance]', 'approvers');
   if ('editable' in entry && editable === undefined)
-    throw new LineFault('"editable" must be a list of names of arguments, such as [amount]', 'editable');
+    throw new LineFault('"editable" must be a list of argument names, such as [amount]', 'editable');
   return omitUndefined({
     approvers: approvers && toApprovers(approvers),
     quorum: quorum === undefined ? undefined : parseQuorum(quorum, approvers ?? fileApprovers),
@@ -22,7 +22,7 @@ export function parseTerms(entry: Fields, fileApprovers: readonly string[] | und
 
 function parseQuorum(value: unknown, approvers: readonly string[] | undefined): number {
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 1)
-    throw new LineFault('"quorum" must be a whole number from 1', 'quorum');
+    throw new LineFault('"quorum" must be a positive integer', 'quorum');
   const hasGroup = toApprovers(approvers ?? []).some((each) => 'group' in each);
   if (!hasGroup && value > Math.max(new Set(approvers).size, 1))
     throw new LineFault(`"quorum" is ${value}, but "approvers" names fewer people; add people or a group`, 'quorum');

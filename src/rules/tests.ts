@@ -66,7 +66,7 @@ function parseText(entry: Fields, field: string): string {
   const value = entry[field];
   if (typeof value === 'string' && value.trim() !== '') return value.trim();
   const advice = typeof value === 'number' || typeof value === 'boolean' ? '; put it in quotes' : '';
-  throw new LineFault(`"${field}" of a test must be one text${advice}`, field);
+  throw new LineFault(`"${field}" in a test must be a non-empty string${advice}`, field);
 }
 
 function checkToolName(tool: string, entry: Fields): void {
@@ -79,7 +79,7 @@ function checkToolName(tool: string, entry: Fields): void {
 
 function parseValues(entry: Fields, field: 'input' | 'context', kind: RuleTest['kind']): JsonObject {
   if (!(field in entry)) return {};
-  if (kind !== 'tool') throw new LineFault(`"${field}" belongs to a test with tool`, field);
+  if (kind !== 'tool') throw new LineFault(`"${field}" only works in a test with "tool"`, field);
   const value = entry[field] ?? {};
   if (!isRecord(value))
     throw new LineFault(`"${field}" must map names to values, such as { order: A-1, amount: 40 }`, field);
@@ -98,11 +98,11 @@ function parseValues(entry: Fields, field: 'input' | 'context', kind: RuleTest['
 
 function parseTimes(value: unknown): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= 1) return value;
-  throw new LineFault('"times" must be a whole number from 1', 'times');
+  throw new LineFault('"times" must be a positive integer', 'times');
 }
 
 function parseApprovers(value: unknown, expect: Permission): string[] {
-  if (expect !== 'ask') throw new LineFault('"approvers" belongs to a test with expect: ask', 'approvers');
+  if (expect !== 'ask') throw new LineFault('"approvers" only works in a test with expect: ask', 'approvers');
   const names = parseNames(value);
   if (names !== undefined) return names;
   throw new LineFault('"approvers" must be a list of user IDs and groups, such as [ana, group:finance]', 'approvers');

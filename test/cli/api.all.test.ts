@@ -121,7 +121,7 @@ describe('with MANDATE_URL and without Temporal and database', () => {
     ['--cron', 'every day', 'a crontab line must have 5 fields (minute, hour'],
     ['--cron', '@every day', 'a crontab line must have future times'],
     ['--time-zone', 'Berlin', 'the time zone must be a name such as Europe/Berlin, given "Berlin"'],
-    ['--name', 'at night', 'the name of a schedule must be 1 to 60 letters'],
+    ['--name', 'at night', 'a schedule name must be 1 to 60 letters'],
   ])('names the invalid option of a schedule: %s "%s"', async (option, value, message) => {
     const args = ['schedule', gus.file('gate.yaml'), '--cron', '0 2 * * *', option, value];
 

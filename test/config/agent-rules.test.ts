@@ -130,7 +130,7 @@ it.each([
   [
     'a wrong time',
     'wait: 5 minutes\n',
-    'r.yaml:1:1: wait must be a time such as 30s or 5m; more than 14m counts as 14m',
+    'r.yaml:1:1: wait must be a duration such as 30s or 5m; the actual wait is capped at 14m',
   ],
 ])('reports %s with its line', (_what, text, message) => {
   expect(() => parseCodingAgentRules('r.yaml', text)).toThrow(message);

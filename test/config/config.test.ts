@@ -28,7 +28,7 @@ describe('a setting that cannot be used', () => {
       'a/b,x',
       ' (entry 2): must be a GitHub repository in the form owner/name, or owner/* for all repositories of an owner, given "x"',
     ],
-    ['MANDATE_MAIL_FROM', 'A <a@b.c>', ': an e-mail address must have the form ana@example.org, given "A <a@b.c>"'],
+    ['MANDATE_MAIL_FROM', 'A <a@b.c>', ': an email address must have the form ana@example.org, given "A <a@b.c>"'],
     [
       'MANDATE_MAIL_AUTHSERV_ID',
       'mx; y',

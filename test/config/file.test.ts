@@ -91,7 +91,7 @@ hardening:
     [
       'a channel that cannot be one',
       'hardening:\n  alerts: [Log]',
-      '2:12: hardening.alerts[0]: the name of a channel must be a letter',
+      '2:12: hardening.alerts[0]: a channel name must start with a letter',
     ],
     ['a cap of nought', 'hardening: { alerts: [log], hourlyCap: 0 }', '1:29: hardening.hourlyCap: '],
     [

@@ -19,8 +19,8 @@ test.each([
   // oxlint-disable-next-line no-sparse-arrays
   [{ list: [1, , 3] }, 'payload.list[1]: undefined is not JSON data; write null, or leave out the entry'],
   [{ a: { b: () => 1 } }, 'payload.a.b: a function is not JSON data; leave out the function'],
-  [{ share: Number.NaN }, 'payload.share: NaN is not JSON data; write null or a text'],
-  [{ share: -Infinity }, 'payload.share: -Infinity is not JSON data; write null or a text'],
+  [{ share: Number.NaN }, 'payload.share: NaN is not JSON data; write null or a string'],
+  [{ share: -Infinity }, 'payload.share: -Infinity is not JSON data; write null or a string'],
   [{ on: new Date(0) }, 'payload.on: an instance of Date is not JSON data; write the date as text, with toISOString()'],
   [{ id: 10n }, 'payload.id: a BigInt is not JSON data; write the number as text'],
   [{ id: Symbol('x') }, 'payload.id: a symbol is not JSON data; write the symbol as text'],

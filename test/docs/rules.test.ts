@@ -88,7 +88,7 @@ describe('the published schema of rules', () => {
     ['facts: { order: { zzzzzzzz: 1 } }', Fact],
     ['tests: [{ zzzzzzzz: 1 }]', Test],
   ])('describes exactly the fields that the parser offers for %s', (text, part) => {
-    const offered = loadRulesText('rules', text).faults?.split('valid are ')[1]?.split(', ') ?? [];
+    const offered = loadRulesText('rules', text).faults?.split('expected one of: ')[1]?.split(', ') ?? [];
 
     const described = Object.entries(part?.properties ?? {}).flatMap(([name, each]) => (each.description ? name : []));
     expect(described.toSorted()).toEqual(offered.toSorted());

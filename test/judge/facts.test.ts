@@ -126,8 +126,8 @@ ask:
     ['ask:\n- tool: a\n  title: For {{ inputs.name }}', /did you mean input\?/],
     ['ask:\n- tool: a\n  title: For {{ input.name', /never closed.*\{\{input\.amount\}\}/],
     ['ask:\n- tool: a\n  title: For {{ run.id }}', /\{\{run\.id\}\} is not known/],
-    ['deny: [{ tool: a, title: No }]', /belongs to a line in ask or allow/],
-    ['deny: [{ run: git push, when: context.isFrozen }]', /only a line with tool can read context/],
+    ['deny: [{ tool: a, title: No }]', /only works in an ask or allow rule/],
+    ['deny: [{ run: git push, when: context.isFrozen }]', /only a tool rule can read context/],
   ])('is refused: %j', (text, message) => expect(() => load(text)).toThrow(message));
 });
 

@@ -183,7 +183,7 @@ it.each([
   ['facts:\n  order: shop/get_order', '2:3: a fact must have the form'],
   ['facts:\n  order: { fetsh: get_order }', '2:12: "fetsh" is unknown; did you mean fetch?'],
   ['facts:\n  order: { fetch: shop/* }', '2:12: "fetch" must name one tool'],
-  ['facts:\n  order: { fetch: shop/cancel_order }', '2:12: "fetch" needs a tool that only reads'],
+  ['facts:\n  order: { fetch: shop/cancel_order }', '2:12: "fetch" needs a read-only tool'],
   ['facts:\n  order: { fetch: get, with: input.id }', '2:24: "with" must map arguments'],
   ['facts:\n  order: { fetch: get, with: { view: full } }', `2:32: an argument in "with" is invalid.*"'full'"`],
   ['facts:\n  order: { fetch: get, with: { id: } }', '2:32: an argument in "with" must be an expression'],

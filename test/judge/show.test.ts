@@ -133,14 +133,14 @@ describe('show', () => {
     [toFile('A: { money: input.x * 100 }'), /"money" must be an argument or a fact/],
     [toFile('A: { money: input.x, currency: euro }'), /:4:28: .*a code such as EUR/],
     [toFile('A: { money: input.x, cents: 100 }'), /true or false/],
-    [toFile('A: { text: input.x, currency: EUR }'), /belongs to money/],
+    [toFile('A: { text: input.x, currency: EUR }'), /only works with "money"/],
     [toFile("A: { link: 'javascript:{{ input.x }}' }"), /must be a web address/],
-    [toFile("A: { link: 'https://shop.test{{ input.x }}' }"), /host of "link" must be written out/],
+    [toFile("A: { link: 'https://shop.test{{ input.x }}' }"), /host of "link" must be fixed/],
     [toFile("A: { link: 'https://shop.test/{{ order }}' }"), /\{\{ order \}\} must be an argument/],
     [toFile("A: { link: 'https://shop.test/{{ input.x' }"), /must be a web address/],
     ['ask: [{ tool: pay, show: [input.x] }]', /labels with values/],
-    ['deny: [{ tool: pay, show: { A: input.x } }]', /belongs to a line in ask or allow/],
-    ['ask: [{ run: make, show: { A: context.x } }]', /only a line with tool can read context/],
+    ['deny: [{ tool: pay, show: { A: input.x } }]', /only works in an ask or allow rule/],
+    ['ask: [{ run: make, show: { A: context.x } }]', /only a tool rule can read context/],
   ])('refuses %j', (text, message) => {
     expect(() => parse(text)).toThrow(message);
   });

@@ -224,14 +224,14 @@ ask:
 });
 
 it.each([
-  ['ask', 'when: input.amount = 5', 4, 'use =='],
+  ['ask', 'when: input.amount = 5', 4, 'write x == y'],
   ['ask', 'when: amount > 5', 4, 'amount'],
-  ['ask', 'when: input.to.matches("a+")', 4, 'not an available function'],
+  ['ask', 'when: input.to.matches("a+")', 4, 'a regular expression'],
   ['ask', `when: '"yes"'`, 4, 'must return true or false'],
   ['ask', 'when:', 4, 'must be an expression'],
-  ['ask', 'budget: { max: 1, per: 1h }', 4, 'belongs to a line in allow'],
+  ['ask', 'budget: { max: 1, per: 1h }', 4, 'only works in an allow rule'],
   ['allow', 'budget: 500', 4, 'must have the form'],
-  ['allow', 'budget: []', 4, 'must have 1 to 10 budgets'],
+  ['allow', 'budget: []', 4, 'must list 1 to 10 budgets'],
   ['allow', 'budget: [{ max: 1, per: 1h, by: [input.a] }]', 4, 'must be one expression'],
   ['allow', 'budget: { max: -1, per: 1h }', 4, '"max" must be'],
   ['allow', 'budget: { max: 1, per: 24 }', 4, '"per" must be'],
@@ -239,10 +239,10 @@ it.each([
   ['allow', 'quorum: 1', 4, 'has no effect'],
   ['deny', 'approvers: [ana]', 4, 'has no effect'],
   ['ask', 'quorum: 2', 4, 'names fewer people'],
-  ['ask', 'quorum: two', 4, 'whole number'],
+  ['ask', 'quorum: two', 4, 'positive integer'],
   ['ask', 'approvers: [{ group: finance }]', 4, 'group:finance'],
   ['ask', 'deadline: soon', 4, '"deadline" must be'],
-  ['ask', 'editable: [1]', 4, 'names of arguments'],
+  ['ask', 'editable: [1]', 4, 'argument names'],
   ['ask', 'aprovers: [ana]', 3, 'did you mean approvers?'],
 ])('names the line and the cause of a mistake in %s: %s', (list, field, line, cause) => {
   const text = `approvers: [ana]\n${list}:\n  - tool: pay\n    ${field}\n`;

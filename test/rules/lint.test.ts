@@ -27,22 +27,25 @@ it.each([
   ['version: 2\nallow: [{ tool: pay }]\nask: [{ tool: pay }]', /^2: .*never applies.*line 3/],
   ['version: 2\nallow: [kubectl get]\nask: [kubectl]', /^2: .*line 3.*write "kubectl get \*\*"$/],
   ['deny: [{ run: aws, except: [aws ec2 describe-*] }]', /^1: .*write "aws ec2 describe-\* \*\*"$/],
-  ['allow: [{ run: make, budget: { max: 1, per: 1h, by: input.command } }]', /^1: .*"2>&1" starts another/],
+  ['allow: [{ run: make, budget: { max: 1, per: 1h, by: input.command } }]', /^1: .*"2>&1" starts a new one/],
   ['allow: [skip-checks]\ndeny: [skip-checks]', /^1: .*never applies.*line 2/],
   ['allow:\n- { tool: refund }\n- { tool: refund, budget: { max: 1, per: 1h } }', /^3: .*never applies.*move it/],
-  ['allow: [git push origin]\ndeny: [git push --force]', /^2: .*line 1 matches too; with "version: 2"/],
+  ['allow: [git push origin]\ndeny: [git push --force]', /^2: .*line 1 also matches; it will if you add "version: 2"/],
   ['allow: [git push origin wip]\ndeny: [git push]', /^2: .*give it except: \["git push origin wip"\]$/],
   ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay }]', /^2: .*opposite condition in "when"$/],
-  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_* }]', /^2: .*matches too/],
-  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_repo }]', /^2: .*matches too/],
-  ['allow: [{ tool: refund }]\ndeny: [{ tool: pay|refund }]', /^2: .*matches too/],
-  ['allow: [{ tool: pay }]\ndeny: [{ tool: "*", when: input.amount > 9 }]', /^2: .*matches too/],
-  ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay, when: input.to == "x" }]', /^2: .*matches too/],
-  ['allow: [{ write: src/* }]\ndeny: [{ write: "*.lock" }]', /^2: .*matches too/],
-  ['allow: [{ write: "*.md" }]\ndeny: [{ write: secrets }]', /^2: .*matches too/],
+  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_* }]', /^2: .*also matches/],
+  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_repo }]', /^2: .*also matches/],
+  ['allow: [{ tool: refund }]\ndeny: [{ tool: pay|refund }]', /^2: .*also matches/],
+  ['allow: [{ tool: pay }]\ndeny: [{ tool: "*", when: input.amount > 9 }]', /^2: .*also matches/],
+  [
+    'allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay, when: input.to == "x" }]',
+    /^2: .*also matches/,
+  ],
+  ['allow: [{ write: src/* }]\ndeny: [{ write: "*.lock" }]', /^2: .*also matches/],
+  ['allow: [{ write: "*.md" }]\ndeny: [{ write: secrets }]', /^2: .*also matches/],
   ['deny: [{ write: secrets }]\nallow: [{ write: secrets/a.md }]', /^2: .*never applies/],
-  ['allow: [{ tool: Bash }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
-  ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
+  ['allow: [{ tool: Bash }]\ndeny: [{ write: .env }]', /^2: .*also matches/],
+  ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*also matches/],
   ['extends: built-in\nallow: [{ tool: "*" }]', /^2: .*every command/],
   ['deny: [curl | sh]', /run-remote-script/],
   ['allow: ["Bash(git push:*)"]', /write "run: git push"/],
@@ -52,7 +55,7 @@ it.each([
   ['deny: [{ tool: deleteRepo }]', /did you mean delete_repo\?/],
   ['deny: [{ tool: bank }]', /is a server.*did you mean bank\/\*\?/],
   ['deny: [{ tool: pya }]', /did you mean pay\?/],
-  ['ask: [{ tool: pay, approvers: [group:legal] }]', /no person is in the group "legal"/],
+  ['ask: [{ tool: pay, approvers: [group:legal] }]', /the group "legal" has no members/],
   ['deny: [refnud]', /did you mean refund\?/],
   ['deny: [delete_rpeo]', /did you mean delete_repo\?/],
   ['deny: [{ tool: pay refund }]', /did you mean pay\|refund\?/],
@@ -132,7 +135,7 @@ it.each([
 ])('takes %s above %s for an overlap: %s', (first, second, isReported) => {
   for (const list of ['allow', 'ask']) {
     const text = JSON.stringify({ [list]: [{ tool: 'send', when: first }], deny: [{ tool: 'send', when: second }] });
-    expect(lint(text).map((finding) => finding.includes('matches too'))).toEqual(isReported ? [true] : []);
+    expect(lint(text).map((finding) => finding.includes('also matches'))).toEqual(isReported ? [true] : []);
   }
 });
 
@@ -161,7 +164,7 @@ const ACCOUNTS: KnownAccount[] = [
 ];
 
 it.each([
-  ['approvers: [lea]', ['there is no person "lea"; run: mandate people invite lea']],
+  ['approvers: [lea]', ['there is no user "lea"; run: mandate people invite lea']],
   ['ask: [{ tool: pay, approvers: [ben] }]', ['"ben" is deactivated; run: mandate people enable ben']],
   ['ask: [{ tool: pay, approvers: [cleo, shop] }]', ['"cleo" is an auditor', '"shop" is an agent']],
   ['ask: [{ tool: pay, approvers: [group:legal] }]', ['mandate people change ID --group legal']],

@@ -52,7 +52,7 @@ describe('a test in a rules file', () => {
   });
 
   it.each([
-    ['run: ls, expect: deny', '', 'expected deny, but got allow because no line matches'],
+    ['run: ls, expect: deny', '', 'expected deny, but got allow because no rule matches'],
     ['run: npm publish, expect: allow', '', 'expected allow, but got ask from the built-in rule publish'],
     ['run: npm publish, expect: ask', 'allow: [npm publish]', 'expected ask, but got allow from line 2 (npm publish)'],
     [
@@ -109,7 +109,7 @@ describe('a malformed test', () => {
     ['{ run: ls, read: a, expect: allow }', 'exactly one'],
     ['{ run: true, expect: allow }', 'in quotes'],
     ['{ tool: shop/*, expect: allow }', 'not a pattern'],
-    ['{ run: ls, input: {}, expect: allow }', 'belongs to a test with tool'],
+    ['{ run: ls, input: {}, expect: allow }', 'only works in a test with "tool"'],
     ['{ tool: pay, input: [1], expect: allow }', '"input" must map'],
     ['{ tool: pay, input: { amount:40 }, expect: allow }', 'a space after the colon'],
     ['{ tool: pay, input: { amount: 1,000 }, expect: allow }', 'without a comma'],

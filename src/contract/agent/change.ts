@@ -3,7 +3,7 @@ import { z } from 'zod';
 /** The names of the outputs of a coding agent: the facts about its commit, a git bundle of it, and its diff. */
 export const CHANGE_OUTPUTS = { change: 'change', bundle: 'change.bundle', diff: 'change.diff' } as const;
 
-export const CommitId = z.string().regex(/^[0-9a-f]{40}([0-9a-f]{24})?$/, 'must be the full id of a commit');
+export const CommitId = z.string().regex(/^[0-9a-f]{40}([0-9a-f]{24})?$/, 'must be a full commit hash');
 
 const Tip = z.object({
   /** The address of the remote, without credentials. */

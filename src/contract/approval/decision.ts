@@ -28,7 +28,7 @@ const FIELDS = {
   digest: Digest.exactOptional(),
   decisionId: Id.refine(
     (id) => !id.startsWith(DERIVED_ID_PREFIX),
-    `a decision id must not start with ${DERIVED_ID_PREFIX}, which is reserved for Mandate`,
+    `a decision ID must not start with ${DERIVED_ID_PREFIX}, which is reserved for Mandate`,
   ).exactOptional(),
   group: Id.exactOptional(),
   edits: Edits.exactOptional(),
@@ -75,7 +75,7 @@ export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): Re
   if (bytes > MAX_BYTES) {
     return {
       ok: false,
-      message: `The decision has ${bytes} bytes; at most ${MAX_BYTES} are allowed. Shorten its fields "edits" and "reason", and send the decision again.`,
+      message: `The decision has ${bytes} bytes; at most ${MAX_BYTES} are allowed. Shorten "edits" and "reason", and send the decision again.`,
     };
   }
   if (verdictFromSignal === undefined) {
@@ -89,8 +89,7 @@ export function parseDecision(payload: unknown, verdictFromSignal?: Verdict): Re
   return { ok: true, wire: { ...fields, verdict: verdictFromSignal }, ...omitUndefined({ requestId }) };
 }
 
-const NO_PAYLOAD =
-  'The input of the signal is missing. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
+const NO_PAYLOAD = 'The signal has no input. Send it again with the approver, as in {"by": "ana"}, or with a proof.';
 
 /** Returns the valid fields of a signal that may be malformed, so that its author can still be verified. */
 export function salvageFields(payload: unknown): SignalledDecision {
@@ -119,7 +118,7 @@ interface Author {
 
 function validateAttribution(wire: Author, context: z.RefinementCtx): void {
   if (wire.decisionId?.startsWith(MAIL_ID_PREFIX) === true && wire.proof?.startsWith(MAIL_PROOF_PREFIX) !== true) {
-    const message = `a decision id must not start with ${MAIL_ID_PREFIX}, which is reserved for answers by e-mail`;
+    const message = `a decision ID must not start with ${MAIL_ID_PREFIX}, which is reserved for email replies`;
     context.addIssue({ code: 'custom', path: ['decisionId'], message });
   }
   if (wire.by !== undefined || wire.proof !== undefined) return;

@@ -24,8 +24,8 @@ export const GroupName = z
 
 /** A bare e-mail address without a display name, since it is compared with the sender of replies. */
 export const EmailAddress = z
-  .email({ error: 'an e-mail address must have the form ana@example.org' })
-  .max(254, 'an e-mail address must have at most 254 characters');
+  .email({ error: 'an email address must have the form ana@example.org' })
+  .max(254, 'an email address must have at most 254 characters');
 
 /** `signedUpWith` of a person whom `mandate people invite` has added. */
 export const INVITATION = 'invitation';

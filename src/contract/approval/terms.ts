@@ -84,7 +84,7 @@ export const Reminders = z
 /** How many different people must approve, in total or per group. A `z.record` would drop a group named `__proto__`. */
 export const Quorum = z.custom<number | Readonly<Record<string, number>>>(
   isQuorum,
-  'the quorum must be a whole number from 1, or such a number for at least one group, as in {legal: 1, finance: 2}',
+  'the quorum must be a positive integer, or one per group, as in {legal: 1, finance: 2}',
 );
 export type Quorum = z.infer<typeof Quorum>;
 
@@ -161,7 +161,7 @@ export type Edits = z.infer<typeof Edits>;
 
 const DigestSeen = z.custom<Digest>(
   (value) => Digest.safeParse(value).success,
-  'a decision must contain the digest that the person saw (sha256: and 64 lower-case hex digits), ' +
+  'a decision must contain the digest that the approver saw (sha256: and 64 lower-case hex digits), ' +
     'unless the action was never edited; show the current version and its digest with: mandate inbox REQUEST',
 );
 

@@ -37,7 +37,7 @@ export const DispatchResult = z.enum([
 export type DispatchResult = z.infer<typeof DispatchResult>;
 
 const A_DRAFT_ID =
-  'a draft id must be 22 to 100 letters, digits, hyphens or underscores, such as the result of crypto.randomUUID()';
+  'a draft ID must be 22 to 100 letters, digits, hyphens or underscores, such as the result of crypto.randomUUID()';
 
 /**
  * Input of `dispatch`. The proposer chooses the draft id: at least 128 random bits, and the same id when the same
@@ -133,7 +133,7 @@ export const Reconciliation = z
     outcome: z.enum(['happened', 'did_not_happen']),
     /** Where the effect can be seen. Many effects have no address. */
     url: z
-      .url({ protocol: /^https?$/, error: 'the address must be a web address with http:// or https://' })
+      .url({ protocol: /^https?$/, error: 'the address must be a valid http:// or https:// URL' })
       .max(2_000)
       .refine((url) => !/^[^:]*:\/\/[^/]*@/.test(url), 'the address must not contain a user name or password')
       .optional(),
@@ -143,7 +143,7 @@ export const Reconciliation = z
   })
   .refine(({ by, proof }) => by !== undefined || proof !== undefined, {
     path: ['by'],
-    message: 'an answer about an unknown outcome must name its author in the field "by", or contain a proof',
+    message: 'a reconciliation must name its author in the field "by", or contain a proof',
   });
 export type Reconciliation = z.infer<typeof Reconciliation>;
 

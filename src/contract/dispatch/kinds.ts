@@ -20,7 +20,7 @@ export const REPLACEABLE_KINDS: readonly string[] = ['git_push', 'github_pull_re
 /** The name of a built-in or configured kind. Whether it exists depends on the configuration. */
 export const Kind = z
   .string()
-  .regex(/^[a-z][a-z0-9_-]{0,99}$/, 'the name of a kind of action must consist of lower-case letters, digits, _ and -');
+  .regex(/^[a-z][a-z0-9_-]{0,99}$/, 'an action kind must consist of lower-case letters, digits, _ and -');
 export type Kind = z.infer<typeof Kind>;
 
 /** Whether an effect can be undone, with an explanation for approvers. */

@@ -24,20 +24,14 @@ export type NonDelegable = z.infer<typeof NonDelegable>;
 export const Founder = z
   .string()
   .max(200)
-  .regex(
-    /^[^\s:,\p{C}](?:[^:,\p{C}]*[^\s:,\p{C}])?$/u,
-    'the name of a founder must be one line without colons and commas',
-  );
+  .regex(/^[^\s:,\p{C}](?:[^:,\p{C}]*[^\s:,\p{C}])?$/u, 'a founder name must be one line without colons or commas');
 export type Founder = z.infer<typeof Founder>;
 
 /** A founder's statement that allows one restricted effect of one action. */
 export const AttestationStatement = z.strictObject({
   id: z
     .string()
-    .regex(
-      /^[A-Za-z0-9_-]{22,100}$/,
-      'the id of an attestation must be 22 to 100 letters, digits, hyphens or underscores',
-    ),
+    .regex(/^[A-Za-z0-9_-]{22,100}$/, 'an attestation ID must be 22 to 100 letters, digits, hyphens or underscores'),
   founder: Founder,
   /** The restricted effect that it allows. */
   scope: NonDelegable,

@@ -48,18 +48,18 @@ export const IncomingOrder = z
   })
   .refine(({ by, proof }) => by !== undefined || proof !== undefined, {
     path: ['by'],
-    message: 'an order must name the operator in the field "by", or contain a proof',
+    message: 'a command must name the operator in the field "by", or contain a proof',
   })
   .refine(
     ({ order, ...rest }) => order !== 'redirect' || [rest.objective, rest.adjustments, rest.scope].some(Boolean),
     {
       path: ['objective'],
-      message: 'the order "redirect" needs an objective, adjustments or a scope',
+      message: 'the "redirect" command needs an objective, adjustments or a scope',
     },
   )
   .refine((order) => order.order === 'redirect' || Object.keys(pickRedirectionFields(order)).length === 0, {
     path: ['order'],
-    message: 'only the order "redirect" can have an objective, adjustments, a scope or a stage',
+    message: 'only the "redirect" command can have an objective, adjustments, a scope or a stage',
   });
 export type IncomingOrder = z.infer<typeof IncomingOrder>;
 

@@ -20,7 +20,7 @@ export const ScheduleTerms = z.strictObject({
     .string()
     .regex(
       /^[A-Za-z0-9][A-Za-z0-9._-]{0,59}$/,
-      'the name of a schedule must be 1 to 60 letters, digits, dots, hyphens or underscores',
+      'a schedule name must be 1 to 60 letters, digits, dots, hyphens or underscores',
     ),
   /** As in crontab(5), `minute hour day-of-month month day-of-week`: `0 2 * * *` is every night at 2:00. */
   cron: z.string().max(200),

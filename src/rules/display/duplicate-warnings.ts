@@ -44,7 +44,7 @@ export async function listDuplicateWarnings(
   return more === 0 ? warnings : [...warnings, { text: `This session has ${countText(more, 'more similar call')}.` }];
 }
 
-const ENDED = 'This looks like an earlier request, but that one ended without being carried out.';
+const ENDED = 'This looks like an earlier request, but that one never ran.';
 
 /** Includes calls that were made after the request. */
 export async function listPossibleDuplicates(

@@ -24,14 +24,14 @@ export function compareLines(rules: RuleSet, seenTools: readonly string[]): Conf
   const dead = findPairs(rules, (line, other, isAbove) => {
     if (!silences(other, line, isAbove, ready)) return undefined;
     const isOrder = rules.version === undefined && isAbove;
-    const fix = isOrder && line.verdict === other.verdict ? 'move it above that line' : suggestChange(line, other);
-    return `${quoteLine(line)} never applies, because ${cite(other)} ${isOrder ? 'matches first' : 'restricts the same calls'}; ${fix}, or remove one of the two`;
+    const fix = isOrder && line.verdict === other.verdict ? 'move it above that rule' : suggestChange(line, other);
+    return `${quoteLine(line)} never applies, because ${cite(other)} ${isOrder ? 'matches first' : 'overrides it'}; ${fix}, or remove one of the two`;
   });
   return [...dead, ...listBypasses(rules, seenTools)];
 }
 
 function suggestChange(line: RuleLine, other: RuleLine): string {
-  return isWithin(other, line) ? 'narrow one' : `write it as "${line.when ? 'when' : 'except'}" on that line`;
+  return isWithin(other, line) ? 'narrow one' : `write it as "${line.when ? 'when' : 'except'}" in that rule`;
 }
 
 /** Returns whether `other` decides about every call of a line. */
@@ -58,7 +58,7 @@ export function listBypasses(rules: RuleSet, seenTools: readonly string[] = []):
     if (!isAbove || !letsPass(earlier, line, ready, seenTools)) return undefined;
     const isPattern = earlier.when === undefined && earlier.kind === (line.kind === 'rule' ? 'run' : line.kind);
     const keep = isPattern ? `except: [${JSON.stringify(earlier.text)}]` : 'the opposite condition in "when"';
-    return `${quoteLine(line)} does not apply to calls that ${cite(earlier)} matches too; with "version: 2" at the top of the file it does, unless you give it ${keep}`;
+    return `${quoteLine(line)} does not apply to calls that ${cite(earlier)} also matches; it will if you add "version: 2" at the top of the file, unless you give it ${keep}`;
   });
 }
 
@@ -97,7 +97,7 @@ export function quoteLine({ verdict, text }: RuleLine): string {
 }
 
 function cite(line: RuleLine): string {
-  return `${quoteLine(line)} in line ${line.line}`;
+  return `${quoteLine(line)} on line ${line.line}`;
 }
 
 /** Returns in a sentence how the lines of a file combine. */

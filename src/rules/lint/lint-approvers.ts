@@ -30,13 +30,13 @@ export function checkApprovers(line: RuleLine | undefined, rules: RuleSet, known
   const names = able.map(({ id }) => id).join(', ');
   const group = approvers.find((each) => 'group' in each);
   const fix = group === undefined ? 'name more approvers' : `run: mandate people change ID --group ${group.group}`;
-  return [`the line needs ${quorum} approvals, but only ${names} can decide; lower its quorum, or ${fix}`];
+  return [`the rule needs ${quorum} approvals, but only ${names} can decide; lower its quorum, or ${fix}`];
 }
 
 /** Returns why a person cannot decide, with the fix, or undefined if she can. */
 export function explainUnableApprover(id: string, accounts: readonly KnownAccount[]): string | undefined {
   const state = accounts.find((each) => each.id === id)?.state;
-  if (state === undefined) return `there is no person "${id}"; run: mandate people invite ${quoteForShell(id)}`;
+  if (state === undefined) return `there is no user "${id}"; run: mandate people invite ${quoteForShell(id)}`;
   if (state === 'disabled') return `"${id}" is deactivated; run: mandate people enable ${quoteForShell(id)}`;
   return state === 'active' ? undefined : `"${id}" is an ${state}, and cannot decide; name another approver`;
 }
@@ -50,7 +50,7 @@ function checkGroup(group: string, { people, groups, accounts }: KnownPeople): s
   if (hasMember) return undefined;
   const problem = groups.includes(group)
     ? `no member of the group "${group}" can decide`
-    : `no person is in the group "${group}"`;
+    : `the group "${group}" has no members`;
   return `${problem}; add one with: mandate people change ID --group ${quoteForShell(group)}`;
 }
 
@@ -59,6 +59,6 @@ function checkPerson(id: string, { people, groups, accounts }: KnownPeople): str
   const words = id.split(/ +/);
   const list = words.length > 1 && words.every((word) => people.includes(word)) ? `[${words.join(', ')}]` : undefined;
   const meant = groups.includes(id) ? `group:${id}` : (list ?? findMeant(id, people));
-  if (!isKnown && meant !== undefined) return `there is no person "${id}"; did you mean ${meant}?`;
+  if (!isKnown && meant !== undefined) return `there is no user "${id}"; did you mean ${meant}?`;
   return accounts && explainUnableApprover(id, accounts);
 }

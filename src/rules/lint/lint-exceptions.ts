@@ -22,7 +22,7 @@ export function checkOpenEnds(line: RuleLine, rules: LineSet): string[] {
   const asking = commands.find((each) => each.verdict === 'ask' && covers(each, line) && !covers(line, each));
   return asking === undefined
     ? []
-    : [`${quoteLine(line)} lifts ${quoteLine(asking)} in line ${asking.line}, but ${suggestStars(line.text)}`];
+    : [`${quoteLine(line)} overrides ${quoteLine(asking)} on line ${asking.line}, but ${suggestStars(line.text)}`];
 }
 
 function isOpenEnded(text: string): boolean {
@@ -37,5 +37,5 @@ function continues(longer: string, text: string): boolean {
 }
 
 function suggestStars(text: string): string {
-  return `applies only to a command without further words; to accept them, write "${text} **"`;
+  return `only matches the exact command; to accept extra arguments, write "${text} **"`;
 }

@@ -64,7 +64,7 @@ export function lintApprovers(rules: RuleSet, known: KnownPeople): readonly Find
 function checkBuiltInRules(line: RuleLine, inherited: RuleLine | undefined, { version }: RuleSet): string | undefined {
   const isPlain = line.verdict === 'allow' && line.when === undefined && line.budget === undefined;
   return isPlain && inherited !== undefined && covers(line, inherited)
-    ? `${quoteLine(line)} also allows every command of a coding agent, so "extends: built-in" ${version === 2 ? 'asks about' : 'stops'} none; name the tools or commands to allow`
+    ? `${quoteLine(line)} also allows every command that a coding agent runs, so the built-in rules never ${version === 2 ? 'require approval' : 'stop one'}; list the tools or commands to allow`
     : undefined;
 }
 
@@ -73,7 +73,7 @@ const WHOLE_COMMAND = /\binput(?:\.command\b|\[["']command["']\])(?!\s*\.)/;
 
 function checkBudgetKey(line: RuleLine): string | undefined {
   return listBudgets(line).some(({ by = '' }) => WHOLE_COMMAND.test(by))
-    ? `the budget of ${quoteLine(line)} has a total for each text of a command, so appending "2>&1" starts another; remove "by", or write one line for each command`
+    ? `the budget of ${quoteLine(line)} keeps a separate total for each exact command, so appending "2>&1" starts a new one; remove "by", or write one rule per command`
     : undefined;
 }
 
@@ -95,14 +95,16 @@ function checkOwnServer({ verdict, text }: RuleLine, { tools }: KnownNames): str
   const governed = seen.find((tool) => !tool.includes('/') && !isKnownTool(tool));
   return governed === undefined || seen.some((tool) => matchesTool(server, tool))
     ? undefined
-    : `no tool of "${server}" was seen, and governed tools such as ${governed} have no server; if the line is for those, name them`;
+    : `no calls to "${server}" have been seen, and your own tools such as ${governed} have no server prefix; if the rule is meant for those, list them by name`;
 }
 
 function checkTools(line: RuleLine, { tools }: KnownNames): string[] {
   const seen = [...tools.keys()];
   if (line.kind === 'run' && line.verdict === 'allow' && /^[\w/]+$/.test(line.text) && /[A-Z_/]/.test(line.text)) {
     const isTool = seen.some((tool) => matchesTool(line.text, tool));
-    return isTool ? [`${quoteLine(line)} allows a program of this name; for the tool, write "tool: ${line.text}"`] : [];
+    return isTool
+      ? [`${quoteLine(line)} allows a shell command with this name; for the tool, write "tool: ${line.text}"`]
+      : [];
   }
   // Short bare words are programs, whose names resemble those of tools by chance.
   if (line.kind !== 'tool' && !(line.isBare === true && line.text.length > 4)) return [];
@@ -141,7 +143,7 @@ function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
   ];
   return [...new Set(named)].flatMap((name) => {
     const meant = findMeant(name, seen);
-    return meant === undefined ? [] : [`no call of ${line.text} had the argument "${name}"; did you mean ${meant}?`];
+    return meant === undefined ? [] : [`no call to ${line.text} had the argument "${name}"; did you mean ${meant}?`];
   });
 }
 
@@ -157,7 +159,7 @@ function checkFacts(line: RuleLine, { facts = new Map() }: KnownNames): string[]
       const meant = findMeant(name, names);
       return meant === undefined
         ? []
-        : `no call of ${line.text} had the fact "context.${start}${name}"; did you mean context.${start}${meant}?`;
+        : `no call to ${line.text} had the fact "context.${start}${name}"; did you mean context.${start}${meant}?`;
     }),
   );
   return [...new Set(messages)];

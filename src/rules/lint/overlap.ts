@@ -43,10 +43,13 @@ export function explainIdleException(exception: RuleLine, line: RuleLine): strin
   if (line.kind === 'rule') return undefined;
   const start = `"${exception.text}"`;
   const isOpen = line.kind !== 'run' || line.verdict === 'allow' || exception.text.endsWith('**');
-  if (isOpen && covers(exception, line)) return `${start} leaves nothing for the line to match; narrow it`;
+  if (isOpen && covers(exception, line)) return `${start} leaves nothing for the rule to match; narrow it`;
   if (mayMeet(exception, line)) return undefined;
-  const fix = line.kind === 'run' ? 'write the whole command, with the words of the line' : 'name a part of that';
-  return `${start} never matches, because it is no case of "${line.text}"; ${fix}`;
+  const fix =
+    line.kind === 'run'
+      ? 'write the whole command, including the part that the rule matches'
+      : 'use a pattern that the rule covers';
+  return `${start} never matches, because it doesn't overlap with "${line.text}"; ${fix}`;
 }
 
 function mayMeet(exception: RuleLine, line: RuleLine): boolean {

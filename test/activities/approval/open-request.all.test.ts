@@ -35,7 +35,7 @@ const BAD: [what: string, overrides: object, message: RegExp][] = [
   ['an unknown field', { aprovers: [] }, /aprovers: unknown field/],
   ['an unknown rule', { rule: { quorom: 2 } }, /rule\.quorom: unknown field/],
   ['a quorum without approvers', { rule: { quorum: 0 } }, /rule\.quorum: .*given 0/],
-  ['a quorum by no group', { rule: { quorum: {} } }, /rule\.quorum: .*at least one group.*given \{\}/],
+  ['a quorum by no group', { rule: { quorum: {} } }, /rule\.quorum: .*one per group.*given \{\}/],
   [
     'a group of an unknown shape',
     { approvers: [{ group: 'legal', members: [] }] },

@@ -141,12 +141,12 @@ describe('mandate people', () => {
     [
       ['add', 'x', '--email', 'absent'],
       2,
-      '--email "absent" is invalid: an e-mail address must have the form ana@example.org.',
+      '--email "absent" is invalid: an email address must have the form ana@example.org.',
     ],
     [
       ['add', 'x', '--email', 'Ana <ana@example.org>'],
       2,
-      'is invalid: an e-mail address must have the form ana@example.org.',
+      'is invalid: an email address must have the form ana@example.org.',
     ],
     [['add', 'x', '--as', ' '], 2, '--as " " is not a user name: it must have 1 to 200 characters.'],
     [['add'], 2, 'missing required argument'],

@@ -107,7 +107,7 @@ describe('mandate standing grant', () => {
       ['--max-amount', 'amount=1'],
       {
         field: 'max-amount',
-        message: '--max-amount is invalid: the field of an amount must be a JSON Pointer like /amount, given "amount".',
+        message: '--max-amount is invalid: the amount field must be a JSON Pointer like /amount, given "amount".',
       },
     ],
     ['no uses', ['--max-uses', '0'], { field: 'max-uses', given: '0' }],

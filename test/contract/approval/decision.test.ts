@@ -30,7 +30,7 @@ test.each([
   ['a very long name', { by: 'a'.repeat(201) }, 'by: the text must have at most 200 characters'],
   ['a reason beyond its bound', { by: 'ana', reason: 'a'.repeat(10_001) }, 'reason: the text must have at most 10000'],
   ['an ill-formed digest', { by: 'ana', digest: 'a'.repeat(64) }, 'digest: a digest must be sha256:'],
-  ['a reserved id', { by: 'ana', decisionId: 'auto/1' }, 'decisionId: a decision id must not start with auto/'],
+  ['a reserved id', { by: 'ana', decisionId: 'auto/1' }, 'decisionId: a decision ID must not start with auto/'],
   ['a null for the name', { by: null }, 'by: is missing'],
   ['a list of edits', { by: 'ana', edits: [] }, 'edits'],
   ['a lone surrogate', { by: 'ana\ud83d' }, 'by: the text must not contain lone surrogates'],
@@ -39,7 +39,7 @@ test.each([
     { by: 'ana', edits: { body: '\ud83d' } },
     'edits.body: the text contains half a character (a lone surrogate); correct the text',
   ],
-  ['no payload', undefined, 'missing'],
+  ['no payload', undefined, 'no input'],
   ['a number', 7, 'given 7'],
   // Truncated at a position that would split a character.
   [
