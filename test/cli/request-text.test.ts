@@ -96,7 +96,7 @@ describe('the text of a request', () => {
   it('marks an approval by timeout, and hides missing approvals of closed requests', () => {
     const text = formatRequest(anItem({ status: 'expired', default: 'approve', onTimeout: 'approve' }));
 
-    expect(text).toMatch(/^status +expired\(approve\): not decided by .*; the request is closed$/m);
+    expect(text).toMatch(/^status +approved automatically: not decided by .*; the request is closed$/m);
     expect(text).toMatch(/^asked +ana, ben$/m);
     expect(text).not.toMatch(/needed|may decide|deadline/);
   });

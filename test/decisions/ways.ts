@@ -38,7 +38,7 @@ const WEB_REFUSALS = {
   SelfApproval: 'decide your own request',
   DigestMismatch: 'has changed since you saw it',
   TooLate: 'the deadline has passed',
-  AlreadyVoted: 'already decided this request',
+  AlreadyVoted: 'You already approved this',
   'asks to confirm': 'Not approved: type',
   'shows the warning': 'new warning about a possible duplicate',
   not_shown: 'Not approved: the diff',

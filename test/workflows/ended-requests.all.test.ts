@@ -114,7 +114,7 @@ describe('a request that has ended', () => {
     const item = await client.request(requestId);
     expect(item).toMatchObject({ status: 'expired', default: 'approve' });
     expect(await textOf(requestId)).toMatch(
-      /^status +expired\(approve\): not decided by \d{4}-.*Z; the request is closed/m,
+      /^status +approved automatically: not decided by \d{4}-.*Z; the request is closed/m,
     );
     expect(await client.decide(requestId, ANA)).toEqual({
       outcome: 'TooLate',
@@ -134,7 +134,7 @@ describe('a request that has ended', () => {
     expect(answer).toMatchObject({
       outcome: 'AlreadyDecided',
       status: 'rejected',
-      message: expect.stringMatching(/rejected.*ben.*reject/),
+      message: expect.stringMatching(/rejected by ben/),
     });
     await handle.result();
     expect(await client.decide(requestId, ANA)).toMatchObject({

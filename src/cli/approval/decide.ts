@@ -22,6 +22,7 @@ import {
   unacceptedDecisionText,
 } from './decision-text.ts';
 import { previewEdit, parseEditOptions, addEditOption, refuseDecimalCents, splitEditOptions } from './edits.ts';
+import { recallFirstVote } from './second-vote.ts';
 import { resolveId } from '../ids.ts';
 
 interface DecideOptions {
@@ -105,7 +106,7 @@ async function runDecision(
   const decider = createDeciderFromOptions(options.as);
   const requestId = await resolveId(typedId, 'request', 'change');
   const notFound = `Request ${quoteInvalidValue(requestId)} not found`;
-  const { after, editSentences, digest, edited, by, decided, isAlone } = await withMandate(
+  const { after, editSentences, digest, edited, by, decided, reminder, isAlone } = await withMandate(
     async (mandate, { source }) => {
       const needed = hasEdits || changes !== undefined || session || (decider.hasToken && options.digest === undefined);
       const item = needed ? await mandate.request(requestId) : undefined;
@@ -128,7 +129,8 @@ async function runDecision(
       const current = isShown ? await mandate.request(requestId).catch(() => undefined) : undefined;
       const after = current && (await takeSnapshot(mandate, current));
       const editSentences = before && given && edited ? listEditSentences(given, before, after) : [];
-      return { after, editSentences, digest, edited, by, decided, isAlone: source === 'embedded' };
+      const reminder = json ? undefined : await recallFirstVote(mandate, { requestId, verdict, decider }, decided);
+      return { after, editSentences, digest, edited, by, decided, reminder, isAlone: source === 'embedded' };
     },
     notFound,
   );
@@ -147,7 +149,7 @@ async function runDecision(
     return [
       decided.outcome === 'accepted'
         ? acceptedDecisionText(accepted, editSentences)
-        : [unacceptedDecisionText(verdict, decided), ...editSentences].join(' '),
+        : [reminder ?? unacceptedDecisionText(verdict, decided), ...editSentences].join(' '),
       ...(session && after !== undefined ? [describeSessionGrant(after.item)] : []),
       // The embedded server ends with this command.
       ...(isAlone && isDecisionStored(decided) ? [isToolCall ? START_MANDATE : CONTINUE_RUN] : []),

@@ -374,11 +374,8 @@ export class ApprovalLifecycle {
       );
     }
     if (next.status === 'expired') {
-      const advice = `${objectionSuffix(next)} Create a new request if you still need a decision.`;
-      this.notifyOfDelay(
-        `nobody decided in time. The request has ended as ${requestStatusText(next)}.${advice}`,
-        describeStatusToApprover(next) + advice,
-      );
+      const advice = next.default === 'approve' ? '' : ' Create a new request if you still need a decision.';
+      this.notifyOfDelay(describeStatusToApprover(next) + objectionSuffix(next) + advice);
     }
     if (isEnded(next)) {
       const { refused } = this.question;
@@ -449,7 +446,7 @@ export class ApprovalLifecycle {
     this.addNotification('approval_ended', [], `${subject.title}: ${withdrawal}`);
   }
 
-  private notifyOfDelay(news: string, forPeople = news): void {
+  private notifyOfDelay(news: string): void {
     const { title } = this.question.subject;
     const { requestId } = this.asker;
     const { requester } = this.approval.terms;
@@ -460,7 +457,7 @@ export class ApprovalLifecycle {
       agent: this.agent,
       subject: requestId,
       message: `${title}: ${news}`,
-      wording: { text: `${title}: ${forPeople}`, named: ['', `: ${forPeople}`] },
+      wording: { text: `${title}: ${news}`, named: ['', `: ${news}`] },
       details: { requestId, requester },
       to: [requester],
     });

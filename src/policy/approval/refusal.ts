@@ -1,7 +1,7 @@
 import type { Decision, Refusal } from '../../contract/approval/terms.ts';
 import type { CodedReason } from '../../contract/call/grounds.ts';
 import { isInterestedParty, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
-import { isDecidedByVotes } from './request-state.ts';
+import { explainClosedRequest } from './closed-text.ts';
 import { currentApprovers, isEnded, listValidVotes, type ApprovalState } from './state.ts';
 
 export interface RefusedDecision {
@@ -42,23 +42,23 @@ export function findDecisionRefusal(state: ApprovalState, { by, digest }: Decisi
   }
   const vote = listValidVotes(state).find((each) => each.by === by);
   if (vote !== undefined) {
-    const message = `${who} has already decided (${vote.verdict}), and votes are final; if the vote was a mistake, tell the other approvers before they decide`;
+    const message = `${who} already ${vote.verdict === 'approve' ? 'approved' : 'rejected'} this, and votes are final`;
     return { outcome: 'AlreadyVoted', message };
   }
   return undefined;
 }
 
 function refuseDecisionAfterEnd(state: ApprovalState): RefusedDecision {
-  const { status, default: applied, deadlineMs } = state;
-  if (status === 'expired') {
-    const due = new Date(deadlineMs).toISOString();
-    const message = `the deadline ${due} has passed, and the request ended with its default, ${applied}; create a new request if a decision is still needed`;
-    return { outcome: 'TooLate', message, deadlineMs };
-  }
-  const deciding = isDecidedByVotes(state) ? listValidVotes(state) : [];
-  const by = deciding.map((vote) => `${JSON.stringify(vote.by)} (${vote.verdict})`);
-  const message = `the request has ended as ${status}${by.length === 0 ? '' : ` by ${by.join(', ')}`}; create a new request if a decision is still needed`;
-  return { outcome: 'AlreadyDecided', message };
+  const { status, deadlineMs } = state;
+  const message = explainClosedRequest('the request', {
+    status,
+    default: state.default,
+    deadline: new Date(deadlineMs).toISOString(),
+    requester: state.terms.requester,
+    // The ledger records each refusal, and shouldn't repeat the approvers' reasons.
+    votes: listValidVotes(state).map(({ by, verdict }) => ({ by, verdict })),
+  });
+  return status === 'expired' ? { outcome: 'TooLate', message, deadlineMs } : { outcome: 'AlreadyDecided', message };
 }
 
 function eligibleApproversText(state: ApprovalState): string {

@@ -12,6 +12,7 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NewNotification } from '../../contract/notification.ts';
 import { escapeControls } from '../../values/plain-text.ts';
 import { describeVote } from '../review/requested-changes.ts';
+import { explainClosedRequest } from './closed-text.ts';
 
 /** The state of a request as plain JSON: the question to people and the action to execute. */
 export interface RequestState {
@@ -112,9 +113,15 @@ export function isDecidedByVotes({ status }: Pick<InboxItem, 'status'>): boolean
   return status === 'approved' || status === 'rejected';
 }
 
-/** Returns the status. After a timeout, its effect follows: `expired(approve)`. */
-export function requestStatusText({ status, default: applied }: Pick<DecisionAnswer, 'status' | 'default'>): string {
-  return applied === undefined ? status : `${status}(${applied})`;
+/** Returns the status for people to read. A request that its timeout approved is stored as `expired`. */
+export function requestStatusText({
+  status,
+  default: applied,
+}: {
+  readonly status: string;
+  readonly default?: string | undefined;
+}): string {
+  return status === 'expired' && applied === 'approve' ? 'approved automatically' : status;
 }
 
 export function voteText(vote: InboxItem['votes'][number]): string {
@@ -124,17 +131,11 @@ export function voteText(vote: InboxItem['votes'][number]): string {
 
 /** Explains to an approver that the request is closed, how and by whom. */
 export function createClosedRequestAnswer(item: InboxItem): DecisionAnswer {
-  const { deadline, default: applied, votes } = item;
-  const request = `Request ${escapeControls(item.requestId)}`;
+  const { deadline, default: applied } = item;
   const status = finalStatus(item);
-  if (status === 'expired') {
-    const message = `${request} has ended as ${requestStatusText(item)}, because the deadline ${deadline} has passed. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
-    return { outcome: 'TooLate', status, message, deadline, ...(applied === undefined ? {} : { default: applied }) };
-  }
-  const deciding = isDecidedByVotes(item) ? votes : [];
-  const why = deciding.map(voteText).join('; ');
-  const message = `${request} has ended as ${status}${why === '' ? '' : `: ${why}`}. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
-  return { outcome: 'AlreadyDecided', status, message };
+  const message = explainClosedRequest(`Request ${item.requestId}`, { ...item, status });
+  if (status !== 'expired') return { outcome: 'AlreadyDecided', status, message };
+  return { outcome: 'TooLate', status, message, deadline, ...(applied === undefined ? {} : { default: applied }) };
 }
 
 /** Returns `accepted` if this person's vote was counted, and otherwise why the request is closed. */

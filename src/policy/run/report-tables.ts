@@ -1,6 +1,7 @@
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { StoredError } from '../../contract/dispatch/error-cause.ts';
 import type { RunReport } from '../../contract/run/run.ts';
+import { requestStatusText } from '../approval/request-state.ts';
 import { actionStatusText } from '../dispatch/status-text.ts';
 import { toEscapedJson } from '../../values/plain-text.ts';
 import { usageText } from '../review/phrases.ts';
@@ -47,7 +48,9 @@ export function createReportTables(report: RunReport, timeText = (iso: string): 
       rows: approvals.map(({ title, status, default: applied, decisions, digests }) => [
         title,
         joinParts(
-          `${hasRequestedChanges(decisions) && status === 'rejected' ? 'changes requested' : status}${applied === undefined ? '' : ` (${applied})`}`,
+          hasRequestedChanges(decisions) && status === 'rejected'
+            ? 'changes requested'
+            : requestStatusText({ status, default: applied }),
           describeEdits(digests),
         ),
         joinParts(...decisions.map(decisionText)),

@@ -4,8 +4,11 @@ import { MandateError } from '../../client/error.ts';
 import type { Mandate } from '../../client/mandate.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
+import type { DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
+import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
+import { explainSecondVote } from '../../policy/approval/second-vote.ts';
+import { describeStatusToApprover } from '../../policy/notification/request-progress.ts';
 import { escapeControls, ensureEndPunctuation } from '../../values/plain-text.ts';
 import type { FieldError } from '../frame/field-error.tsx';
 import { normalizeLineBreaks, type Form, type FormEdits } from './form-edits.ts';
@@ -68,12 +71,15 @@ export async function sendDecisionAsTokenOwner(
   requestId: string,
   decision: IncomingDecision & { readonly digest: string },
   mandate: Pick<Mandate, 'decide'>,
+  known?: { readonly person: string; readonly votes: InboxItem['votes'] },
 ): Promise<{ readonly answer?: DecisionOutcome; readonly problem?: string; readonly detail?: string }> {
   try {
     const answer = await mandate.decide(requestId, proveDecision(token, requestId, decision));
     if (answer.outcome === 'accepted') return { answer };
     if (answer.outcome === 'Recorded') return { answer, problem: SAVED };
-    return { answer, problem: explainRefusal(decision.verdict, answer) };
+    const { verdict } = decision;
+    const secondVote = known && explainSecondVote({ by: known.person, verdict }, answer, known.votes);
+    return { answer, problem: secondVote ?? explainRefusal(verdict, answer) };
   } catch (error) {
     if (!(error instanceof MandateError)) throw error;
     return { problem: UNCONFIRMED, detail: error.message };
@@ -88,7 +94,7 @@ const UNCONFIRMED =
 /** Short reasons, because the page shows the details. */
 const REFUSED: Readonly<Partial<Record<DecisionOutcome['outcome'], string>>> = {
   AlreadyDecided: 'the request was already closed.',
-  TooLate: 'the deadline has passed. If this is still needed, ask for a new request.',
+  TooLate: 'the deadline has passed.',
   DigestMismatch: 'the request has changed since you saw it. Check the current version and decide again.',
   NotAnApprover: "you aren't currently an approver of this request.",
   SelfApproval: "you can't decide your own request.",
@@ -96,12 +102,11 @@ const REFUSED: Readonly<Partial<Record<DecisionOutcome['outcome'], string>>> = {
   Frozen: 'an operator has stopped everything.',
 };
 
-function explainRefusal(
-  verdict: Verdict,
-  { outcome, message = '' }: { readonly outcome: DecisionOutcome['outcome']; readonly message?: string },
-): string {
+function explainRefusal(verdict: Verdict, answer: DecisionAnswer): string {
+  const { outcome, message = '' } = answer;
+  const ending = isOpen(answer) ? '' : ` ${describeStatusToApprover(answer)}`;
   const reason = REFUSED[outcome];
   // "Not approved" would be untrue if a colleague approved first.
-  if (reason !== undefined) return `Your decision wasn't accepted: ${reason}`;
+  if (reason !== undefined) return `Your decision wasn't accepted: ${reason}${ending}`;
   return `Not ${verdictText(verdict)}: ${ensureEndPunctuation(escapeControls(message || outcome))}`;
 }

@@ -64,7 +64,8 @@ export function addInboxRoutes(app: Page, options: ServerOptions): void {
       });
       if (isFormError(decision)) return { problem: typeof decision === 'string' ? decision : decision.text };
       if (isResentAcceptedForm(form, decision, state)) return {};
-      return sendDecisionAsTokenOwner(context.get('session').token, item.requestId, decision, mandate);
+      const known = { person: context.get('viewer').person, votes: item.votes };
+      return sendDecisionAsTokenOwner(context.get('session').token, item.requestId, decision, mandate, known);
     };
     const results = await Promise.all(found.map(sendDecisionOnRequest));
     const saved = results.filter(({ answer }) => answer?.outcome === 'Recorded').length;

@@ -138,6 +138,7 @@ async function decide(submission: Submission): Promise<Response> {
     id,
     { ...decision, ...(despite && { despite }) },
     options.mandate,
+    { person: context.get('viewer').person, votes: found.item.votes },
   );
   if (answer?.outcome !== 'accepted') {
     const refusal = answer?.outcome === 'Invalid' ? readRefusedEdit(answer) : undefined;

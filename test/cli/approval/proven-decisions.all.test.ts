@@ -68,6 +68,17 @@ async function everythingAbout(requestId: string): Promise<string> {
 }
 
 describe('mandate approve with MANDATE_TOKEN', () => {
+  it('reminds an approver of their own vote, and tells a colleague who decided', async () => {
+    const { requestId } = await anItem();
+    await cli.run(['approve', requestId], { env: { MANDATE_TOKEN: ben } });
+
+    const again = await cli.run(['approve', requestId], { env: { MANDATE_TOKEN: ben } });
+    const colleague = await cli.run(['approve', requestId], { env: { MANDATE_TOKEN: ana } });
+
+    expect(again).toMatchObject({ exitCode: 3, stdout: 'You already approved this.' });
+    expect(colleague).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/already approved by ben\.$/) });
+  });
+
   it("decides as the token's owner, without storing or sending the token", async () => {
     const { requestId, digest } = await anItem();
 

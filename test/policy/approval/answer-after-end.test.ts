@@ -9,9 +9,7 @@ it('marks an approval by default in the answer to a late decision, on the page a
   const answer = createClosedRequestAnswer(item);
 
   expect(answer).toMatchObject({ outcome: 'TooLate', status: 'expired', default: 'approve', deadline: item.deadline });
-  expect(answer.message).toBe(
-    `Request q1 has ended as expired(approve), because the deadline ${item.deadline} has passed. If a decision is still needed, ask ${item.requester} for a new request.`,
-  );
+  expect(answer.message).toBe(`Request q1 was approved automatically when its deadline passed at ${item.deadline}.`);
   expect(decisionReplyText('reject', answer)).toBe(
     "Your rejection wasn't accepted: it missed the deadline of 2 Jan 2026, 00:00 UTC. The request wasn't decided in time, so it was approved automatically.",
   );
@@ -24,10 +22,10 @@ it('a decision that comes after the end is told how it ended, by whom and why', 
   ];
 
   expect(createClosedRequestAnswer(anItem({ status: 'rejected', votes })).message).toBe(
-    'Request q1 has ended as rejected: ben rejected (the notes are wrong). If a decision is still needed, ask gus for a new request.',
+    'Request q1 was already rejected by ben (the notes are wrong).',
   );
   // The votes did not end it.
   expect(createClosedRequestAnswer(anItem({ status: 'superseded', votes })).message).toBe(
-    'Request q1 has ended as superseded. If a decision is still needed, ask gus for a new request.',
+    'Request q1 was replaced by a newer one.',
   );
 });

@@ -60,14 +60,30 @@ it.each([
   ],
   ['a sum', budgetAlert('tool pay: input.amount', '10 of input.amount per 1m')],
   ['a suspended request', overdueAlert('suspend')],
-  ['an expired request', overdueAlert('reject')],
-  ['an approval by timeout', overdueAlert('approve')],
 ])('words an alert about %s without its message, and an old row of it alike', (_what, alert) => {
   for (const about of [SUBJECT, undefined]) {
     const reworded = operatorAlertMail({ ...alert, message: 'Other words.' }, about);
 
     expect(reworded).toEqual(operatorAlertMail({ ...alert, wording: undefined }, about));
   }
+});
+
+it('words an old row about an expired request like a new alert', () => {
+  const alert = overdueAlert('reject');
+  const message =
+    'Send a note: nobody decided in time. The request has ended as expired(reject). Create a new request if you still need a decision.';
+
+  for (const about of [SUBJECT, undefined])
+    expect(operatorAlertMail({ ...alert, message, wording: undefined }, about)).toEqual(
+      operatorAlertMail(alert, about),
+    );
+});
+
+it("doesn't suggest a new request after the timeout approved this one", () => {
+  const alert = overdueAlert('approve');
+
+  expect(alert.message).toMatch(/approved automatically\.$/);
+  expect(operatorAlertMail(alert, SUBJECT).summary).toMatch(/approved automatically\.$/);
 });
 
 it('keeps a budget of calls in the text', () => {

@@ -71,7 +71,7 @@ async function rejectThenApprove(first: PlainRun, second: PlainRun): Promise<voi
 const OUTAGE: readonly OutageCase[] = [
   { stages: oneGate('approve'), inTime: ({ run }) => run.signal('reject', ANA), end: 'rejected' },
   { stages: oneGate('reject'), inTime: ({ run }) => run.signal('approve', ANA), end: 'approved' },
-  { stages: oneGate('reject'), late: ({ run }) => run.signal('approve', ANA), end: 'expired(reject)' },
+  { stages: oneGate('reject'), late: ({ run }) => run.signal('approve', ANA), end: 'expired' },
   { stages: oneGate('reject'), inTime: ({ run, request }) => rejectThenApprove(run, request), end: 'rejected' },
   { stages: oneGate('reject'), inTime: ({ run, request }) => rejectThenApprove(request, run), end: 'rejected' },
   {
@@ -88,13 +88,13 @@ const OUTAGE: readonly OutageCase[] = [
     stages: twoGates,
     gates: 2,
     inTime: ({ request }) => request.signal('reject', STALE),
-    end: 'cancelled expired(reject)',
+    end: 'cancelled expired',
   },
   {
     stages: twoGates,
     gates: 2,
     inTime: ({ run, requestId }) => run.signal('reject', { ...STALE, requestId }),
-    end: 'cancelled expired(reject)',
+    end: 'cancelled expired',
   },
 ];
 

@@ -144,7 +144,7 @@ describe('in a trusted namespace', () => {
           return approval !== undefined && approval.status !== 'pending' && requestStatusText(approval);
         }),
       );
-      const expired = 'expired(reject)';
+      const expired = 'expired';
       expect(await Promise.all(ends)).toEqual([expired, expired, expired, 'rejected', expired]);
       return true;
     });
