@@ -151,7 +151,7 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
       if (session !== null) return session;
       throw new MandateError(
         'UnknownSession',
-        `Session "${sessionId}" not found. Ids of sessions have the form CLIENT/ID, such as claude/1f2e. List sessions with: mandate runs --sessions`,
+        `Session "${sessionId}" not found. Session IDs have the form CLIENT/ID, such as claude/1f2e. List sessions with: mandate runs --sessions`,
       );
     },
 
@@ -216,7 +216,10 @@ function requireValidFilters(limit: number, priority: Priority | undefined): voi
     throw new MandateError('InvalidInput', `priority: must be one of ${allowed}, given ${JSON.stringify(priority)}`);
   }
   if (!Number.isSafeInteger(limit) || limit < 1) {
-    throw new MandateError('InvalidInput', `limit: must be a whole number from 1, given ${JSON.stringify(limit)}`);
+    throw new MandateError(
+      'InvalidInput',
+      `limit: must be a whole number of at least 1, given ${JSON.stringify(limit)}`,
+    );
   }
 }
 

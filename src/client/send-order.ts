@@ -38,7 +38,7 @@ export async function sendOrder<Name extends OrderName>(
       }),
     )
     .catch((error: unknown) => {
-      const advice = 'The order may not have arrived. Check the server, then send the order again.';
+      const advice = 'The command may not have arrived. Check the server, then try again.';
       throw explainMissingServer(error, advice) ?? error;
     });
   const late = AbortSignal.timeout(ANSWER_WITHIN_MS);
@@ -48,11 +48,11 @@ export async function sendOrder<Name extends OrderName>(
     const expired = error instanceof ActivityExecutionFailedError && error.cause instanceof TimeoutFailure;
     if (!late.aborted && !expired) throw error;
     if (!waits) {
-      const message = 'No worker answered the order. Start a worker with "mandate worker", then send the order again.';
+      const message = 'No worker answered. Start one with "mandate worker", then try again.';
       throw new MandateError('NoWorker', message, { cause: error });
     }
     const message =
-      'No worker answered. The order is kept for 24 hours and applied when a worker runs. Start one with: mandate worker';
+      'No worker answered. The command is saved, and will be applied if a worker starts within 24 hours. Start one with: mandate worker';
     return unappliedAnswer(name, 'Recorded', message);
   }
 }

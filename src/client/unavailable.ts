@@ -7,5 +7,5 @@ export function explainMissingServer(error: unknown, advice: string): MandateErr
   const refusal = explainRefusal(error);
   if (refusal !== undefined) return new MandateError('Unavailable', `${refusal} ${advice}`, { cause: error });
   if (!isTemporalOutage(error)) return undefined;
-  return new MandateError('Unavailable', `The Temporal server does not answer. ${advice}`, { cause: error });
+  return new MandateError('Unavailable', `The Temporal server is not responding. ${advice}`, { cause: error });
 }

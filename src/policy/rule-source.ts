@@ -38,7 +38,7 @@ export function shortenVersion(version: string): string {
 export function describeSource(source: ShownSource | undefined): string {
   if (source === undefined || source.file === null) {
     const until = source?.folder ? ` until ${source.folder} has a rules file` : '';
-    return `no rules file, so every call asks${until}`;
+    return `no rules file, so every call needs approval${until}`;
   }
   const { owner, kind, file, version, faults, by, isGone } = source;
   const untilOwn = source.folder === null ? '' : ` until ${source.folder} has a rules file`;
@@ -48,7 +48,7 @@ export function describeSource(source: ShownSource | undefined): string {
     file: owner === ALL_AGENTS || source.folder !== null ? `${file}, taken from the server${untilOwn}` : file,
     project: file,
   }[kind];
-  if (faults !== null) return `${origin}; it has mistakes, so every call is denied`;
+  if (faults !== null) return `${origin}; the file is invalid, so every call is denied`;
   if (version === null) return `${origin}; this machine does not have the file, and no version is stored`;
   const stored = `version ${shortenVersion(version)}`;
   return isGone ? `${origin}; the file is not here, so the stored ${stored} applies` : `${origin}, ${stored}`;

@@ -20,7 +20,7 @@ it('reports within seconds that an order has not reached the Temporal server', a
 
   await expect(mandate.orderAll({ order: 'stop', by: 'ada', reason: 'a fire' })).rejects.toMatchObject({
     type: 'Unavailable',
-    message: expect.stringMatching(/^The Temporal server does not answer\./) as string,
+    message: expect.stringMatching(/^The Temporal server is not responding\./) as string,
   });
 
   expect(waitsMs).toHaveLength(1);

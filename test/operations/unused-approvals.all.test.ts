@@ -121,10 +121,10 @@ describeOnSharedDatabases('unused approvals', (useDatabase) => {
     const overview = await readPage('/overview', 11);
     expect(overview).not.toContain('Everything is running normally');
     expect(overview).toMatch(new RegExp(`1 approved call has not run.*/requests/${id}.*runApproved`));
-    expect(await readPage(`/requests/${id}`, 0)).toContain('no program has come for it');
+    expect(await readPage(`/requests/${id}`, 0)).toContain('the agent has not picked it up');
     expect(await readPage(`/requests/${id}`, 11)).toContain('Have the agent repeat the call');
     const shown = actionResultText(await world.client.draft(id), await world.client.request(id));
-    expect(shown).toMatch(/^unused +for .*: no program has come for it$/m);
+    expect(shown).toMatch(/^unused +for .*: the agent has not picked it up$/m);
 
     expect(await world.call(call)).toMatchObject({ status: 'run' });
     expect(await findListed(id)).toBeUndefined();
@@ -185,7 +185,7 @@ describeOnSharedDatabases('unused approvals', (useDatabase) => {
 
   it('name what keeps runApproved from a call with later', async () => {
     const { id } = await approve({ later: true });
-    expect(await readPage(`/requests/${id}`, 0)).toContain('runApproved has not come for it');
+    expect(await readPage(`/requests/${id}`, 0)).toContain('runApproved has not picked it up');
 
     const { calls } = DuePage.parse(await (await world.post('/calls/due', {})).json());
     const [poller, error] = [randomUUID(), 'There is no tool <refund>.'];
@@ -215,7 +215,7 @@ describeOnSharedDatabases('unused approvals', (useDatabase) => {
     await castVote(world.client, id, { by: 'ana', verdict: 'approve' });
 
     expect(await findListed(id)).toBeUndefined();
-    expect(await readPage(`/requests/${id}`, 11)).toContain('no program has come for it');
+    expect(await readPage(`/requests/${id}`, 11)).toContain('the agent has not picked it up');
     await expire(id);
     expect(await world.client.draft(id)).toMatchObject({ status: 'expired' });
     expect(await listToldOfExpiry(id)).toBeUndefined();

@@ -53,7 +53,7 @@ it('shows decisions at once, with one event for each change', async () => {
 
 it.each([
   [{ priority: 'P9' as 'P0' }, /priority: must be one of P0, P1, P2, P3, given "P9"/],
-  [{ limit: 0 }, /limit: must be a whole number from 1, given 0/],
+  [{ limit: 0 }, /limit: must be a whole number of at least 1, given 0/],
   [{ limit: Number.NaN }, /limit/],
 ])('refuses the filter %j', async (filters, message) => {
   await expect(client.inbox(filters)).rejects.toMatchObject({

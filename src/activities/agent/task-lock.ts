@@ -77,7 +77,7 @@ async function awaitLock(
     setWaiting(true);
     // Waiting here would block the worker for the agents that this one waits for. A turn, however, must not be retried.
     if (phase === 'BOOTSTRAP') {
-      const message = `Agent ${lock.holder} waits for the task "${lock.task}", because agent ${holder} is working on this task.`;
+      const message = `Agent ${lock.holder} is waiting for the task "${lock.task}", because agent ${holder} is working on this task.`;
       throw ApplicationFailure.create({ message, category: 'BENIGN', nextRetryDelay: ASK_EVERY_MS });
     }
     await sleep(ASK_EVERY_MS, undefined, { signal }).catch(() => undefined);

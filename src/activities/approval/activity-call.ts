@@ -19,7 +19,7 @@ export function requireCallFromWorkflow(): ActivityCall {
   if (workflowExecution === undefined) {
     throw createFailure(
       'InvalidInput',
-      `Only workflows of Mandate can call the activity ${activityType}. Start a run instead, with: mandate run PIPELINE`,
+      `Only Mandate's own workflows can call the activity ${activityType}. Start a run instead, with: mandate run PIPELINE`,
     );
   }
   const { workflowId, runId } = workflowExecution;

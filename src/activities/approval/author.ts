@@ -47,9 +47,11 @@ export async function authenticateAuthor(
   const { by, proof: given, messageType } = claim;
   if (given !== undefined) return authenticateByToken({ ...claim, proof: given }, times, deps);
   if (by === undefined)
-    return createInvalidResult(`The ${messageType} has neither an author nor a proof of who sent it. ${HOW_TO_PROVE}`);
+    return createInvalidResult(`The ${messageType} isn't signed, and doesn't say who sent it. ${HOW_TO_PROVE}`);
   if (!deps.trustNamespace)
-    return createUnprovenResult(`The ${messageType} has no proof that it is from ${by}. ${HOW_TO_PROVE}`);
+    return createUnprovenResult(
+      `The ${messageType} isn't signed, so Mandate can't verify that it's from ${by}. ${HOW_TO_PROVE}`,
+    );
   const principal = await deps.store.principals.get(by);
   const fault = principal && validateActivePerson(principal);
   return fault === undefined

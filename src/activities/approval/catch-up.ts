@@ -48,7 +48,7 @@ export async function requireRunCaughtUp(
   const mustWait =
     backlog !== 'none' || (due.default === 'approve' && (await waitsForOthers(requestId, run, messages, store)));
   if (!mustWait) return undefined;
-  const message = `Request ${requestId} waits until its run ${run} has handled the decisions that it has received.`;
+  const message = `Request ${requestId} is waiting until its run ${run} has handled the decisions that it has received.`;
   // Benign failures are not logged as errors.
   throw ApplicationFailure.create({ message, category: 'BENIGN' });
 }

@@ -115,6 +115,6 @@ async function refuseNewAuthor(
   const origin = subject?.run === undefined ? undefined : await store.githubRuns.get(subject.run);
   const authors = await listAuthors(terms.requester, origin, store);
   if (!isRequester({ ...terms, authors }, verified.by)) return verified;
-  const message = `${JSON.stringify(verified.by)} made the request under a login on GitHub, so another person must decide`;
+  const message = `${JSON.stringify(verified.by)} made the request with their GitHub login, so another approver must decide`;
   return { ok: false, outcome: 'SelfApproval', message, ...omitUndefined({ genuine: verified.genuine }) };
 }

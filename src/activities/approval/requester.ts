@@ -132,7 +132,7 @@ export async function listAuthors(
 }
 
 const HOW_TO_PROVE =
-  'Set MANDATE_TOKEN to your personal token and repeat the command, or use createMandate(client, { token }).';
+  'Set MANDATE_TOKEN to your personal token and run the command again, or use createMandate(client, { token }).';
 
 /** Returns why an irreversible action is refused: its unproven requester could approve it under another name. */
 export function explainMissingProof({ requester, action }: Pick<DispatchInput, 'requester' | 'action'>): string {

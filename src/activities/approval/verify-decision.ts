@@ -42,7 +42,7 @@ export async function verifyOneDecision(input: VerifyInput, deps: VerifyDeps): P
       error: String(error),
     });
     return createInvalidResult(
-      `Your decision on request ${requestId} does not count, because an error occurred while Mandate verified it. Decide again. If the error repeats, see the worker's log.`,
+      `Your decision on request ${requestId} wasn't accepted, because Mandate hit an error while verifying it. Try again, and if it keeps failing, check the worker's log.`,
     );
   }
 }
@@ -53,7 +53,7 @@ async function verifyAuthor(input: VerifyInput, deps: VerifyDeps): Promise<Autho
   if (proof?.startsWith(MAIL_PROOF_PREFIX) === true) {
     return (
       deps.verifyMessageReply?.(input) ??
-      createInvalidResult(`Decisions by e-mail are not configured. Decide with: mandate approve ${requestId}`)
+      createInvalidResult(`Decisions by email are not configured. Decide with: mandate approve ${requestId}`)
     );
   }
   const fault =

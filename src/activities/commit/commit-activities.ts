@@ -24,7 +24,7 @@ export interface CommitDeps {
   readonly commitStatus: { readonly url: string; readonly token: string | undefined };
 }
 
-export const NO_STATUS_TOKEN = 'Cannot report commit statuses. Set MANDATE_GITHUB_STATUS_TOKEN for the role worker.';
+export const NO_STATUS_TOKEN = 'Cannot report commit statuses. Set MANDATE_GITHUB_STATUS_TOKEN for the worker role.';
 
 /** The time that the server may take to start a run after it has saved it. */
 export const STARTED_WITHIN_MS = 60_000;
@@ -115,14 +115,14 @@ async function sendStatus(
       signal: AbortSignal.timeout(ANSWERED_WITHIN_MS),
     })
     .catch((error: unknown) => {
-      throw createRetryError(`${subject} got no answer: ${errorMessage(error)}. Mandate tries again.`);
+      throw createRetryError(`${subject} got no answer: ${errorMessage(error)}. Mandate will retry.`);
     });
   if (answer.status >= 200 && answer.status < 300) return undefined;
   const said = `${answer.status} ${answer.said}`;
   const refused = [403, 429].includes(answer.status) ? requireCertainRefusal(subject, answer) : undefined;
   const holdSeconds = refused !== undefined && 'failed' in refused ? refused.holdSeconds : undefined;
   if (holdSeconds !== undefined || answer.status >= 500 || [408, 409].includes(answer.status))
-    throw createRetryError(`${subject} was not accepted: ${said}. Mandate tries again.`, holdSeconds);
+    throw createRetryError(`${subject} was not accepted: ${said}. Mandate will retry.`, holdSeconds);
   const advice = [401, 403, 404].includes(answer.status)
     ? `Give MANDATE_GITHUB_STATUS_TOKEN the permission "Commit statuses: write" for ${repo}, then restart the worker.`
     : 'Push a new commit, or redeliver the event on GitHub.';

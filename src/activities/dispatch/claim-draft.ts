@@ -100,7 +100,7 @@ export async function claimDraft(
   } catch (error) {
     if (error instanceof ApplicationFailure) throw error;
     // Other errors may quote credentials.
-    const cause = error instanceof GitError ? error.message : 'See the log of the executor.';
+    const cause = error instanceof GitError ? error.message : 'Check the executor log.';
     throw createFailure(
       'NothingStarted',
       `Action ${id} did not start, because the executor could not check it or record its start. ${cause}`,
@@ -278,10 +278,10 @@ export function applyClaimRefusal(
 function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, draft: Draft): string {
   const { run } = draft;
   if (stop.kind === 'overdue') {
-    return `Run ${run} waits for request ${stop.requestId}, which is overdue. Decide with: mandate approve ${stop.requestId}`;
+    return `Run ${run} is waiting for request ${stop.requestId}, which is overdue. Decide with: mandate approve ${stop.requestId}`;
   }
   if (stop.kind === 'finding') {
-    return `Run ${run} is paused until approvers decide about a problem that agent ${stop.by} reported. See: mandate inbox`;
+    return `Run ${run} is paused until approvers review a problem that agent ${stop.by} reported. See: mandate inbox`;
   }
   return `${describePause(stop, draft)} at ${stop.since}: ${stop.reason}. Resume with: ${stop.resume}`;
 }
@@ -305,7 +305,7 @@ function createDeferral(answer: Exclude<LimitAnswer, { kind: 'granted' }>, kind:
   const errors = {
     debounced: `Actions of the kind ${kind} wait because of a cooldown, the hourly cap, or a delay that the server requested. Show the waiting time with: mandate limits`,
     circuit_open: `The circuit breaker of ${kind} is open after ${'consecutiveFailures' in answer ? answer.consecutiveFailures : 0} failures in a row. See: mandate limits`,
-    deferred_thermal: 'All actions wait, because there were too many in a short time. See: mandate limits',
+    deferred_thermal: 'All actions are on hold, because there were too many in a short time. See: mandate limits',
   };
   const { kind: result, ...details } = answer;
   return { ...details, result, error: errors[result] };

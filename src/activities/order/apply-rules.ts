@@ -24,7 +24,7 @@ export async function applyRules(order: Verified<'orderRules'>, store: Store): P
       ? { outcome: 'unchanged', message: `No rules are applied for ${whom}.` }
       : { outcome: 'accepted', message: `Removed the applied rules for ${whom}.` };
   }
-  if (text === undefined) return { outcome: 'Invalid', message: 'text: the order needs the text of a rules file' };
+  if (text === undefined) return { outcome: 'Invalid', message: 'text: is missing; send the contents of a rules file' };
   const { faults, version = '' } = loadRulesText(file, text);
   const refusal = faults ?? describeFailures(runRuleTests(file, text));
   if (refusal !== undefined) return { outcome: 'Invalid', message: `${refusal}\nNothing was applied.` };

@@ -38,6 +38,6 @@ export async function askAgain(
   if (other !== undefined) return { outcome: 'NotAnApprover', message: earlierRejectionText(other.request) };
   return {
     outcome: 'accepted',
-    message: `Agents of run ${run} can propose the action of request ${requestId} again. Approvers are then asked again.`,
+    message: `Agents of run ${run} can propose the action of request ${requestId} again. It will need a new approval.`,
   };
 }

@@ -50,15 +50,15 @@ function rejectApproved(order: Verified<'takeBack'>, { requests }: TakeBackStore
   const caller = createCaller(requestId);
   return requests.updateRequest<Answer>(caller, (current) => {
     if (current === undefined) {
-      const message = `Request ${requestId} was not found. The page lists approved requests under "Decided": mandate open`;
+      const message = `Request ${requestId} was not found. The web UI lists approved requests under "Decided": mandate open`;
       return { createCallerAnswer: () => ({ outcome: 'Invalid', message }) };
     }
     const { question, draft } = current.state;
     if (question === undefined || draft?.call === undefined) {
-      const message = `Request ${requestId} is no request about a tool call. Only their approvals can be taken back.`;
+      const message = `Request ${requestId} isn't for a tool call, so its approval can't be taken back.`;
       return { createCallerAnswer: () => ({ outcome: 'Invalid', message }) };
     }
-    const message = `Took back the approval of ${question.subject.title}. The call does not run, and the agent reads a rejection.`;
+    const message = `Took back the approval of ${question.subject.title}. The call won't run, and the agent will see it as rejected.`;
     const isRepeated = question.approval.rejections.some(({ decisionId }) => decisionId === orderId);
     const answer: Answer | undefined = isRepeated
       ? { outcome: 'accepted', message }
@@ -86,10 +86,10 @@ export function mayTakeBack(state: RequestState, person: string): boolean {
 function refuseTakeBack(state: RequestState, by: string): Answer | undefined {
   const { requestId, question, draft } = state;
   if (question === undefined || draft?.call === undefined)
-    return { outcome: 'Invalid', message: `Request ${requestId} is no request about a tool call.` };
+    return { outcome: 'Invalid', message: `Request ${requestId} isn't for a tool call.` };
   const { approval, approvedIn } = question;
   if (!isEnded(approval)) {
-    const message = `Request ${requestId} is not approved yet. Show who still decides with: mandate inbox ${requestId}`;
+    const message = `Request ${requestId} is not approved yet. See who still has to decide with: mandate inbox ${requestId}`;
     return { outcome: 'Invalid', message };
   }
   if (draft.call.holder !== undefined && !draft.call.isInterrupted) {
@@ -97,7 +97,7 @@ function refuseTakeBack(state: RequestState, by: string): Answer | undefined {
     return { outcome: 'TooLate', message };
   }
   if (draft.status !== 'approved' && !(isCall(state) && keepsApproval(state, Date.now())))
-    return { outcome: 'unchanged', message: `Request ${requestId} has ended, and its call does not run.` };
+    return { outcome: 'unchanged', message: `Request ${requestId} has ended, and its call won't run.` };
   const approvers = approval.approvals.map((vote) => vote.by);
   if (!approvers.includes(by)) {
     const message = `Only ${approvers.join(' or ')} can take this approval back. Operators can stop the agent with: mandate pause --agent ${draft.request.agent}`;
@@ -105,7 +105,7 @@ function refuseTakeBack(state: RequestState, by: string): Answer | undefined {
   }
   // The next call would inherit the same approval.
   if (approvedIn !== undefined && readCodingAgentCall(toInboxItem(state, question))?.isForSession === true) {
-    const message = `Request ${approvedIn} allows this call for its session. An operator can revoke the session on its page.`;
+    const message = `Request ${approvedIn} allows this call for its session. An operator can revoke the session in the web UI.`;
     return { outcome: 'TooLate', message };
   }
   return undefined;

@@ -59,7 +59,7 @@ const FORGED = {
 function requireSecret(secret: MailCodeDeriver | undefined): MailCodeDeriver {
   if (secret !== undefined) return secret;
   throw new Error(
-    'A mail reply waits, because MANDATE_MAIL_SECRET is not set for this worker. Set it to the same value as in the process that receives mails (role mail).',
+    'An email reply is waiting, because MANDATE_MAIL_SECRET is not set for this worker. Set it to the same value as in the process that receives email (the mail role).',
   );
 }
 

@@ -105,7 +105,7 @@ async function sendDecision(
   const item = toInboxItem(state, state.question ?? stored.state.question);
   if (isOpen(item))
     throw new Error(
-      `Request ${requestId} is open, but its workflow did not accept the decision. Mandate sends the decision again, and it counts once.`,
+      `Request ${requestId} is open, but its workflow did not accept the decision. Mandate will retry, and the decision won't be recorded twice.`,
     );
   return answerLateDecision(item, principal, verdict);
 }

@@ -18,7 +18,7 @@ export async function verifyAuthorOfMessageReply(
   // The id is untrusted, and databases reject some characters.
   const found = DECISION_ID.test(decisionId) ? await store.mails.getDecision(decisionId) : undefined;
   if (found === undefined) {
-    const message = `The decision on request ${requestId} refers to an approver's reply that Mandate does not know, so it does not count. Decide with: mandate approve ${requestId}`;
+    const message = `The decision on request ${requestId} refers to an approver's reply that Mandate does not know, so it wasn't accepted. Decide with: mandate approve ${requestId}`;
     return createRefusal('NotAnApprover', message);
   }
   const isSame =
@@ -31,7 +31,7 @@ export async function verifyAuthorOfMessageReply(
     group === undefined &&
     despite === undefined;
   if (!isSame) {
-    const message = `The decision on request ${requestId} differs from the approver's reply that it refers to, so it does not count. Decide with: mandate approve ${requestId}`;
+    const message = `The decision on request ${requestId} differs from the approver's reply that it refers to, so it wasn't accepted. Decide with: mandate approve ${requestId}`;
     return createRefusal('NotAnApprover', message);
   }
   if (Date.parse(found.receivedAt) < Date.parse(createdAt) - SLACK_MS) {
@@ -46,7 +46,7 @@ export async function verifyAuthorOfMessageReply(
   const person = await store.principals.get(principal);
   const isActive = person?.kind === 'person' && person.disabledAt === null;
   if (!isActive || (channel === null && person.email === null)) {
-    const message = `${principal} is deactivated, or has no e-mail address in Mandate. Operators check this with: mandate people`;
+    const message = `${principal} is deactivated, or has no email address in Mandate. An operator can check with: mandate people`;
     return { ...createRefusal('NotAnApprover', message), genuine: true };
   }
   return {

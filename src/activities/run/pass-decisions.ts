@@ -142,7 +142,7 @@ async function passToRequest(requestId: string, decisions: readonly Placed[], st
 
 const TOO_MANY = {
   outcome: 'Invalid',
-  message: 'Too many decisions wait for this request. Send the signal again later.',
+  message: 'Too many decisions are queued for this request. Send the signal again later.',
 };
 
 function selectFitting(decisions: readonly Placed[], waiting: readonly PassedDecision[]): Placed[] {

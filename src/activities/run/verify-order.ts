@@ -47,7 +47,7 @@ export async function verifyOperator(
   deps: OperatorDeps,
   permissionFor: (id: string) => RolePermission = () => 'operate',
 ): Promise<OrderVerification> {
-  const author = await authenticateAuthor({ by, proof, proven, messageType: 'order' }, times, deps);
+  const author = await authenticateAuthor({ by, proof, proven, messageType: 'command' }, times, deps);
   const genuine = author.genuine === true ? omitUndefined({ genuine: proof }) : {};
   if (!author.ok) {
     const { outcome, message } = author;

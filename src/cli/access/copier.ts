@@ -10,7 +10,7 @@ interface CommandCopier {
 }
 
 const UNCOPIED =
-  'The change holds, but Temporal has no copy of it yet, so a restore would lose it. A worker makes the copy when it reaches Temporal.';
+  'The change is in effect, but Temporal has no copy of it yet, so a restore would lose it. A worker makes the copy when it reaches Temporal.';
 
 /** Copies the restrictions of a command to a Temporal server that is running. Connects only if there are any. */
 export function createCommandCopier(config: Config, store: Store): CommandCopier {

@@ -34,7 +34,7 @@ export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<
     referToTeam(config);
     const { findStartingServerPid } = await import('../../hook/start-in-background.ts');
     if (findStartingServerPid(join(config.dataFolder, HOOK_FOLDER)) !== undefined)
-      throw new CommandError('NothingHere', 'Mandate is still starting. Repeat the command in a few seconds.');
+      throw new CommandError('NothingHere', 'Mandate is still starting. Try again in a few seconds.');
     const command = getStoreCreationCommand(config, process.env);
     throw new CommandError('NothingHere', `No database found at ${missing}. Create the database with: ${command}`, {
       hint: 'To use an existing database, set MANDATE_DATA or DATABASE_URL.',
@@ -111,9 +111,7 @@ async function withOpenStore<T>(
       await store.migrate();
     });
     if (hasBacklog)
-      await importLocalCalls(config.dataFolder, store.agentSessions).catch(
-        warn('The latest calls of hooks are missing'),
-      );
+      await importLocalCalls(config.dataFolder, store.agentSessions).catch(warn('The latest hook calls are missing'));
     const result = await work(store);
     if (isOfHooks) await store.hookCopy.refresh().catch(warn('The hooks may not know the current stops and pauses'));
     return result;

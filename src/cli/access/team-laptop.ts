@@ -17,7 +17,7 @@ export function referToTeam(config: Config): void {
     'NothingHere',
     `This machine uses your team's Mandate. Its requests and records are at ${page}`,
     {
-      hint: `Open that page with: mandate open. To run this command there, set MANDATE_URL=${page} and MANDATE_TOKEN to your personal token.`,
+      hint: `Open the web UI with: mandate open. To run this command there, set MANDATE_URL=${page} and MANDATE_TOKEN to your personal token.`,
     },
   );
 }
@@ -27,6 +27,6 @@ export function refuseWrapForTeam(dataFolder: string): void {
   const team = findTeamServer(join(dataFolder, HOOK_FOLDER));
   if (team === undefined) return;
   throw usageError(`Nothing was wrapped, because this machine uses your team's Mandate at ${team.url}`, {
-    hint: 'Its hooks already judge MCP tools. To ask about one, add a line such as "tool: github/create_issue" under "ask" in mandate.rules.yaml. To use a Mandate on this machine instead, first run: mandate init --no-team',
+    hint: 'Its hooks already check MCP tools. To require approval for one, add a rule such as "tool: github/create_issue" under "ask" in mandate.rules.yaml. To use a Mandate on this machine instead, first run: mandate init --no-team',
   });
 }

@@ -193,7 +193,7 @@ function requireChangesOffered(item: InboxItem): void {
   throw usageError(
     item.mayRequestChanges === false
       ? `You can't request changes: ${MAY_TAKE_EFFECT_TWICE}.`
-      : `Request ${item.requestId} cannot return to an agent. --changes needs a tool call, an action of a coding agent, or one of an agent with maxRounds.`,
+      : `Request ${item.requestId} can't be sent back to an agent. --changes only works for tool calls, coding agents and agents with maxRounds.`,
     {
       field: 'changes',
       hint: `Reject the request with: mandate reject ${item.requestId} --reason TEXT`,
@@ -205,7 +205,7 @@ function requireSessionApprovalEdit(item: InboxItem): JsonObject {
   const edit = createAllowForSessionEdit(item);
   if (edit !== undefined) return edit;
   throw usageError(
-    `--session is only for calls of coding agents. That includes their MCP tools. Remove --session for request ${item.requestId}`,
+    `--session only works for a coding agent's calls, including its MCP tools. Remove --session for request ${item.requestId}`,
     {
       field: 'session',
       hint: `Approve the request without --session: mandate approve ${item.requestId}`,

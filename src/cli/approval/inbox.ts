@@ -149,7 +149,7 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
     return [table, formatBlocking(unknowns)].filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
   });
   const teamPage = findTeamPage(readConfig(process.env));
-  if (teamPage !== undefined) printToStderr(`The requests of your coding agents are on your team's page: ${teamPage}`);
+  if (teamPage !== undefined) printToStderr(`Your coding agents' requests are in your team's web UI: ${teamPage}`);
   if (found.length > limit) {
     printToStderr(
       `Showing the ${limit} most urgent requests. Use --limit for more, or filter with --mine, --group, --run or --priority.`,

@@ -83,7 +83,7 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
     `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`,
     explainRights(person, access),
     person.signedUpWith === INVITATION
-      ? `Open and new requests of tools ask ${id} too, unless their rules name approvers. For a task, add: --approver ${quoteForShell(id)}`
+      ? `${id} can also decide open and future tool calls, unless the rules name the approvers. For a task, add: --approver ${quoteForShell(id)}`
       : undefined,
     isSecureUrl(page) ? undefined : TLS_ADVICE,
   ];
@@ -100,7 +100,7 @@ async function requireOuterPage(config: Config): Promise<string> {
   if (url !== undefined) return url;
   if (running === undefined) referToTeam(config);
   const cause =
-    running === undefined ? `Mandate is not running in ${dataFolder}` : 'Other machines cannot reach the page';
+    running === undefined ? `Mandate is not running in ${dataFolder}` : 'Other machines cannot reach the web UI';
   throw new CommandError('NoServer', `${cause}, so nobody was invited.`, {
     hint: 'On a server, check MANDATE_DATA or set page.url. On your own machine, first run: mandate dev --detach --listen',
   });
@@ -115,8 +115,8 @@ async function ensurePerson(
   const all = await principals.list();
   const alike = all.find((each) => each.id.toLowerCase() === id.toLowerCase());
   if (alike !== undefined && !all.some((each) => each.id === id)) {
-    throw usageError(escapeControls(`${alike.id} exists already, so ${id} was not invited.`), {
-      hint: 'To replace the link or token of that person, use the same spelling. Give another person another name.',
+    throw usageError(escapeControls(`${alike.id} already exists, so ${id} was not invited.`), {
+      hint: 'To replace their link or token, use the same spelling. To invite someone else, choose a different name.',
     });
   }
   const added = await principals.add({ ...wanted, kind: 'person', signedUpWith: INVITATION }, changer);
@@ -126,7 +126,10 @@ async function ensurePerson(
   if (principal.disabledAt !== null) throw createDeactivatedPersonError(id, 'an invitation');
   const isSame = groups.every((name) => principal.groups.includes(name)) && [null, principal.email].includes(email);
   if (isSame) return principal;
-  throw usageError(`${escapeControls(id)} exists with other groups or another address, so nobody was invited.`, {
-    hint: 'Leave out --group and --email, and change them with: mandate people change',
-  });
+  throw usageError(
+    `${escapeControls(id)} already exists with different groups or a different email address, so nobody was invited.`,
+    {
+      hint: 'Leave out --group and --email, and change them with: mandate people change',
+    },
+  );
 }

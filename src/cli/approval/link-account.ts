@@ -56,7 +56,7 @@ async function linkAccount(id: string, given: string, options: Options): Promise
   const say = (text: string): void => printAnswer(json, { outcome, id, ...account }, () => text);
   if (outcome === 'linked') return say(`Linked ${id} with ${subject}`);
   if (outcome === 'unlinked') return say(`Unlinked ${id} from ${subject}`);
-  if (outcome === 'unchanged') return say(`Unchanged: ${id} is not linked with ${subject}`);
+  if (outcome === 'unchanged') return say(`Unchanged: ${id} is not linked to ${subject}`);
   throw new CommandError(...linkRefusalText(outcome, id, subject), { given: id });
 }
 
@@ -88,7 +88,7 @@ function linkRefusalText(
     case 'subject_taken':
       return [
         'AccountLinked',
-        `The account ${quoteInvalidValue(subject)} is already linked with another person. Check the id of the account, or remove that link first with --remove.`,
+        `The account ${quoteInvalidValue(subject)} is already linked to another person. Check the id of the account, or remove that link first with --remove.`,
       ];
     case 'person_taken':
       return [

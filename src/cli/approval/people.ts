@@ -136,13 +136,13 @@ export function explainRights(principal: Principal, roles: Roles): string {
   if (principal.kind === 'agent') return `${id} is an agent, and can never decide.`;
   const role = roleOf(principal, roles);
   if (role === 'auditor') return `${id} is an auditor, who can see everything, but cannot decide.`;
-  if (role === 'person') return `${id} can see everything and decide requests when asked, but is no operator.`;
+  if (role === 'person') return `${id} can see everything and decide requests when asked, but is not an operator.`;
   const rights = `${id} is an operator, who can also start runs, stop agents, and change rules, people and tokens.`;
   if (roles.operators !== undefined) return rights;
   return [
     rights,
-    'Every added person is one, unless you list "operators" in the configuration file.',
-    'To add a colleague who only decides, use: mandate people invite ID',
+    'Everyone you add is an operator, unless you list "operators" in the configuration file.',
+    'To add someone who is only an approver, use: mandate people invite ID',
   ].join('\n');
 }
 
@@ -250,7 +250,7 @@ export function parseOptionValue(schema: z.ZodType<string>, name: string, given:
   if (parsed.success) return parsed.data;
   const field = name.replace(/^--/, '').toLowerCase();
   throw usageError(
-    `${name} ${quoteInvalidValue(given)} is invalid: ${parsed.error.issues[0]?.message ?? 'the value has the wrong form'}.`,
+    `${name} ${quoteInvalidValue(given)} is invalid: ${parsed.error.issues[0]?.message ?? 'the value has the wrong format'}.`,
     {
       field,
       given,
@@ -259,7 +259,7 @@ export function parseOptionValue(schema: z.ZodType<string>, name: string, given:
 }
 
 export function createEmailTakenError(holder: string): CommandError {
-  return new CommandError('EmailTaken', `The e-mail address is in use by ${holder}. Choose another address.`, {
+  return new CommandError('EmailTaken', `The email address is in use by ${holder}. Choose another address.`, {
     field: 'email',
     hint: `Remove the address from ${holder} with: mandate people change ${holder} --no-email`,
   });

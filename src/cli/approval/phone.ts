@@ -117,7 +117,7 @@ async function sendTestNotification(
   { server }: PhoneAddress,
   setting: Parameters<typeof createNtfyChannel>[0],
 ): Promise<void> {
-  const text = `This phone gets the approval requests for ${id}. Approve or reject with the buttons of a message.`;
+  const text = `This phone gets the approval requests for ${id}. Approve or reject with the buttons in each message.`;
   try {
     await createNtfyChannel(setting).reply?.(address, text, undefined, AbortSignal.timeout(ANSWERED_WITHIN_MS));
   } catch (error) {
@@ -136,18 +136,18 @@ function phoneInstructionsText(id: string, phone: PhoneAddress, irreversible: bo
   const code = drawQrCode(link);
   const { server, topic } = phone;
   return [
-    `1. Install the app "ntfy" on the phone of ${id}.`,
+    `1. Install the ntfy app on the phone used by ${id}.`,
     code === undefined
       ? `2. Open this link on the phone: ${link}`
       : `2. Android: scan this code with the camera.\n\n${code}\n`,
     `   iPhone: tap + in the ntfy app and enter the topic ${topic}${isDefaultPublicServer(phone) ? '' : ` and the server ${server}`}`,
     '3. The ntfy app shows a test message, and later each approval request with buttons.',
     '',
-    `A message with the button Approve shows the whole action, without credentials. The operator of ${new URL(server).hostname} can read it.`,
+    `A message with an Approve button shows the whole action, without credentials. The operator of ${new URL(server).hostname} can read it.`,
     'Keep the code and the topic secret: anyone who has them can read the requests and decide.',
     irreversible
-      ? 'This phone also decides about actions that cannot be undone.'
-      : `For actions that cannot be undone, this phone gets no buttons, because the operator of ${new URL(server).hostname} could press them too. Decide on the page, or link the phone again with --irreversible.`,
+      ? 'This phone can also approve actions that cannot be undone.'
+      : `For actions that cannot be undone, this phone gets no buttons, because the operator of ${new URL(server).hostname} could press them too. Decide in the web UI, or link the phone again with --irreversible.`,
   ].join('\n');
 }
 

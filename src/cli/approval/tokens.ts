@@ -168,7 +168,7 @@ async function revokeToken(idOrToken: string, { as, json = false }: { as?: strin
   const id = parsePersonalToken(idOrToken)?.id ?? (await resolveTokenId(idOrToken));
   // The value is not shown: it may be a mistyped token.
   if (!isTokenId(id))
-    throw usageError('The id of a token must have 16 hex digits. List the ids of tokens with: mandate tokens', {
+    throw usageError('A token ID has 16 hex digits. List tokens with: mandate tokens', {
       field: 'id',
     });
   const revoked = await withStore(async (store) => {

@@ -42,14 +42,14 @@ export function parseStandingApproval(options: StandingApprovalOptions, nowMs: n
   const field = fault?.segments
     .map((segment) => ownValue(OPTIONS, String(segment)))
     .find((option) => option !== undefined);
-  throw usageError(`--${field ?? 'target'} is invalid: ${fault?.message ?? 'the value has the wrong form'}.`, {
+  throw usageError(`--${field ?? 'target'} is invalid: ${fault?.message ?? 'the value has the wrong format'}.`, {
     field,
   });
 }
 
 export function parsePositiveInteger(option: Option | 'quorum', text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: use a whole number from 1.`, {
+  throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: use a whole number of at least 1.`, {
     field: option,
     given: text,
   });
@@ -91,7 +91,7 @@ export function parseExpiry(option: 'expires' | 'until', text: string, nowMs: nu
   const length = parsePositiveDurationToMs(text);
   const isTime = /^\d{4}-\d{2}-\d{2}T.*(Z|[+-]\d{2}:\d{2})$/.test(text) && !Number.isNaN(Date.parse(text));
   if (isTime && !isCalendarDay(text.slice(0, 10)))
-    throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: the calendar has no such day.`, {
+    throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: that date doesn't exist.`, {
       field: option,
       given: text,
     });

@@ -133,7 +133,7 @@ function describeWithdrawalOutcome(id: string, ended: WithdrawalOutcome): [exitC
     case 'taken_back':
       return [EXIT.ok, `The request for standing approval ${id} is cancelled.`];
     case 'not_granted':
-      return [EXIT.denied, `Standing approval ${id} was not granted: its request ended as ${ended.status}.`];
+      return [EXIT.denied, `Standing approval ${id} was not granted: its request's status is ${ended.status}.`];
     case 'asked':
       return [
         EXIT.failed,

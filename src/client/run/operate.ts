@@ -58,6 +58,6 @@ export async function sendRunOrder(client: Client, runId: string, input: Incomin
     if (!(error instanceof WorkflowUpdateRPCTimeoutOrCancelledError)) throw error;
   }
   await rejectUnknownRun(runId, run.signal(SIGNALS[order], rest));
-  const message = `No worker answered. The order to ${order} run ${runId} is stored and applied when a worker runs. Start a worker with: mandate worker`;
+  const message = `No worker answered. The command to ${order} run ${runId} is saved, and will be applied once a worker is running. Start a worker with: mandate worker`;
   return { outcome: 'Recorded', message };
 }

@@ -347,7 +347,7 @@ export class ApprovalLifecycle {
       ...(after.digests.length === 1 ? {} : { digests: [...after.digests] }),
     });
     if (!edited || isEnded(after)) return;
-    const message = `${title}: ${by} has edited the action, and earlier votes no longer count. ${this.decideHint}`;
+    const message = `${title}: ${by} has edited the action, so earlier decisions no longer apply. ${this.decideHint}`;
     this.addNotification('approval_edited', eligibleApproversWithoutVote(after), message, after);
   }
 
@@ -363,7 +363,7 @@ export class ApprovalLifecycle {
       const added = this.eligibleApproverIds().filter((id) => !known.has(id));
       const message = `${title}: other approvers have not decided, so your decision is needed by ${this.formatDeadline()}. ${this.decideHint}`;
       this.addNotification('approval_escalated', added, message);
-      this.notifyOfDelay(`no decision yet. Further approvers who are asked now: ${added.join(', ') || 'none'}.`);
+      this.notifyOfDelay(`no decision yet. Approvers added: ${added.join(', ') || 'none'}.`);
     }
     if (next.status === 'suspended' && before.status !== 'suspended') {
       this.addFact('approval.suspended', {});

@@ -58,7 +58,7 @@ export const WrittenRule = z
       });
     }
     if (allowNone && minConfidence > 0 && approvers === undefined) {
-      const message = 'approvers must name the people who decide if the confidence is below minConfidence';
+      const message = 'approvers must say who decides if the confidence is below minConfidence';
       context.addIssue({ code: 'custom', path: ['approvers'], message });
     }
   });

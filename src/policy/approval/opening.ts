@@ -50,7 +50,7 @@ function describeUnreachableQuorum(state: Pick<ApprovalState, 'terms' | 'approve
     const able = deciders.filter((person) => isInSet(person, set)).length;
     const names = quoteNames(set.approvers.map((each) => ('id' in each ? each.id : `group:${each.group}`)));
     if (able < set.quorum)
-      return `a line needs ${set.quorum} of ${names}, but ${able} of them may decide; add approvers, or lower its quorum`;
+      return `a rule needs ${set.quorum} of ${names}, but ${able} of them may decide; add approvers, or lower its quorum`;
   }
   const given = `rule.quorum: given ${JSON.stringify(quorum)}`;
   const asked = new Set(deciders.flatMap(({ groups }) => groups));

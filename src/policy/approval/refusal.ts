@@ -33,7 +33,7 @@ export function findDecisionRefusal(state: ApprovalState, { by, digest }: Decisi
       : `${who} made the request`;
     return {
       outcome: 'SelfApproval',
-      message: `${why}, so another person must decide; ask ${eligibleApproversText(state)}`,
+      message: `${why}, so another approver must decide; ask ${eligibleApproversText(state)}`,
     };
   }
   if (digest !== state.digest) {

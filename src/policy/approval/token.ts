@@ -39,7 +39,7 @@ export const PROOF_RULE =
 /** Returns why a text cannot be a proof of any token. Returns undefined if the token must be looked up. */
 export function validateTokenProofFormat(proof: string): string | undefined {
   if (!proof.startsWith(TOKEN_PROOF_PREFIX)) {
-    return `The proof of identity in the decision has an unknown format; allowed: ${FORM}, or mail.ID for an answer by e-mail. Create a proof with: mandate prove`;
+    return `The proof of identity in the decision has an unknown format; allowed: ${FORM}, or mail.ID for an email reply. Create a proof with: mandate prove`;
   }
   if (parseTokenProof(proof) !== undefined) return undefined;
   return `The proof of identity in the decision is incomplete or was changed; its format must be ${FORM}. Create a new proof with: mandate prove`;

@@ -23,7 +23,7 @@ export function describeWaitReason(state: RequestState): WaitingRequest | undefi
     draft?.status === 'needs_reconciliation'
       ? `The outcome of ${draft.request.action.kind} is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${requestId}`
       : draft?.deferred &&
-        `${draft.request.action.kind} is approved and waits: ${escapeControls(draft.deferred.reason)}`;
+        `${draft.request.action.kind} is approved, but on hold: ${escapeControls(draft.deferred.reason)}`;
   return text === undefined ? undefined : { text, open: null, ...omitUndefined({ run: draft?.request.run }) };
 }
 
@@ -63,5 +63,5 @@ export function describeNextEvent({ question, draft }: RequestState, untilMs: nu
   if (untilMs === approval?.deadlineMs)
     return `deadline: ${timeoutEffectText({ onTimeout: timeoutOutcome(approval), runId: question?.subject.run })}`;
   if (approval === undefined || untilMs === draft?.expiresAtMs) return 'the action expires';
-  return untilMs === nextDueMs(approval) ? 'further approvers are asked' : 'approvers are reminded';
+  return untilMs === nextDueMs(approval) ? 'more approvers are asked' : 'approvers are reminded';
 }

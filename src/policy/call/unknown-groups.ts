@@ -24,11 +24,11 @@ export function describeOverdue(timeoutSeconds: number): ActionError {
 export function adviseOnUnknown(stored: StoredError, isFromMcp: boolean): string | undefined {
   const { code } = readErrorCause(stored);
   if (code === 'restored') return undefined;
-  const reversible = 'If the tool can be undone, add "irreversible: false" to its line.';
+  const reversible = 'If the tool can be undone, add "irreversible: false" to its rule.';
   if (isFromMcp) return code === 'report_overdue' ? undefined : reversible;
   return code === 'report_overdue'
-    ? 'If the tool needs longer, raise the option timeoutSeconds of govern. The option lookUp finds lost results.'
-    : `If this error proves that nothing happened, accept it in the option nothingHappened of govern. ${reversible}`;
+    ? 'If the tool needs longer, raise the timeoutSeconds option of govern. The lookUp option can recover lost results.'
+    : `If this error proves that nothing happened, accept it in the nothingHappened option of govern. ${reversible}`;
 }
 
 /** Groups the unknown outcomes that block no agent, the largest group first. */

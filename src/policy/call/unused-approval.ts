@@ -14,12 +14,12 @@ export function isLongUnused({ since }: Pick<UnusedApproval, 'since'>, nowMs: nu
 /** Returns why an approved call has not run, as a phrase. */
 export function explainUnused({ isLater, error }: UnusedApproval): string {
   if (error !== undefined) return `runApproved could not run it: ${error}`;
-  return isLater ? 'runApproved has not come for it' : 'no program has come for it';
+  return isLater ? 'runApproved has not picked it up' : 'the agent has not picked it up';
 }
 
 /** Returns what makes one call run. */
 export function adviseOnUnused({ isLater, error }: UnusedApproval): string {
-  if (error !== undefined) return 'Correct that in the application. Its next runApproved then runs the call.';
-  if (isLater) return 'Check that the application calls runApproved regularly, with a key of this agent.';
+  if (error !== undefined) return 'Fix this in your application, and the next runApproved will run the call.';
+  if (isLater) return 'Check that the application calls runApproved regularly, with a key for this agent.';
   return 'Have the agent repeat the call. With "later" and runApproved, an application runs such calls by itself.';
 }

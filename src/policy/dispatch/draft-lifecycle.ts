@@ -30,7 +30,7 @@ const LIMIT_MESSAGES: Record<LimitAlert, (kind: string) => string> = {
     `Actions of the kind ${kind} wait, because earlier ones failed (open circuit breaker). Show the waiting time with: mandate limits`,
   breaker_closed: (kind) => `The circuit breaker of ${kind} is closed, so actions of this kind continue.`,
   thermal_tripped: () =>
-    'Too many effects happened in a short time, so all actions wait. Show the end of the wait with: mandate limits',
+    'Too many effects happened in a short time, so all actions are on hold. See for how long with: mandate limits',
 };
 
 // Delays while no executor starts the draft, or while an operator has paused effects. They grow to limit the load, but

@@ -22,7 +22,7 @@ export function createExpiryNotification(draft: DraftState): NewNotification | u
   const { id, kind, run, agent } = draftIdentity(draft);
   const title = truncate(call.question.title, 300);
   const cause = approvedBy === 'policy' ? 'was allowed, but a limit delayed it' : `was approved by ${approvedBy}`;
-  const explanation = `It ${cause}, and no program ran it afterwards. ${UNUSED_REMEDY} See it with: mandate show ${id}`;
+  const explanation = `It ${cause}, and the agent never ran it. ${UNUSED_REMEDY} See it with: mandate show ${id}`;
   return {
     class: 'effect_refused',
     severity: 'medium',

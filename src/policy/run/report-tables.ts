@@ -18,7 +18,7 @@ export interface ReportTable {
 
 const OUTCOMES: Readonly<Record<RunReport['interventions'][number]['outcome'], string>> = {
   withheld: 'withheld',
-  asked: 'people were asked',
+  asked: 'sent for approval',
   spared: 'let through despite the policy',
   'let through': 'let through',
 };

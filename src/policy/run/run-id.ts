@@ -12,7 +12,7 @@ export function validateRunWorkflowId(workflowId: string): string | undefined {
   const quoted = quoteInvalidValue(runId);
   if (!RunId.safeParse(runId).success) return `The id of a run must be one line of 1 to 200 characters. ${ADVICE}`;
   // Browsers and HTTP clients remove these parts from a path, even if they are escaped.
-  if (runId === '.' || runId === '..') return `The id ${quoted} cannot be part of the address of a page. ${ADVICE}`;
+  if (runId === '.' || runId === '..') return `The id ${quoted} cannot be used in a URL. ${ADVICE}`;
   if (isOwnWorkflowId(workflowId)) return `The id ${quoted} is reserved for Mandate's own workflows. ${ADVICE}`;
   // The report of a run is built from its section, and retention removes the section's content.
   if (isOwnLedgerRun(runId)) return `The id ${quoted} is reserved for a section of the audit log. ${ADVICE}`;

@@ -31,7 +31,7 @@ export async function newRequestId(workerTimeoutSeconds = WORKER_TIMEOUT_SECONDS
     return await drawRequestId();
   } catch (error) {
     if (!(error instanceof ActivityFailure && error.cause instanceof TimeoutFailure)) throw error;
-    const problem = `No worker of Mandate has served the namespace ${workflowInfo().namespace} for ${workerTimeoutSeconds} seconds.`;
+    const problem = `No Mandate worker has served the namespace ${workflowInfo().namespace} for ${workerTimeoutSeconds} seconds.`;
     const advice = 'Start Mandate in this namespace, or use the MandatePlugin of mandate-tools/temporal.';
     throw ApplicationFailure.nonRetryable(`${problem} ${advice}`, 'NoWorker');
   }

@@ -30,7 +30,7 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
       withTaskLock(ID, agent, deps, { ...WORK, hasWaited, setWaiting }, async () => ({ do: 'finish' }));
 
     await expect(attempt(false)).rejects.toThrow(
-      'Agent agent/run-1/work waits for the task "release", because agent another is working on this task.',
+      'Agent agent/run-1/work is waiting for the task "release", because agent another is working on this task.',
     );
     await expect(attempt(true)).rejects.toMatchObject({ category: 'BENIGN', nextRetryDelay: 2_000 });
     expect(waited).toEqual([true, true]);

@@ -313,14 +313,14 @@ describeOnSqlite('a decision without a proof', (fresh) => {
     expect(await verify({ by: 'ada', verdict: 'approve' }, { deps })).toEqual(
       refused('NotAnApprover', /was disabled at/),
     );
-    expect(await verify({ verdict: 'approve' }, { deps })).toEqual(refused('Invalid', /neither an author nor a proof/));
+    expect(await verify({ verdict: 'approve' }, { deps })).toEqual(refused('Invalid', /doesn't say who sent it/));
   });
 
   it('is unproven in an untrusted namespace, with a hint how to prove it', async () => {
     const { verify } = await aWorld(fresh);
 
     expect(await verify({ by: 'ada', verdict: 'approve' })).toEqual(
-      refused('NotAnApprover', /no proof that it is from ada.*MANDATE_TOKEN.*mandate prove/),
+      refused('NotAnApprover', /can't verify that it's from ada.*MANDATE_TOKEN.*mandate prove/),
     );
   });
 });

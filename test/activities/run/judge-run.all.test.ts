@@ -393,7 +393,7 @@ describeOnSqlite('an order', (fresh) => {
 
       expect(await run.order(given())).toMatchObject({
         outcome: 'NotAnOperator',
-        message: expect.stringMatching(/^The order has no proof that it is from gus/),
+        message: expect.stringMatching(/^The command isn't signed, .* from gus/),
       });
       expect((await store.ledger.listEntries({ run: 'run-1' })).at(-1)).toMatchObject({ type: 'message.refused' });
       expect((await store.runs.getState('run-1'))?.status).toBe('running');

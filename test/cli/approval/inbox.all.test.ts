@@ -111,7 +111,7 @@ describe('mandate approve --session', () => {
     const { stderr, exitCode } = await cli.run(['approve', second, '--session', '--as', 'ben']);
 
     expect(exitCode).toBe(2);
-    expect(stderr).toContain('--session is only for calls of coding agents.');
+    expect(stderr).toContain('--session only works for a coding agent');
   });
 });
 

@@ -25,7 +25,7 @@ it('refuses a day that the calendar does not have', async () => {
     'agents promote bot T2 --reason x --until 2999-02-31T00:00:00Z'.split(' '),
   );
 
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('no such day')]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining("date doesn't exist")]);
 });
 
 it('asks for the zone of a schedule if that of the machine has no name', async () => {

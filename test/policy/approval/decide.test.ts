@@ -128,7 +128,7 @@ test('each refusal says in one line what to do', () => {
 
   const messages = [
     [answerTo(state, approve('eve')), /"eve" is not an approver of this request; ask "ana", "ben"$/],
-    [answerTo(state, approve('gus')), /"gus" made the request, so another person must decide; ask "ana", "ben"$/],
+    [answerTo(state, approve('gus')), /"gus" made the request, so another approver must decide; ask "ana", "ben"$/],
     [answerTo(state, approve('ana', { digest: digestOf(1) })), /read the request again/],
     [answerTo(voted, approve('ana', { decisionId: 'another' })), /"ana" already approved this/],
     [answerTo(cancelRequest(state, 1), approve('ana')), /was cancelled/],

@@ -93,7 +93,7 @@ it('keeps a budget of calls in the text', () => {
 it("leaves a sender's text alone if it resembles Mandate's", () => {
   const alert = alertOf('message.refused', { message: 'it was refused as spam: x', outcome: 'Invalid', reason: 'No.' });
 
-  expect(operatorAlertMail(alert).summary).toBe('The order "it was refused as spam: x" was refused: No.');
+  expect(operatorAlertMail(alert).summary).toBe('The command "it was refused as spam: x" was refused: No.');
 });
 
 it('combines a new alert with an old row', () => {

@@ -75,7 +75,7 @@ describe('an agent', () => {
 
   it.each([
     ['is not executable', '#!/bin/sh\n', 0o600, "is not executable; run: chmod +x 'FILE'"],
-    ['has Windows line ends', '#!/bin/sh\r\n', 0o700, 'has Windows line ends, so its interpreter is not found'],
+    ['has Windows line endings', '#!/bin/sh\r\n', 0o700, 'has Windows line endings, so its interpreter is not found'],
   ])('is told how to correct a script that %s', async (_what, content, mode, message) => {
     const file = path.join(mkdtempSync(path.join(tmpdir(), 'weekly report ')), 'agent.sh');
     writeFileSync(file, content, { mode });

@@ -64,7 +64,7 @@ describe("a client with its own worker in Mandate's namespace", () => {
       });
 
     await expect(alone()).rejects.toMatchObject({
-      cause: { message: expect.stringContaining(`Only workflows of Mandate can call the activity ${activity}.`) },
+      cause: { message: expect.stringContaining(`Only Mandate's own workflows can call the activity ${activity}.`) },
     });
   });
 

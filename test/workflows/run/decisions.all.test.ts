@@ -371,7 +371,7 @@ describe('where decisions need a proof', () => {
     const signed = sign(right, { verdict: 'approve' });
 
     await run.signal('approve', { ...ANA, requestId: left.requestId });
-    await run.waitForDetails('has no proof that it is from ana');
+    await run.waitForDetails('signed, so Mandate');
     await run.signal('approve', { ...signed, requestId: left.requestId });
     await run.waitForDetails('The proof does not match');
     await run.signal('approve', signed);
